@@ -19,14 +19,14 @@ internal sealed record BenchColumn(string Field, string Title, int Digits)
     public static readonly BenchColumn Samples = new("samples", "samples", 0);
     public static readonly BenchColumn Rss = new("rssBytesPerConnection", "RSS B each", 0);
     public static readonly BenchColumn Managed = new("managedBytesPerConnection", "managed B each", 0);
-    public static readonly BenchColumn Threads = new("threads", "threads in all", 0);
-    public static readonly BenchColumn ThreadsBefore = new("threadsBefore", "before", 0);
+    public static readonly BenchColumn Threads = new("threads", "threads", 0);
+    public static readonly BenchColumn ThreadsBefore = new("threadsBefore", "threads before", 0);
     public static readonly BenchColumn CorePercent = new("corePercent", "% of a core", 2);
     public static readonly BenchColumn DeliveriesPerSecond = new("deliveriesPerSecond", "deliveries/s", 0);
     public static readonly BenchColumn RecordsPerSecond = new("recordsPerSecond", "records/s", 0);
     public static readonly BenchColumn JoinsPerSecond = new("joinsPerSecond", "joins/s", 0);
-    public static readonly BenchColumn Seconds = new("secondsInAll", "s in all", 2);
+    public static readonly BenchColumn Seconds = new("secondsInAll", "total s", 2);
     public static readonly BenchColumn Errors = new("errors", "errors", 0);
     public static readonly BenchColumn Lost = new("lost", "lost", 0);
-    public static readonly BenchColumn Duplicates = new("doubled", "doubled", 0);
+    public static readonly BenchColumn Duplicates = new("doubled", "duplicates", 0);
 }

@@ -20,7 +20,7 @@ internal sealed class BenchView(CliEnvironment env, bool isJson)
     public void Begin(string what)
     {
         if (MachineInfo.Load() is { } load)
-            WriteText($"{what} on {MachineInfo.Describe()}; load {load:0.0} (runnable threads, mean of the last minute)");
+            WriteText($"{what} on {MachineInfo.Describe()}; 1-minute load average {load:0.0}");
         else
             WriteText($"{what} on {MachineInfo.Describe()}");
     }
@@ -75,7 +75,7 @@ internal sealed class BenchView(CliEnvironment env, bool isJson)
         if (MachineInfo.Load() is not { } load)
             return;
         WriteLine("");
-        WriteText($"load at the end {load:0.0}; above the number of cores, compare ratios within this run only");
+        WriteText($"final load average {load:0.0}; if it exceeds the number of cores, compare only results within this run");
     }
 
     private static int Width(BenchColumn column) => Math.Max(12, column.Title.Length + 2);

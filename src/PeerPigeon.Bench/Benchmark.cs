@@ -22,16 +22,16 @@ internal sealed record Benchmark(
     public static readonly IReadOnlyList<Benchmark> All =
     [
         new(
-            "gossip", "Gossip", "messages of one peer to four others: deliveries, latency, processor time, and whether any is lost",
+            "gossip", "Gossip", "one peer broadcasts to four others: delivery rate, latency, CPU time and lost messages",
             [SecondsOption], (arguments, view, stop) => new GossipBenchmark(arguments, view, stop).RunAsync()),
         new(
-            "records", "Records", "three members, one of which writes and reads records: rates, latency, processor time, errors",
+            "records", "Records", "one of three peers writes and reads records: throughput, latency, CPU time and errors",
             [], (arguments, view, stop) => new RecordsBenchmark(arguments, view, stop).RunAsync()),
         new(
-            "hub", "A hub", "a hub under lean clients: joins, relays, and memory of idle connections",
+            "hub", "Hub", "synthetic clients load a hub: join rate, signalling throughput and memory per idle connection",
             [SecondsOption, ProcessesOption], (arguments, view, stop) => new HubBenchmark(arguments, view, stop).RunAsync()),
         new(
-            "webrtc", "WebRTC", "WebRTC data channels: .NET to .NET in two processes, to and from Chromium, and Chromium to Chromium beside them",
+            "webrtc", "WebRTC", "WebRTC data channels: .NET to .NET, .NET to and from Chromium, and Chromium to Chromium as a baseline",
             [SecondsOption, SocketsOption, NoChromiumOption], WebRtcBenchmark.RunAsync),
     ];
 

@@ -16,7 +16,7 @@ internal static class ConnectivityCheck
         PeerSnapshot first = peers[0];
         if (peers.FirstOrDefault(peer => peer.Network is null || peer.Network != first.Network) is { } other)
             return other.Network is null
-                ? $"{other.Name} is in no network yet"
+                ? $"{other.Name} has not joined a network yet"
                 : $"{first.Name} is in {first.Network}, {other.Name} in {other.Network}";
 
         List<PeerSnapshot> reached = [first], apart = [.. peers.Skip(1)];
@@ -26,6 +26,6 @@ internal static class ConnectivityCheck
             apart.Remove(next);
         }
 
-        return apart.Count == 0 ? null : $"no links lead from {first.Name} to {string.Join(", ", apart.Select(peer => peer.Name))}";
+        return apart.Count == 0 ? null : $"there is no path from {first.Name} to {string.Join(", ", apart.Select(peer => peer.Name))}";
     }
 }

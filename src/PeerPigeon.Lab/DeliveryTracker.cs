@@ -34,7 +34,7 @@ internal sealed class DeliveryTracker(LabPlan plan)
         lock (_gate)
         {
             if (_messages.Count >= MaxMessages)
-                throw new LabException($"more than {MaxMessages} lines were sent; send fewer, or less often");
+                throw new LabException($"more than {MaxMessages} messages were sent; send fewer, or less often");
             _messages.Add(text, new(from));
         }
     }
@@ -90,7 +90,7 @@ internal sealed class DeliveryTracker(LabPlan plan)
             if (tracked.Network is { } sent && sent != network && !plan.CarriesOver)
                 yield return $"'{text}' from {tracked.From} was sent in {sent}, and {by} received it in {network}";
             if (network != receiver.Network.Value && (receiver.IsStrict || network != NetworkName.Global.Value))
-                yield return $"'{text}' of {tracked.From} reached {by} of {receiver.Network} in {network}";
+                yield return $"'{text}' from {tracked.From} reached {by} (home network {receiver.Network}) in {network}";
         }
     }
 

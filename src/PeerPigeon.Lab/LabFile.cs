@@ -52,10 +52,10 @@ internal static class LabFile
             ? [.. root.Objects("hubs").SelectMany(group => ReadHubs(group.Name, group.Fields, names))]
             : [.. names.Group(LabPlan.Hub, 1, root, isHubs: true).Select(name => new LabHub(name))];
         if (hubs.Length is 0 or > MaxHubs)
-            throw root.Fault("hubs", $"are {hubs.Length}; there must be 1 to {MaxHubs}");
+            throw root.Fault("hubs", $"defines {hubs.Length} hubs; there must be 1 to {MaxHubs}");
         ImmutableArray<LabPeer> peers = [.. root.Objects("peers").SelectMany(group => ReadPeers(group.Name, group.Fields, names))];
         if (peers.Length is 0 or > MaxPeers)
-            throw root.Fault("peers", $"are {peers.Length}; there must be 1 to {MaxPeers}");
+            throw root.Fault("peers", $"defines {peers.Length} peers; there must be 1 to {MaxPeers}");
         ImmutableArray<LabClients> clients = root.Has("clients")
             ? [.. root.Objects("clients").Select(group => ReadClients(group.Name, group.Fields, names))]
             : [];
@@ -64,9 +64,9 @@ internal static class LabFile
         ImmutableArray<LabMachine> machines = LabMachineReader.Read(
             root, names, peerNames, [.. hubs.Select(hub => hub.Name), .. peerNames, .. clients.Select(group => group.Name)], routers);
         if (machines.IsEmpty && hubs.FirstOrDefault(hub => hub.Cluster is not null) is { } clustered)
-            throw root.Fault("hubs", $"have {clustered.Name} in a cluster, which needs machines; describe them in lab.machines");
+            throw root.Fault("hubs", $"puts {clustered.Name} in a cluster, which needs machines; describe them in lab.machines");
         if (machines.IsEmpty && hubs.FirstOrDefault(hub => hub.Port is not null) is { } pinned)
-            throw root.Fault("hubs", $"give {pinned.Name} port {pinned.Port}, which needs machines; describe them in lab.machines");
+            throw root.Fault("hubs", $"gives {pinned.Name} port {pinned.Port}, which needs machines; describe them in lab.machines");
         HubPlacement placement = new(hubs, machines);
         placement.Check(root);
 
@@ -101,7 +101,7 @@ internal static class LabFile
         ImmutableArray<string> members = names.Group(name, fields.Number("count", 1, 1, MaxPeers), fields);
         string link = fields.OptionalText("link") ?? DirectLinkTransport.KindName;
         if (link is not (DirectLinkTransport.KindName or WebRtcLinkTransport.KindName))
-            throw fields.Fault("link", $"'{Printable.Input(link)}' is not a kind of link; use direct or webrtc");
+            throw fields.Fault("link", $"'{Printable.Input(link)}' is not a link type; use direct or webrtc");
         LabPeer peer = new(
             name, fields.Network("network", NetworkName.Global), fields.Flag("strict"), fields.Number("max-peers", 3, 1, 50), link,
             fields.Flag("state"));

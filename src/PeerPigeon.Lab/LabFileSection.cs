@@ -34,11 +34,11 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
             throw Unknown(unknown, known);
     }
 
-    public CliException Unknown(string name, IEnumerable<string> known) => Fault(name, $"is not known here; {Suggest(name, known)}");
+    public CliException Unknown(string name, IEnumerable<string> known) => Fault(name, $"is unknown; {Suggest(name, known)}");
 
     /// <summary>The error for a field whose value is not one of the known values.</summary>
     public CliException UnknownValue(string name, string value, IEnumerable<string> known) =>
-        Fault(name, $"'{Printable.Input(value)}' is not known here; {Suggest(value, known)}");
+        Fault(name, $"'{Printable.Input(value)}' is unknown; {Suggest(value, known)}");
 
     public string Text(string name) => At(name)?.GetString() is { Length: > 0 } text ? text : throw Fault(name, "is missing, empty or not a string");
 
@@ -52,7 +52,7 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
             throw Fault(name, $"{(Has(name) ? "is not a single value" : "is missing")}; write one of {string.Join(", ", known)}");
         return Array.IndexOf(known, given) is >= 0 and var index
             ? choices[index].Value
-            : throw Fault(name, $"'{Printable.Input(given)}' is not known here; write one of {string.Join(", ", known)}");
+            : throw Fault(name, $"'{Printable.Input(given)}' is unknown; write one of {string.Join(", ", known)}");
     }
 
     /// <summary>Reads a string or a list of strings.</summary>
@@ -90,7 +90,7 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
             && double.TryParse(text[..^1].Trim(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double share)
             && share is >= 0 and <= 100
             ? share / 100
-            : throw Fault(name, $"'{Printable.Input(text)}' must be from 0 % to 100 %, with its sign");
+            : throw Fault(name, $"'{Printable.Input(text)}' must be from 0 % to 100 %, including the % sign");
     }
 
     public HoconValue? Settings(string name) => At(name) is not { } found ? null
@@ -111,7 +111,7 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
             Printable.Of($"pigeon lab: {Printable.Input(file)}: {path}{(path.Length > 0 ? " " : "")}{what} (see pigeon lab --help)"));
 
     private static string Suggest(string name, IEnumerable<string> known) =>
-        NearName.Of(name, known) is { } near ? $"did you mean {near}?" : $"there are {string.Join(", ", known)}";
+        NearName.Of(name, known) is { } near ? $"did you mean {near}?" : $"use one of {string.Join(", ", known)}";
 
     private static string Format(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.###} s");
 

@@ -72,7 +72,7 @@ internal sealed class LabProcess : IAsyncDisposable
         _output.Forget(id);
         stop.ThrowIfCancellationRequested();
         if (!reply.IsCompleted)
-            return (null, DescribeUnexpectedExit() ?? $"{Name} has not answered {name}{(_suspender is null ? "" : "; it stands still")}");
+            return (null, DescribeUnexpectedExit() ?? $"{Name} has not answered {name}{(_suspender is null ? "" : "; it is suspended")}");
         JObject answer = await reply;
         return (bool)answer["ok"]!
             ? (answer["result"], null)
@@ -81,7 +81,7 @@ internal sealed class LabProcess : IAsyncDisposable
 
     /// <summary>Describes an unexpected exit; null if the process is running or was expected to exit.</summary>
     public string? DescribeUnexpectedExit() => _exitKind != LabEventKind.Lost || !_end.IsCompletedSuccessfully ? null
-        : $"{Name} ended by itself with {_end.Result}{(_process.LastErrors.Count > 0 ? $": {string.Join(" | ", _process.LastErrors)}" : "")}";
+        : $"{Name} exited unexpectedly with code {_end.Result}{(_process.LastErrors.Count > 0 ? $": {string.Join(" | ", _process.LastErrors)}" : "")}";
 
     /// <summary>
     /// Suspends the process until <see cref="Thaw"/>. A helper shell also resumes it if the lab dies, because a suspended process cannot notice that
@@ -132,8 +132,8 @@ internal sealed class LabProcess : IAsyncDisposable
         await Task.WhenAny(_end, Task.Delay(within, stop));
         stop.ThrowIfCancellationRequested();
         int expected = isPeer ? ExitCodes.Success : ExitCodes.Terminated;
-        return !HasEnded ? $"{Name} has not ended"
-            : await _end != expected && (isPeer || !OperatingSystem.IsWindows()) ? $"{Name} ended with {await _end} instead of {expected}"
+        return !HasEnded ? $"{Name} did not exit in time"
+            : await _end != expected && (isPeer || !OperatingSystem.IsWindows()) ? $"{Name} exited with code {await _end} instead of {expected}"
             : null;
     }
 

@@ -29,10 +29,10 @@ internal sealed record LabResult(
     /// <summary>The invariants of every lab, with their violations.</summary>
     public IReadOnlyList<LabInvariant> Invariants =>
     [
-        new("No peer receives a line twice or outside the network it was sent in.", Violations),
+        new("No peer receives a message twice or outside the network it was sent in.", Violations),
         new(
-            "No process ends unexpectedly.",
-            [.. Events.Where(entry => entry.Kind == LabEventKind.Lost).Select(entry => $"{entry.Name} ended by itself")]),
+            "No process exits unexpectedly.",
+            [.. Events.Where(entry => entry.Kind == LabEventKind.Lost).Select(entry => $"{entry.Name} exited unexpectedly")]),
     ];
 
     /// <summary>Its fields in JSON.</summary>

@@ -17,31 +17,31 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
     /// <summary>Each verb with its other fields, its default timeout in seconds (0 if it accepts no <c>within</c>), and its help text.</summary>
     public static readonly ImmutableArray<(string Verb, string[] Fields, int Seconds, string Meaning)> Verbs =
     [
-        ("start", ["program"], 60, "start = NAMES: processes are started and ready, hubs first; with program = PATH from another build"),
+        ("start", ["program"], 60, "start = NAMES: start processes, hubs first, and wait until they are ready; program = PATH runs another build"),
         ("stop", [], 10, "stop = NAMES: shut down gracefully"),
-        ("kill", [], 0, "kill = NAMES: SIGKILL, all in one instant"),
+        ("kill", [], 0, "kill = NAMES: kill them simultaneously (SIGKILL)"),
         ("ends", [], 30, "ends = NAMES: expect them to exit, as a hub process does when cut off from its cluster"),
-        ("freeze", [], 0, "freeze = NAMES: SIGSTOP"),
-        ("thaw", [], 0, "thaw = NAMES: SIGCONT"),
-        ("cut", ["from"], 0, "cut = MACHINES, from = MACHINES: packets between them get lost; without from, those to and from all others"),
+        ("freeze", [], 0, "freeze = NAMES: suspend them (SIGSTOP)"),
+        ("thaw", [], 0, "thaw = NAMES: resume them (SIGCONT)"),
+        ("cut", ["from"], 0, "cut = MACHINES, from = MACHINES: drop all packets between them; from defaults to all other machines"),
         ("heal", ["from"], 0, "heal = MACHINES, from = MACHINES: restore traffic between them"),
         ("move", ["to"], 0, "move = MACHINE, to = ROUTER: the machine changes to that router's LAN and gets new addresses"),
         ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
         ("wait", [], 0, "wait = TIME"),
-        ("linked", [], 30, "linked = NAMES: all form one connected mesh in one network"),
-        ("unbroken", [], 0, "unbroken = NAMES: none of these peers has lost a link since it was ready"),
+        ("linked", [], 30, "linked = NAMES: expect one connected mesh in one network"),
+        ("unbroken", [], 0, "unbroken = NAMES: expect that none of these peers has lost a link since it was ready"),
         ("path", ["between", "lasts"], 30,
-            "path = direct|relay, between = NAMES: every two of these peers have a link on that path, and keep it for lasts = TIME"),
-        ("connected", [], 5, "connected = NAMES: all these clients have a hub"),
-        ("served", [], 5, "served = NAMES: all these clients have a hub, and signal to each other by it"),
-        ("counted", [], 30, "counted = NAMES: all these clients receive correct member counts"),
-        ("network", ["of", "lasts"], 30, "network = NETWORK, of = NAMES: they are in it, and stay for lasts = TIME"),
-        ("say", ["from", "heard-by"], 10, "say = TEXT, from = NAMES, heard-by = NAMES: each of these receives each line"),
-        ("talk", ["every"], 0, "talk = NAMES, every = 100 ms: a line every so often, until"),
-        ("hush", ["heard-by", "reaches"], 10, "hush = NAMES, heard-by = NAMES: each of these has received each line; or reaches = NAMES: at least one of them has"),
-        ("dm", ["from", "to", "count"], 20, "dm = TEXT, from = NAMES, to = NAMES: acknowledged and received, one for each pair, or count = N over the pairs in turn"),
-        ("put", ["value", "by", "count"], 10, "put = KEY, value = TEXT, by = NAMES: a record is written; with count = N KEY-1 to KEY-N, by these in turn"),
-        ("get", ["is", "by", "count"], 10, "get = KEY, is = TEXT, by = NAMES: each of these finds it; without is, it must be absent"),
+            "path = direct|relay, between = NAMES: expect a link on that path between each pair; lasts = TIME requires it to stay"),
+        ("connected", [], 5, "connected = NAMES: expect all these clients to be connected to a hub"),
+        ("served", [], 5, "served = NAMES: expect all these clients to exchange signals through a hub"),
+        ("counted", [], 30, "counted = NAMES: expect all these clients to receive correct member counts"),
+        ("network", ["of", "lasts"], 30, "network = NETWORK, of = NAMES: expect these peers in that network; lasts = TIME requires them to stay"),
+        ("say", ["from", "heard-by"], 10, "say = TEXT, from = NAMES, heard-by = NAMES: broadcast once from each sender, and expect delivery to every receiver"),
+        ("talk", ["every"], 0, "talk = NAMES, every = 100 ms: broadcast at this interval until a hush step"),
+        ("hush", ["heard-by", "reaches"], 10, "hush = NAMES, heard-by = NAMES: stop talk, and expect each message at every receiver, or with reaches = NAMES at any"),
+        ("dm", ["from", "to", "count"], 20, "dm = TEXT, from = NAMES, to = NAMES: send a direct message per pair, or count = N in total, and expect delivery"),
+        ("put", ["value", "by", "count"], 10, "put = KEY, value = TEXT, by = NAMES: write a record; count = N writes KEY-1 to KEY-N, round-robin over the peers"),
+        ("get", ["is", "by", "count"], 10, "get = KEY, is = TEXT, by = NAMES: expect each peer to read that value, or no record if 'is' is omitted; count as in put"),
     ];
 
     private static readonly string[] Known = [.. Verbs.Select(known => known.Verb)];
@@ -53,7 +53,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
             throw fields.Unknown(first, Known);
         if (verbs.Length != 1)
             throw fields.Fault(
-                $"must have one verb, and has {(verbs.Length == 0 ? "none" : string.Join(" and ", verbs))}; there are {string.Join(", ", Known)}");
+                $"must have one verb, and has {(verbs.Length == 0 ? "none" : string.Join(" and ", verbs))}; use one of {string.Join(", ", Known)}");
         (string verb, string[] verbFields, int seconds, _) = Verbs.First(known => known.Verb == verbs[0]);
         fields.RejectUnknown([verb, .. verbFields, .. seconds > 0 ? ["within"] : Array.Empty<string>()]);
         string text = string.Join(", ", fields.Names.OrderBy(name => name == verb ? 0 : 1).Select(name => $"{name} {fields.Format(name)}"));
@@ -118,7 +118,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
 
     private ImmutableArray<string> OnUnix(LabFileSection fields, string verb) =>
         OperatingSystem.IsWindows()
-            ? throw fields.Fault(verb, "needs Linux or macOS, where a process can be stopped for a while")
+            ? throw fields.Fault(verb, "needs Linux or macOS, where a process can be suspended")
             : names.Read(fields, verb);
 
     private (ImmutableArray<string> These, ImmutableArray<string> Those) Sides(LabFileSection fields, string verb)

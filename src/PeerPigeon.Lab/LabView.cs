@@ -32,7 +32,7 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
             WriteLine(EventLine.Of(env.Time, "result", peer: null, result.Fields));
         foreach (string violation in result.Violations)
             Say($"FAIL  {Printable.Of(violation)}");
-        Say($"{(result.Passed ? "held" : "did not hold")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "line")}, heard {Counted.Of(result.Messages.Received, "time")}");
+        Say($"{(result.Passed ? "passed" : "failed")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "message")} sent, {result.Messages.Received} received");
     }
 
     private void Say(FormattableString line)

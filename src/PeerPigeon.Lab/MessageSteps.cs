@@ -28,7 +28,7 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
         foreach (LabProcess peer in processes.Find(step.Peers))
         {
             if (_senders.ContainsKey(peer))
-                return $"{peer.Name} is already talking; hush it first";
+                return $"{peer.Name} is already broadcasting; add a hush step first";
             _senders[peer] = new(peer, step.Every, text => SendAsync(peer, text), number, stop);
         }
 
@@ -40,7 +40,7 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
         foreach (LabProcess peer in processes.Find(step.Peers))
         {
             if (!_senders.Remove(peer, out PeriodicSender? sender))
-                return $"{peer.Name} does not talk; let it talk first";
+                return $"{peer.Name} is not broadcasting; add a talk step first";
             IReadOnlyList<string> lines = await sender.StopAsync();
             if (await poller.UntilAsync(() => CheckAllReceived(peer, lines, step), step.Within) is { } fault)
                 return fault;
@@ -63,7 +63,7 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
                         index => DirectAsync(pairs[index % pairs.Length], index + 1, step, number))));
     }
 
-    private string? CheckReceived(string text, LabProcess by) => tracker.Received([text], by.Name) == 1 ? null : $"{by.Name} has not heard '{text}'";
+    private string? CheckReceived(string text, LabProcess by) => tracker.Received([text], by.Name) == 1 ? null : $"{by.Name} did not receive '{text}'";
 
     private string? CheckAllReceived(LabProcess peer, IReadOnlyList<string> lines, LabStep.Hush step)
     {
@@ -72,7 +72,7 @@ internal sealed class MessageSteps(ProcessManager processes, DeliveryTracker tra
             .Select(
                 some => tracker.Received(lines, some) is var received && received == lines.Count
                     ? null
-                    : $"{string.Join(" or ", some)} heard {received} of {lines.Count} lines of {peer.Name}")
+                    : $"{string.Join(" or ", some)} received {received} of {lines.Count} messages from {peer.Name}")
             .FirstOrDefault(fault => fault is not null);
     }
 

@@ -51,7 +51,7 @@ internal sealed class NameResolver
     /// <summary>Resolves a field that may name only peers.</summary>
     public ImmutableArray<string> Peers(LabFileSection fields, string name) =>
         Read(fields, name) is var all && all.FirstOrDefault(other => _hubs.Contains(other) || _clients.Contains(other)) is { } invalid
-            ? throw fields.Fault(name, $"names {invalid}, {(_hubs.Contains(invalid) ? "a hub" : "clients")} and not a peer")
+            ? throw fields.Fault(name, $"names {invalid}, {(_hubs.Contains(invalid) ? "a hub" : "a client group")} and not a peer")
             : all;
 
     /// <summary>Resolves a field that may name only client groups.</summary>
@@ -79,6 +79,6 @@ internal sealed class NameResolver
     {
         CheckSpelling(name, fields);
         if (!_targets.TryAdd(name, targets))
-            throw fields.Fault($"makes a second '{name}'; choose another name");
+            throw fields.Fault($"defines '{name}' a second time; choose another name");
     }
 }

@@ -14,7 +14,7 @@ internal sealed record PigeonBuild(string Path, string Version)
         string full = System.IO.Path.GetFullPath(path);
         try
         {
-            return !File.Exists(full) ? throw fields.Fault(name, $"'{path}' is not a file; name the pigeon.dll, or the program, of another build")
+            return !File.Exists(full) ? throw fields.Fault(name, $"'{path}' is not a file; specify the pigeon.dll or the executable of another build")
                 : new(full, path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
                     ? AssemblyName.GetAssemblyName(full).Version!.ToString(3)
                     : System.IO.Path.GetFileName(full));

@@ -104,7 +104,7 @@ internal sealed class ProcessManager : IAsyncDisposable
     public async Task<string?> AwaitEndAsync(LabProcess process, TimeSpan within, CancellationToken stop)
     {
         if (!await process.HasEndedAsync(within, stop))
-            return $"{process.Name} still runs";
+            return $"{process.Name} is still running";
         await RemoveAsync(process);
         return null;
     }

@@ -132,7 +132,7 @@ internal sealed class StepRunner
     }
 
     private string? Check(IEnumerable<string> clients, Func<ClientsReport, string?> check) => JoinFailures(_processes.Find(clients).Select(
-        process => process.Clients is { } report ? check(report) : $"{process.Name} have not reported yet"));
+        process => process.Clients is { } report ? check(report) : $"{process.Name} has not reported yet"));
 
     private Task<string?> CheckPathAsync(LabStep.Path step) => LinkPathCheck.CheckAsync(_processes.Find(step.Between), step.Name, _stop);
 

@@ -22,7 +22,7 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
     {
         await using LocalMesh mesh = await LocalMesh.StartAsync(stop, [.. Enumerable.Repeat(Array.Empty<string>(), Peers)]);
         await Task.Delay(SettleTime, stop);
-        await MeasureAsync(mesh, $"flat out, {Sender.InFlight} under way", perSecond: null);
+        await MeasureAsync(mesh, $"maximum rate, {Sender.InFlight} in flight", perSecond: null);
         await MeasureAsync(mesh, $"{FixedRate} messages/s", FixedRate);
     }
 
@@ -61,7 +61,7 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
             (BenchColumn.Duplicates, duplicates),
         ]));
         if (lost > 0 || duplicates > 0)
-            view.Fault($"{label}: of {due:N0} deliveries {lost:N0} were lost, and {duplicates:N0} came twice");
+            view.Fault($"{label}: {lost:N0} of {due:N0} deliveries were lost, and {duplicates:N0} were duplicated");
     }
 
     private static Receiver Listen(PeerProcess peer)

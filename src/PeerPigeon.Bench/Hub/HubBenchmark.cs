@@ -64,7 +64,7 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
         if (relayed == 0 || millis.Length == 0)
             throw new TimeoutException($"the hub relayed nothing within {took.TotalSeconds:0.0} s");
         view.Add(new(
-            "relays", $"{Pairs} pairs, {RelayPair.InFlight} under way each",
+            "relays", $"{Pairs} pairs, {RelayPair.InFlight} in flight each",
             [("pairs", Pairs), ("underWay", RelayPair.InFlight), ("messageBytes", RelayPair.MessageBytes)],
             [
                 (BenchColumn.MessagesPerSecond, relayed / took.TotalSeconds),
@@ -90,7 +90,7 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
     private void CheckOpen(LoadClientPool pool)
     {
         if (pool.Closed is > 0 and var closed)
-            view.Fault($"the hub ended {closed:N0} of {pool.Clients.Count:N0} connections");
+            view.Fault($"the hub closed {closed:N0} of {pool.Clients.Count:N0} connections");
     }
 
     private async Task CheckRelayedAsync(RelayPair[] pairs)

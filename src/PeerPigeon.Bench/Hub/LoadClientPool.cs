@@ -93,7 +93,7 @@ internal sealed class LoadClientPool : IDisposable
             if (now > seen)
                 last = Stopwatch.GetTimestamp();
             else if (Stopwatch.GetElapsedTime(last) > StallTimeout)
-                throw new TimeoutException($"of {due:N0} introductions among {_clients.Length:N0} clients {now:N0} came; the hub ended {Closed:N0} connections");
+                throw new TimeoutException($"only {now:N0} of {due:N0} introductions reached the {_clients.Length:N0} clients; the hub closed {Closed:N0} connections");
             seen = now;
         }
     }

@@ -15,6 +15,6 @@ internal static class BenchProcess
     {
         int code = await process.Exited;
         string lastError = process.LastErrors is [.., var last] ? last : "";
-        return new(string.Create(CultureInfo.InvariantCulture, $"a process of the benchmark ended with {code}: {lastError}"));
+        return new(string.Create(CultureInfo.InvariantCulture, $"a benchmark process exited with code {code}: {lastError}"));
     }
 }

@@ -25,7 +25,7 @@ internal sealed record HubProcess(ChildProcess Process, string Url) : IAsyncDisp
                 return new(process, (string)JObject.Parse(await ready.Task)["listen"]![0]!);
             if (process.Exited.IsCompleted)
                 throw await BenchProcess.ExitErrorAsync(process);
-            throw new TimeoutException($"a process of the benchmark was not ready within {StartTimeout.TotalSeconds:0} s");
+            throw new TimeoutException($"the benchmark's hub was not ready within {StartTimeout.TotalSeconds:0} s");
         }
         catch
         {

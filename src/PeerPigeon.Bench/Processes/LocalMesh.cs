@@ -60,7 +60,7 @@ internal sealed class LocalMesh : IAsyncDisposable
         {
             EnsureAlive();
             if (Stopwatch.GetElapsedTime(began) > JoinTimeout)
-                throw new TimeoutException($"the peers of the benchmark did not all find one another within {JoinTimeout.TotalSeconds:0} s");
+                throw new TimeoutException($"the benchmark's peers did not all discover each other within {JoinTimeout.TotalSeconds:0} s");
             await Task.Delay(PollInterval, stop);
         }
     }

@@ -33,7 +33,7 @@ internal sealed class ChromiumCases(
 
         view.Add(WebRtcCases.RoundTrip(Net, Tab, _sockets, "idle", [("behind", "nothing")], await local.PingAsync(connection, plan), null));
         (double[] micros, double megabytes) = await local.PingBehindBulkAsync(id, connection, plan);
-        view.Add(WebRtcCases.RoundTrip(Net, Tab, _sockets, "behind bulk", [("behind", "bulk")], micros, megabytes));
+        view.Add(WebRtcCases.RoundTrip(Net, Tab, _sockets, "under load", [("behind", "bulk")], micros, megabytes));
         view.Add(WebRtcCases.RoundTrip(Tab, Tab, null, "idle", [("behind", "nothing")], await PingTabAsync(among), null));
         await connection.CloseAsync();
         await CloseTabsAsync(among);

@@ -52,7 +52,7 @@ internal sealed class DotnetCases(RemoteSide remote, DatagramSocketKind kind, We
         if (sendLimit is { } limit)
         {
             (double[] micros, double megabytes) = await local.PingBehindBulkAsync(id, connection, plan);
-            string label = string.Create(CultureInfo.InvariantCulture, $"behind bulk, send limit {limit >> 10:N0} KiB");
+            string label = string.Create(CultureInfo.InvariantCulture, $"under load, send limit {limit >> 10:N0} KiB");
             view.Add(WebRtcCases.RoundTrip(Net, Net, _sockets, label, [("behind", "bulk"), ("sendLimit", limit)], micros, megabytes));
         }
         else

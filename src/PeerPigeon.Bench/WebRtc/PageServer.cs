@@ -51,7 +51,7 @@ internal sealed class PageServer : IAsyncDisposable
         }
         catch (TimeoutException late)
         {
-            throw new TimeoutException($"Chromium loaded no page within {LoadTimeout.TotalSeconds:0} s; try it by hand, or say --no-chromium. Its last words: {chromium.LastErrors}", late);
+            throw new TimeoutException($"Chromium did not load the page within {LoadTimeout.TotalSeconds:0} s; check that it starts, or use --no-chromium. Its last errors: {chromium.LastErrors}", late);
         }
     }
 

@@ -78,7 +78,7 @@ internal sealed class RemoteAgent(Action<JObject> write) : IAsyncDisposable
             case "usage":
                 return Usage();
             case var other:
-                throw new InvalidOperationException($"a benchmark cannot do '{other}'");
+                throw new InvalidOperationException($"unknown benchmark command '{other}'");
         }
     }
 

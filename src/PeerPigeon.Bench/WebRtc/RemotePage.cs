@@ -46,7 +46,7 @@ internal sealed class RemotePage : RemoteSide
         }
         catch (Exception gone) when (gone is OperationCanceledException or WebSocketException)
         {
-            Fail("the page in Chromium is gone");
+            Fail("the connection to the Chromium page was lost");
         }
     }
 
@@ -70,6 +70,6 @@ internal sealed class RemotePage : RemoteSide
             // Reported below.
         }
 
-        Fail("the page in Chromium is gone");
+        Fail("the connection to the Chromium page was lost");
     }
 }

@@ -12,7 +12,7 @@ internal sealed class RemoteProcess : RemoteSide
     public RemoteProcess()
     {
         _process = new(OwnProgram.With("bench", RemoteAgentVerb.Name), OnLine);
-        _ = _process.Exited.ContinueWith(_ => Fail("the other process ended"), TaskScheduler.Default);
+        _ = _process.Exited.ContinueWith(_ => Fail("the second benchmark process exited"), TaskScheduler.Default);
     }
 
     public override TimeSpan? Cpu => _process.Cpu;

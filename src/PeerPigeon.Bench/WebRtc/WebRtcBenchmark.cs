@@ -11,7 +11,7 @@ internal static class WebRtcBenchmark
         if (!Platform.UsesLinuxFeatures && arguments.Sockets is not (null or DatagramSocketKind.Plain))
             throw new CliException(ExitCodes.Failed, "pigeon bench: batched and segmented sockets need Linux; use --sockets plain");
         if (DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.Managed)
-            view.Note("the managed DTLS is measured, not OpenSSL");
+            view.Note("measuring the managed DTLS implementation, not OpenSSL");
         WebRtcPlan plan = WebRtcPlan.Of(arguments);
         DatagramSocketKind[] kinds = arguments.Sockets is { } one ? [one]
             : Platform.UsesLinuxFeatures ? [DatagramSocketKind.Segmented, DatagramSocketKind.Plain]
@@ -30,7 +30,7 @@ internal static class WebRtcBenchmark
     {
         if (Chromium.Find() is not { } program)
         {
-            view.Note("Chromium is not on the PATH and was left out; install it (Debian: apt-get install chromium) or say --no-chromium");
+            view.Note("Chromium was not found, so its cases were skipped; install it (Debian: apt-get install chromium) or use --no-chromium");
             return;
         }
 

@@ -17,34 +17,34 @@ internal static class BenchCommand
 
     private static readonly Argument<string?> Name = new("NAME")
     {
-        Description = "Which one; --list names them",
+        Description = "Benchmark to run; --list shows them all",
         HelpName = "NAME",
         Arity = ArgumentArity.ZeroOrOne,
         CompletionSources = { _ => Benchmark.All.Select(known => new CompletionItem(known.Name)) },
     };
 
-    private static readonly Option<bool> List = new("--list") { Description = "Name the benchmarks" };
+    private static readonly Option<bool> List = new("--list") { Description = "List the benchmarks" };
     private static readonly Option<int?> Seconds = CliOptions.Number(
-        Benchmark.SecondsOption, 1, 600, "seconds", $"How long each figure is measured, 1 to 600 seconds [default: {DefaultSeconds}]");
+        Benchmark.SecondsOption, 1, 600, "seconds", $"Duration of each measurement, 1 to 600 seconds [default: {DefaultSeconds}]");
     private static readonly Option<bool> Quick = new("--quick")
     {
-        Description = "One short round; it shows that all works, its figures are not for quoting"
+        Description = "Run one short round as a smoke test; its results are not representative"
     };
     private static readonly Option<string?> Sockets = new(Benchmark.SocketsOption)
     {
-        Description = "Of webrtc: plain, batched or segmented [default: segmented, then plain]", HelpName = "KIND"
+        Description = "Socket type for the webrtc benchmark: plain, batched or segmented [default: segmented and plain on Linux, otherwise plain]", HelpName = "KIND"
     };
     private static readonly Option<bool> NoChromium = new(Benchmark.NoChromiumOption)
     {
-        Description = "Of webrtc: leave Chromium out; it is measured where it is found on the PATH"
+        Description = "Skip the Chromium cases of the webrtc benchmark, which run if Chromium is installed"
     };
     private static readonly Option<int?> Processes = CliOptions.Number(
-        Benchmark.ProcessesOption, 1, 9, "processes", "Of hub: how many processes one hub is, 1 to 9 [default: 1]");
-    private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines: a line per figure, then a result with all of them" };
+        Benchmark.ProcessesOption, 1, 9, "processes", "Number of cluster processes for the hub benchmark, 1 to 9 [default: 1]");
+    private static readonly Option<bool> Json = new("--json") { Description = "Print JSON Lines: one line per case, then the complete result" };
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("bench", "How fast it is on this machine: several processes that talk over loopback.")
+        Verb verb = new("bench", "Measure performance on this machine, with several processes on loopback.")
         {
             Name, List, Seconds, Quick, Sockets, NoChromium, Processes, Json
         };
@@ -56,8 +56,8 @@ internal static class BenchCommand
             ]),
             ("With --json",
             [
-                "Standard output: case (kind, what was done, and its figures), then result (machine, load, cases, notes).",
-                "CPU is processor time of all processes that are measured, together and of each. MB are 10^6 bytes of payload.",
+                "Standard output: case (kind, parameters and measurements), then result (machine, load, cases, notes).",
+                "CPU is the total CPU time of the measured processes. 1 MB is 10^6 bytes of payload.",
             ]),
             HelpWithSections.Exits,
         ];
@@ -71,7 +71,7 @@ internal static class BenchCommand
         foreach (Option option in (Option[])[Seconds, Sockets, NoChromium, Processes])
         {
             if (parsed.GetResult(option) is OptionResult { Implicit: false } && !benchmark.Options.Contains(option.Name))
-                throw Unusable($"{benchmark.Name} has no {option.Name}; leave it out");
+                throw Unusable($"{option.Name} does not apply to the {benchmark.Name} benchmark; omit it");
         }
 
         bool quick = parsed.GetValue(Quick);
@@ -86,9 +86,11 @@ internal static class BenchCommand
     private static Benchmark ReadName(string? name)
     {
         if (name is null)
-            throw Unusable($"no benchmark given; there are {Benchmark.Names}");
-        return Benchmark.All.FirstOrDefault(known => known.Name == name) ?? throw Unusable(
-            $"no benchmark '{CliOptions.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } local ? $"; did you mean {local}?" : "")}; there are {Benchmark.Names}");
+            throw Unusable($"no benchmark given; use one of {Benchmark.Names}");
+        if (Benchmark.All.FirstOrDefault(known => known.Name == name) is { } benchmark)
+            return benchmark;
+        string? near = NearName.Of(name, Benchmark.All.Select(known => known.Name));
+        throw Unusable($"no benchmark '{CliOptions.Shown(name)}'; {(near is null ? $"use one of {Benchmark.Names}" : $"did you mean {near}?")}");
     }
 
     private static DatagramSocketKind? ReadSockets(string? text) => text switch
@@ -97,7 +99,7 @@ internal static class BenchCommand
         "plain" => DatagramSocketKind.Plain,
         "batched" => DatagramSocketKind.Batched,
         "segmented" => DatagramSocketKind.Segmented,
-        _ => throw Unusable($"--sockets '{CliOptions.Shown(text)}' is no kind of sockets; use plain, batched or segmented"),
+        _ => throw Unusable($"--sockets '{CliOptions.Shown(text)}' is not a socket type; use plain, batched or segmented"),
     };
 
     private static Task<int> RunAsync(ParseResult parsed, CliEnvironment env)

@@ -8,8 +8,8 @@ namespace PeerPigeon.Cli.Bridge;
 /// <summary>Defines and parses the command line of <c>pigeon bridge</c>.</summary>
 internal static class BridgeCommand
 {
-    private static readonly Argument<NetworkName> A = CliOptions.NetworkArgument("NETWORK-A", "The one network");
-    private static readonly Argument<NetworkName> B = CliOptions.NetworkArgument("NETWORK-B", "The other network");
+    private static readonly Argument<NetworkName> A = CliOptions.NetworkArgument("NETWORK-A", "First network");
+    private static readonly Argument<NetworkName> B = CliOptions.NetworkArgument("NETWORK-B", "Second network");
     private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "Hub, directions, limits, secrets or grants (HOCON); see hocon/bridge.conf");
     private static readonly Option<Uri?> Hub = new("--hub")
@@ -59,7 +59,7 @@ internal static class BridgeCommand
             [
                 "Standard output, one object per line, each with event and timestamp (ms since 1970):",
                 "ready              peers (peer, networkName), hub",
-                "status             peer, status: of either peer",
+                "status             peer, status: for each of the two peers",
                 "peer-connected     peer, peerId, networkName, link; peer-disconnected has a reason too",
                 "relayed            from, to, origin, originNetwork, messageId",
                 "dropped            from, reason, count: at most once per second",

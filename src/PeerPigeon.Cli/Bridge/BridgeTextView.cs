@@ -41,7 +41,7 @@ internal sealed class BridgeTextView(LineWriter output) : IBridgeView
         output.Write($"{Name(relayed.From)} → {Name(relayed.To)}  {relayed.Trail.Origin.ToShortString()}  {relayed.Trail.Message.ToString()[..8]}");
 
     public void Dropped(NetworkName from, BridgeVerdict reason, long count) =>
-        output.Write($"! {Name(from)}: {count} not carried: {BridgeJsonView.NameOf(reason)}");
+        output.Write($"! {Name(from)}: {count} not forwarded: {BridgeJsonView.NameOf(reason)}");
 
     public void Failed(BridgeEvent.Failed failed) => output.Write($"! {Printable.Of(failed.Message)}");
 

@@ -32,9 +32,9 @@ internal static class GrantCommand
         verb.Sections =
         [
             ("Examples", ["pigeon grant team-alpha team-beta --by team-beta --reader 1f…c0 --writer 9a…3e --secret-file beta.secret"]),
-            ("What for",
+            ("Using a grant",
             [
-                "A bridge needs two grants for each direction, one by each network, or the network's secret instead.",
+                "A bridge needs two grants for each direction, one from each network, or the network's secret instead.",
                 "The bridge prints its two ids at startup, even if a grant is missing. Start it with --state to keep the same ids.",
                 "The grant goes into peerpigeon.bridge.grants of the bridge's configuration. It cannot be revoked before it expires.",
             ]),
@@ -56,7 +56,7 @@ internal static class GrantCommand
         FileInfo file = parsed.GetValue(Secret)!;
         string secret = SecretFile.Read("grant", "--secret-file", file);
         if (secret.Length < BridgeGrant.MinSecretLength)
-            throw UsageError($"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; a bridge secret has {BridgeGrant.MinSecretLength} at least");
+            throw UsageError($"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; the minimum is {BridgeGrant.MinSecretLength}");
 
         BridgeGrant grant = new BridgeGrant(
             NetworkName.Parse(by),

@@ -12,7 +12,7 @@ namespace PeerPigeon.Cli.CommandLine;
 internal static class CliOptions
 {
     /// <summary>A whole number within bounds; null when not given.</summary>
-    public static Option<int?> Number(string name, int min, int max, string unit, string description) => new(name)
+    public static Option<int?> Number(string name, int min, int max, string? unit, string description) => new(name)
     {
         Description = description,
         HelpName = "N",
@@ -20,13 +20,13 @@ internal static class CliOptions
             result,
             text => int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int value) && value >= min && value <= max
                 ? (value, null)
-                : (null, $"{name} '{Shown(text)}' must be a whole number of {unit} from {min} to {max}")),
+                : (null, $"{name} '{Shown(text)}' must be a whole number{(unit is null ? "" : $" of {unit}")} from {min} to {max}")),
     };
 
     /// <summary>A TCP port; 0 lets the system pick one.</summary>
     public static Option<int?> Port(string name, string description)
     {
-        Option<int?> option = Number(name, 0, 65535, "a TCP port", description);
+        Option<int?> option = Number(name, 0, 65535, unit: null, description);
         option.HelpName = "PORT";
         return option;
     }
@@ -124,7 +124,7 @@ internal static class CliOptions
 
     /// <summary>The address of the socket that carries webrtc links.</summary>
     public static Option<IPEndPoint?> Udp() => EndPoint(
-        "--udp", "Address and port of the one UDP socket for webrtc links, for example [::]:4000; port 0 picks one [default: [::]:0, every IPv4 and IPv6 address]");
+        "--udp", "Address and port of the UDP socket for webrtc links, for example [::]:4000; port 0 picks one [default: [::]:0, every IPv4 and IPv6 address]");
 
     /// <summary>An IP address with a port.</summary>
     public static Option<IPEndPoint?> EndPoint(string name, string description) => new(name)

@@ -14,11 +14,11 @@ internal static class HubTokenFile
     /// <summary><c>--token-file FILE</c> of a hub.</summary>
     public static Option<FileInfo?> HubOption() => CliOptions.File(
         OfHub,
-        $"File with the token, {HubAdmissionExtensions.MinTokenLength} characters or more, that peers must have to use the hub; to rotate it, list several, one per line [default: the hub is open]");
+        $"File with the token that peers need to use the hub, at least {HubAdmissionExtensions.MinTokenLength} characters; to rotate it, list several, one per line [default: the hub is open]");
 
     /// <summary><c>--hub-token-file FILE</c> of a client.</summary>
     public static Option<FileInfo?> ClientOption() => CliOptions.File(
-        OfClient, "File with the token that the hub requires, in its last line; read for each connection, so it may change");
+        OfClient, "File whose last line is the hub's token; it is read again for each connection");
 
     /// <summary>Reads the tokens that a hub accepts; null if there is no file.</summary>
     /// <exception cref="CliException">The file cannot be read or contains an invalid token.</exception>

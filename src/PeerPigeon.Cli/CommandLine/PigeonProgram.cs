@@ -96,12 +96,12 @@ internal static class PigeonProgram
                 (
                     "Examples",
                     [
-                        "pigeon demo                                           eleven peers in four networks, chatting",
-                        "pigeon hub                                            a hub on http://127.0.0.1:3000",
-                        "pigeon join ws://127.0.0.1:3000 --network gaming      one peer; type to chat",
+                        "pigeon demo                                           run eleven peers in four networks",
+                        "pigeon hub                                            run a hub on http://127.0.0.1:3000",
+                        "pigeon join ws://127.0.0.1:3000 --network gaming      run a peer; type to chat",
                         "pigeon networks ws://127.0.0.1:3000                   list the hub's networks",
-                        "pigeon dm 3fa1 \"hello\" --node http://127.0.0.1:8080   through a running peer (join … --http 8080)",
-                        "pigeon sim mesh --seeds 10                            ten networks in virtual time",
+                        "pigeon dm 3fa1 \"hello\" --node http://127.0.0.1:8080   send through a running peer (join … --http 8080)",
+                        "pigeon sim mesh --seeds 10                            run ten simulations in virtual time",
                         "pigeon lab hocon/lab/fallback.conf                    run a scenario with real processes",
                         "pigeon bench gossip                                   measure performance on this machine",
                         "pigeon doctor ws://127.0.0.1:3000                     diagnose problems",

@@ -27,7 +27,7 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events)
         "storeWatch" => Watch(fields.OptionalText("prefix") ?? ""),
         "storeGrant" => MeshJson.Of(await mesh.Storage.GrantAsync(fields.Text("name"), fields.Peer("reader"), stop)),
         "storeRevoke" => MeshJson.Of(await mesh.Storage.RevokeAsync(fields.Text("name"), fields.Peer("reader"), stop)),
-        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "it is not a command about documents"),
+        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a document command"),
     };
 
     /// <summary>Stops all watches.</summary>

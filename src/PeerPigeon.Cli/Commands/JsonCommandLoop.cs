@@ -114,7 +114,7 @@ internal sealed class JsonCommandLoop : IDisposable
         // An answer completes at once, and other members are waiting for it.
         if (tasks.Count >= limit && tasks.RemoveWhere(task => task.IsCompleted) == 0 && name != "answer")
         {
-            Refuse(id, MeshErrors.Busy, $"{limit} commands are in progress; await their replies");
+            Refuse(id, MeshErrors.Busy, $"{limit} commands are in progress; wait for their replies");
             return false;
         }
 

@@ -20,7 +20,7 @@ internal static class DemoCommand
         "Serve the first gaming peer's HTTP API, and the hub, on 127.0.0.1 at this port; 0 picks one [default: only the hub, on a free port]");
 
     private static readonly Option<string?> Npm = CliOptions.Directory(
-        "--npm", "Directory in which `npm install peerpigeon@1.1.3` was run, for the page /peer; the peers then accept WebRTC links too. Needs --http [default: direct links only]");
+        "--npm", "Directory in which `npm install peerpigeon@1.1.3` was run, for the /peer page; the peers then accept WebRTC links too. Needs --http [default: direct links only]");
 
     private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "HOCON settings that override the built-in reference.conf; see hocon/demo.conf");
@@ -34,21 +34,21 @@ internal static class DemoCommand
         [
             ("Examples", [
                 "pigeon demo", "pigeon demo --seconds 30", "pigeon demo --http 8080", "pigeon demo --http 8080 --npm .", "pigeon demo --json"]),
-            ("The story",
+            ("Scenario",
             [
-                "Three peers each join gaming, work and family, two join global. They chat, and send each other direct messages.",
-                "Every line reaches each other member of its network exactly once, and nobody else.",
+                "Three peers each join gaming, work and family, and two join global. They chat, and send each other direct messages.",
+                "Every broadcast must reach each other member of its network exactly once, and no other peer.",
                 "Then two peers leave family. The third falls back to global, chats there, and returns when they rejoin.",
                 "If a step fails, the demo reports why and exits with code 3.",
             ]),
             ("With --json",
             [
-                "Standard output, one object per line: ready of the hub (listen) and of each peer (name, networkName, http),",
-                "the events of pigeon join --json of each, with their peer, and",
+                "Standard output, one object per line: ready for the hub (listen) and for each peer (name, networkName, http),",
+                "each peer's events as in pigeon join --json, and:",
                 "step    name (join, chat, direct, fallback, return), held, claim, faults",
                 "result  held, steps",
             ]),
-            HelpWithSections.Environment("NO_COLOR  no colours"),
+            HelpWithSections.Environment("NO_COLOR  disable colours"),
             HelpWithSections.Exits,
         ];
         verb.SetAction(parsed => DemoVerb.RunAsync(Read(parsed), env));
@@ -62,7 +62,7 @@ internal static class DemoCommand
             parsed.GetValue(Verbose));
         return arguments is { NpmDirectory: not null, HttpPort: null }
             ? throw new CliException(
-                ExitCodes.UsageError, "pigeon demo: --npm is for the page /peer, which --http PORT serves; give both (see pigeon demo --help)")
+                ExitCodes.UsageError, "pigeon demo: --npm requires --http PORT, which serves the /peer page (see pigeon demo --help)")
             : arguments;
     }
 }

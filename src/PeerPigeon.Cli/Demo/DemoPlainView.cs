@@ -52,7 +52,7 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
     {
         if (passed && stays)
         {
-            output.Write("the peers stay");
+            output.Write("the peers keep running");
             foreach (string hint in Hints(_hub, _served))
                 output.Write(hint);
         }
@@ -64,7 +64,7 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
     internal static IReadOnlyList<string> Hints(string hub, bool served) =>
     [
         $"join them:   {ShellCommand.Program} join {HubTextView.WebSocket(hub)} --network gaming",
-        served ? $"their page:  {hub}/" : $"with a page: {ShellCommand.Program} demo --http 8080",
+        served ? $"dashboard:   {hub}/" : $"dashboard:   {ShellCommand.Program} demo --http 8080",
     ];
 
     /// <summary>The name of a demo peer, or the short id of an external peer.</summary>

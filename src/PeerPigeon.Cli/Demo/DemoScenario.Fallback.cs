@@ -17,7 +17,7 @@ internal sealed partial class DemoScenario
         IReadOnlyList<string> faults = await UntilAsync(() => IsIn(last, NetworkName.Global), stop);
         if (faults.Count == 0)
             faults = [.. await BroadcastAsync(DemoScript.FallbackChat, stop), .. await SettleAsync(stop)];
-        return new("fallback", $"{others} left, so {last.Name} fell back to global by itself and chats there", faults);
+        return new("fallback", $"{others} left, so {last.Name} fell back to global and chatted there", faults);
     }
 
     private async Task<DemoStep> ComeHomeAsync(CancellationToken stop)
@@ -30,7 +30,7 @@ internal sealed partial class DemoScenario
         if (faults.Count == 0)
             faults = [.. await BroadcastAsync(DemoScript.ReturnChat, stop), .. await SettleAsync(stop)];
         return new(
-            "return", $"{string.Join(" and ", DemoScript.Emptied.Others)} came back, so {last.Name} came home by itself; no message leaked",
+            "return", $"{string.Join(" and ", DemoScript.Emptied.Others)} rejoined, so {last.Name} returned home; no message leaked",
             faults);
     }
 
@@ -40,6 +40,6 @@ internal sealed partial class DemoScenario
         bool linked = peer.Mesh.GetPeers().Any(other => other.NetworkName == network);
         return status.NetworkName == network && linked
             ? []
-            : [$"{peer.Name} of {peer.Home} is in {status.NetworkName}{(linked ? "" : $" and has no link in {network}")}, not in {network}; its fallback is {status.Fallback.State}"];
+            : [$"{peer.Name} of {peer.Home} is in {status.NetworkName}{(linked ? "" : $" and has no link in {network}")}, not in {network}; its fallback state is {status.Fallback.State}"];
     }
 }

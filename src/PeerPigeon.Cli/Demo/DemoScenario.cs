@@ -65,7 +65,7 @@ internal sealed partial class DemoScenario
     {
         IReadOnlyList<string> refused = await BroadcastAsync(DemoScript.Chat, stop);
         return new(
-            "chat", $"{DemoScript.Chat.Count} lines reached each other member of their network once, and nobody else",
+            "chat", $"{DemoScript.Chat.Count} broadcasts reached each member once and stayed in their network",
             [.. refused, .. await SettleAsync(stop)]);
     }
 
@@ -82,7 +82,7 @@ internal sealed partial class DemoScenario
             }
             catch (MeshException fault)
             {
-                refused.Add($"{name} could not say '{line}': {fault.Message}");
+                refused.Add($"{name} could not broadcast '{line}': {fault.Message}");
             }
 
             await Task.Delay(_pace.Pause, _time, stop);
@@ -102,18 +102,18 @@ internal sealed partial class DemoScenario
                 SentDirectMessage sent = await from.Mesh.SendDirectMessageAsync(to.Mesh.PeerId, new JValue(text), null, stop);
                 _checker.RecordSent(from, [to], text, sent.MessageId, direct: true);
                 if (!sent.Acknowledged)
-                    refused.Add($"{toName} did not confirm '{text}' from {fromName}");
+                    refused.Add($"{toName} did not acknowledge '{text}' from {fromName}");
             }
             catch (MeshException fault)
             {
-                refused.Add($"{fromName} could not tell {toName} '{text}': {fault.Message}");
+                refused.Add($"{fromName} could not send '{text}' to {toName}: {fault.Message}");
             }
 
             await Task.Delay(_pace.Pause, _time, stop);
         }
 
         return new(
-            "direct", $"{DemoScript.DirectMessages.Count} direct messages arrived and were confirmed, and nobody else received them",
+            "direct", $"{DemoScript.DirectMessages.Count} direct messages reached only their recipients and were acknowledged",
             [.. refused, .. await SettleAsync(stop)]);
     }
 

@@ -84,10 +84,10 @@ internal sealed class DemoTableView : IDemoView
     private Rows Render()
     {
         Table table = new Table().Border(TableBorder.None);
-        foreach (string name in (string[])["network", "peer", "id", "in", "links", "heard", "last"])
+        foreach (string name in (string[])["network", "peer", "id", "in", "links", "msgs", "last"])
         {
             TableColumn column = new TableColumn($"[grey]{name}[/]").NoWrap().Padding(0, 0, 2, 0);
-            table.AddColumn(name is "links" or "heard" ? column.RightAligned() : column);
+            table.AddColumn(name is "links" or "msgs" ? column.RightAligned() : column);
         }
 
         var network = "";

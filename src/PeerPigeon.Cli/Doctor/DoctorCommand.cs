@@ -16,7 +16,7 @@ internal static class DoctorCommand
 {
     private static readonly Argument<Uri?> Hub = new("HUB-URL")
     {
-        Description = "A hub to try, for example ws://127.0.0.1:3000",
+        Description = "Hub to test, for example ws://127.0.0.1:3000",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = result =>
         {
@@ -50,9 +50,9 @@ internal static class DoctorCommand
                 "pigeon doctor wss://hub.example.org --state ~/.pigeon/work",
                 "pigeon doctor ws://127.0.0.1:3000 --ice-server stun:stun.example.org --udp 0.0.0.0:4000 --json",
             ]),
-            ("Looks at",
+            ("Checks",
             [
-                "openssl, udp   which DTLS encrypts webrtc links, and their socket",
+                "openssl, udp   the DTLS implementation and the UDP socket for webrtc links",
                 "ipv6           whether this machine has a public IPv6 address",
                 "http           the port of the HTTP API, with --http",
                 "state, disk    the state directory, with --state",
@@ -60,9 +60,9 @@ internal static class DoctorCommand
                 $"node           whether a running peer answers, and who can read its messages, with --node or {NodeUrl.Variable}",
                 "hub, session   whether a hub answers, and how fast, with HUB-URL",
                 "clock          whether this clock and the hub's agree",
-                "ice            STUN and TURN servers, of --ice-server and --ice-server-file, and those that the hub names",
-                "udp, nat       whether UDP gets out, and the type of the NAT, with HUB-URL",
-                "relay          whether the hub's relay carries a packet, with HUB-URL",
+                "ice            the STUN and TURN servers from --ice-server, --ice-server-file and the hub",
+                "udp, nat       whether outgoing UDP works, and the type of the NAT, with HUB-URL",
+                "relay          whether the hub's relay works, with HUB-URL",
                 "reach          whether peers on other networks could connect, with HUB-URL",
             ]),
             ("With --json", [
@@ -92,7 +92,7 @@ internal static class DoctorCommand
             if (json)
                 env.Out.Write(EventLine.Of(env.Time, "result", peer: null, ("errors", errors), ("warnings", warnings)) + "\n");
             else
-                env.Out.Write(errors + warnings == 0 ? "all is well\n" : $"{Counted.Of(errors, "error")}, {Counted.Of(warnings, "warning")}\n");
+                env.Out.Write(errors + warnings == 0 ? "no problems found\n" : $"{Counted.Of(errors, "error")}, {Counted.Of(warnings, "warning")}\n");
             return signals.ExitCode ?? (errors > 0 ? ExitCodes.CheckFailed : ExitCodes.Success);
         }
         catch (OperationCanceledException) when (signals.ExitCode is not null)

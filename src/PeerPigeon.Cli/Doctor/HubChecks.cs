@@ -42,7 +42,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         {
             return [
                 Finding.Warning(
-                    "hub", Printable.Of(refused.Message), "check the address; a hub of 1.1.3 serves it too, a proxy may not let it through")];
+                    "hub", Printable.Of(refused.Message), "check the URL, and that any proxy in front of the hub forwards /health")];
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
             JObject reported = JObject.Parse(body);
             return answer.IsSuccessStatusCode
                 ? Finding.Ok("hub", $"{url}: {Printable.Brief($"{reported["status"]}")}, {Counted.Of(Number(reported["connections"]), "session")}, {Counted.Of(Number(reported["networks"]), "network")}")
-                : Finding.Warning("hub", $"{url} answers {(int)answer.StatusCode}{Printable.Of(HttpFault.Hint(answer))}", "look at the hub's log");
+                : Finding.Warning("hub", $"{url} answers {(int)answer.StatusCode}{Printable.Of(HttpFault.Hint(answer))}", "check the hub's log");
         }
         catch (Newtonsoft.Json.JsonException)
         {
@@ -90,7 +90,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         TimeSpan skew = theirs - (before + ((after - before) / 2));
         string text = $"this clock and the hub's differ by {Math.Abs(skew.TotalSeconds):0.0} s";
         return skew.Duration() >= ErrorSkew ? Finding.Error(
-            "clock", $"{text}; records of peers more than {ErrorSkew.TotalMinutes:0} min ahead are refused",
+            "clock", $"{text}; records from peers more than {ErrorSkew.TotalMinutes:0} min ahead are refused",
             SetClock)
             : skew.Duration() >= WarningSkew ? Finding.Warning("clock", text, SetClock)
             : Finding.Ok("clock", text);
@@ -113,8 +113,8 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
             connection.Close("Client disconnect");
             string text = $"{HubAddress.Redact(hub)} opens a session in {took.TotalMilliseconds:0} ms";
             return first is null ? Finding.Error(
-                "session", $"{HubAddress.Redact(hub)} accepts the connection and closes it without a response", "check that this is a hub, and its log")
-                : took > SlowHub ? Finding.Warning("session", text, "choose a hub that is nearer")
+                "session", $"{HubAddress.Redact(hub)} accepts the connection and closes it without a response", "check that this is a hub's URL, and read the hub's log")
+                : took > SlowHub ? Finding.Warning("session", text, "choose a hub with lower latency")
                 : Finding.Ok("session", text);
         }
         catch (Exception refused) when (refused is SignalingException or TimeoutException)
@@ -130,9 +130,9 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         HttpStatusCode.Unauthorized when token is null => "get the hub's token from its operator, and give it with --hub-token-file FILE",
         HttpStatusCode.Unauthorized => "ask the hub's operator for the current token, and put it into the last line of --hub-token-file",
         HttpStatusCode.Forbidden => "ask the operator of the hub, or of a proxy in front of it, for access; give a token with --hub-token-file FILE",
-        HttpStatusCode.TooManyRequests => "try again later, or have the hub's operator raise the limit that the refusal names",
-        HttpStatusCode.ServiceUnavailable => "try again later; if it lasts, have the hub's operator look at the logs of hub and proxy",
-        _ => "start the hub (pigeon hub), check its address, and that proxies let WebSockets through",
+        HttpStatusCode.TooManyRequests => "try again later, or have the hub's operator raise the limit that the error names",
+        HttpStatusCode.ServiceUnavailable => "try again later; if the error persists, ask the hub's operator to check the hub and proxy logs",
+        _ => "check that the hub is running (pigeon hub), that the URL is correct, and that proxies forward WebSockets",
     };
 
     private async Task<HubTraversalInfo> AskOfferAsync(

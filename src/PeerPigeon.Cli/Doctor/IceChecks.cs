@@ -26,8 +26,8 @@ internal static class IceChecks
             connection.Offer("doctor");
             string found = await gathering.Found.WaitAsync(Timeout, time, stop);
             return found.Length > 0
-                ? Finding.Ok("ice", server.IsTurn ? $"{server} allocated a relay at {found}" : $"{server} sees us as {found}")
-                : Finding.Error("ice", Printable.Of(gathering.Trouble ?? $"{server} gave no address"), Remedy(server, isFromHub));
+                ? Finding.Ok("ice", server.IsTurn ? $"{server} allocated a relay at {found}" : $"{server} sees this machine as {found}")
+                : Finding.Error("ice", Printable.Of(gathering.Trouble ?? $"{server} returned no address"), Remedy(server, isFromHub));
         }
         catch (TimeoutException)
         {
@@ -37,13 +37,13 @@ internal static class IceChecks
         }
         catch (IOException refused)
         {
-            return Finding.Error("ice", $"{server} cannot be asked: {Printable.Of(refused.Message)}", "see the udp check");
+            return Finding.Error("ice", $"{server} cannot be tested: {Printable.Of(refused.Message)}", "see the udp check");
         }
     }
 
     private static string Remedy(RtcIceServer server, bool isFromHub) =>
         !server.IsTurn ? "check its address, and that the firewall allows UDP in both directions"
-        : isFromHub ? $"if it refuses the credentials, {PathDiagnosis.HubCredentials}; otherwise its address, and that its ports are open"
+        : isFromHub ? $"if it refuses the credentials, {PathDiagnosis.HubCredentials}; otherwise check its address, and that its ports are open"
         : "check its address, user and password, and that its port and its range of relay ports are open";
 
     private static PeerId One(byte digit) => PeerId.FromBytes(Enumerable.Repeat(digit, 20).ToArray());

@@ -19,9 +19,9 @@ internal static class MachineChecks
     {
         Finding dtls = Finding.Ok(
             "openssl",
-            DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.OpenSsl ? $"OpenSSL {OpenSslLibraries.Version} carries webrtc links"
-            : Platform.IsPortableForced ? $"the managed DTLS carries webrtc links, because {Platform.PortableVariable} is set"
-            : "the managed DTLS carries webrtc links; OpenSSL 3 was not found and is not needed");
+            DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.OpenSsl ? $"webrtc links use OpenSSL {OpenSslLibraries.Version}"
+            : Platform.IsPortableForced ? $"webrtc links use the managed DTLS implementation, because {Platform.PortableVariable} is set"
+            : "webrtc links use the managed DTLS implementation; OpenSSL 3 was not found and is not needed");
         try
         {
             await using RtcStack stack = new(new() { Bind = udp.Address, Port = udp.Port });
@@ -58,11 +58,11 @@ internal static class MachineChecks
         {
             using TcpListener listener = new(address);
             listener.Start();
-            return Finding.Ok(check, $"TCP {address} can be listened on");
+            return Finding.Ok(check, $"TCP {address} can be bound");
         }
         catch (SocketException refused)
         {
-            return Finding.Error(check, $"TCP {address} cannot be listened on: {refused.Message}", "stop the program that uses the port, or choose another port");
+            return Finding.Error(check, $"TCP {address} cannot be bound: {refused.Message}", "stop the program that uses the port, or choose another port");
         }
     }
 
@@ -71,7 +71,7 @@ internal static class MachineChecks
     {
         Finding port = Tcp("http", address);
         return port.Severity == Severity.Ok
-            ? port with { Remedy = "if a proxy or a tunnel leads there, give the API a token with --http-token-file: forwarded requests look like local ones" }
+            ? port with { Remedy = "if a proxy or a tunnel forwards to this port, set a token with --http-token-file: forwarded requests look like local ones" }
             : port;
     }
 
@@ -107,7 +107,7 @@ internal static class MachineChecks
             free < LeastFree ? Finding.Error(
                 "disk", $"{room}; at least {LeastFree >> 20} MiB are needed", "free space there, or lower peerpigeon.dht.store.file-bytes")
                 : free < EnoughFree ? Finding.Warning(
-                    "disk", $"{room}; the file of records alone may grow to 1 GiB", "free space there, or lower peerpigeon.dht.store.file-bytes")
+                    "disk", $"{room}; the record database can grow to 1 GiB", "free space there, or lower peerpigeon.dht.store.file-bytes")
                 : Finding.Ok("disk", room),
         ];
     }
@@ -115,9 +115,9 @@ internal static class MachineChecks
     /// <summary>How many files and sockets the process may have open.</summary>
     public static Finding? Files() => OpenFileLimit.OfProcess is not { } files ? null
         : files < EnoughFiles ? Finding.Warning(
-            "files", $"{files} files and sockets may be open; a hub needs one for each session",
-            $"raise it: ulimit -n {EnoughFiles}, or LimitNOFILE= in the service")
-        : Finding.Ok("files", $"{files} files and sockets may be open");
+            "files", $"the open file limit is {files}; a hub needs one file for each session",
+            $"raise it: ulimit -n {EnoughFiles}, or LimitNOFILE= in the systemd unit")
+        : Finding.Ok("files", $"the open file limit is {files}");
 
     // 2000::/3
     private static bool IsGlobalIPv6(IPAddress address) =>

@@ -27,7 +27,7 @@ internal static class NodeChecks
         }
         catch (CliException refused)
         {
-            return Finding.Error(Check, refused.Message.Replace("pigeon doctor: ", "", StringComparison.Ordinal), "start the peer with --http, or name another with --node");
+            return Finding.Error(Check, refused.Message.Replace("pigeon doctor: ", "", StringComparison.Ordinal), "start the peer with --http, or select another peer with --node");
         }
     }
 }

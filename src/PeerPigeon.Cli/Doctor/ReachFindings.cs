@@ -3,7 +3,7 @@ namespace PeerPigeon.Cli.Doctor;
 /// <summary>Turns the results of the NAT and relay tests into findings about reachability from other networks.</summary>
 internal static class ReachFindings
 {
-    private const string GetRelay = "use a hub that relays (pigeon hub without --no-relay), or name a TURN server with --ice-server";
+    private const string GetRelay = "use a hub that relays (pigeon hub without --no-relay), or add a TURN server with --ice-server";
     private const string FixRelay = "the relay or TURN server above failed its check; follow the remedy there";
 
     /// <summary>Whether UDP gets out, and through which type of NAT.</summary>
@@ -13,7 +13,7 @@ internal static class ReachFindings
         [
             Finding.Warning(
                 "nat", "no STUN server is available, so UDP and the NAT type are untested, and fewer links will be direct",
-                "have the hub answer STUN on a public address (pigeon hub --stun-listen [::]:3478), or name a server with --ice-server"),
+                "have the hub answer STUN on a public address (pigeon hub --stun-listen [::]:3478), or add a server with --ice-server"),
         ],
         NatType.UdpBlocked =>
         [
@@ -49,7 +49,7 @@ internal static class ReachFindings
     {
         NatType.None => "no NAT",
         NatType.EndpointIndependent => "a NAT with one public port for all destinations (endpoint-independent mapping), which allows direct links",
-        NatType.Symmetric => "a symmetric NAT, with another public port for each destination, which prevents most direct links",
-        _ => "a NAT of unknown type: only one STUN port answers; name a second server with --ice-server to compare",
+        NatType.Symmetric => "a symmetric NAT, with a different public port for each destination, which prevents most direct links",
+        _ => "a NAT of unknown type: only one STUN port answers; add a second server with --ice-server to compare",
     };
 }

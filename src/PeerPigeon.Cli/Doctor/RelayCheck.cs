@@ -12,7 +12,7 @@ internal static class RelayCheck
 {
     private const string Check = "relay";
     private const string CheckAccess =
-        "check that proxies pass WebSockets with their query; if the hub admits clients to some networks only, name yours with --network";
+        "check that proxies forward WebSockets with their query string; if the hub admits clients to some networks only, specify yours with --network";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(12), Poll = TimeSpan.FromMilliseconds(20);
 

@@ -23,7 +23,7 @@ internal static class ListenFault
             SocketError.AccessDenied => ("this user is not permitted to bind the port", $"choose a port of 1024 or higher with {option}"),
             SocketError.AddressFamilyNotSupported => ("this machine does not support the address family", $"choose an IPv4 address such as 127.0.0.1 with {option}"),
             _ when fault is InvalidOperationException && where.Contains("https:", StringComparison.Ordinal) =>
-                (fault.Message.Split('\n')[0].TrimEnd('.', '\r'), "name a certificate (Kestrel__Certificates__Default__Path in the environment), or listen on http:// behind a proxy"),
+                (fault.Message.Split('\n')[0].TrimEnd('.', '\r'), "configure a certificate (Kestrel__Certificates__Default__Path in the environment), or listen on http:// behind a proxy"),
             _ => (fault.Message.TrimEnd('.'), $"choose another address with {option}, or port 0 for a free one"),
         };
         return new(ExitCodes.Failed, Printable.Of($"pigeon {verb}: cannot listen on {where}: {why}; {remedy}"), fault);

@@ -40,7 +40,7 @@ internal static class HubClusterArguments
         "Number of discovered processes required to form the cluster: more than half of all [default: 2]");
 
     private static readonly Option<FileInfo?> Certificate = CliOptions.File(
-        "--cluster-certificate", "PEM with the certificate of this process and its key, for TLS between the processes; reloaded when it changes");
+        "--cluster-certificate", "PEM file with this process's certificate and private key, for TLS between the processes; reloaded when it changes");
 
     private static readonly Option<FileInfo?> Authority = CliOptions.File(
         "--cluster-ca", "PEM file with one or more certificate authorities that the cluster trusts; reloaded when it changes");

@@ -24,11 +24,11 @@ internal sealed class HubTextView(IReadOnlyList<string> urls, HubGate hub, bool 
     public void Closed(DateTimeOffset at, PeerId peer, NetworkName? network, string reason) =>
         Write(at, $"- {peer.ToShortString()}  {Name(network)}  {Printable.Of(reason)}");
 
-    public void Rejected(DateTimeOffset at, string reason, PeerId? peer) => Write(at, $"! {peer?.ToShortString() ?? "somebody"}  refused: {reason}");
+    public void Rejected(DateTimeOffset at, string reason, PeerId? peer) => Write(at, $"! {peer?.ToShortString() ?? "unknown"}  refused: {reason}");
 
     public void Banned(DateTimeOffset at, HubBan ban) => Write(
         at,
-        $"x {ban.PeerId?.ToShortString() ?? "everybody"}{(ban.Address is null ? "" : $"  at {Printable.Of(ban.Address)}")}  banned until {Time(ban.Until)}");
+        $"x {ban.PeerId?.ToShortString() ?? "all ids"}{(ban.Address is null ? "" : $"  at {Printable.Of(ban.Address)}")}  banned until {Time(ban.Until)}");
 
     public void Process(DateTimeOffset at, string address, string state) => Write(at, $"= {address}  {state}");
 

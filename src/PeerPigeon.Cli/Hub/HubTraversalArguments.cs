@@ -34,7 +34,7 @@ internal static class HubTraversalArguments
     };
 
     private static readonly Option<FileInfo?> TurnSecret = CliOptions.File(
-        "--turn-secret-file", "File with coturn's static-auth-secret, from which short-lived credentials for those TURN servers are made");
+        "--turn-secret-file", "File with coturn's static-auth-secret, used to generate short-lived credentials for the TURN servers of --ice-server");
 
     private static readonly Option<bool> TurnAnonymous = new("--turn-anonymous")
     {

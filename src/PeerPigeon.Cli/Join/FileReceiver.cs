@@ -132,7 +132,7 @@ internal sealed partial class FileReceiver : IDisposable
         if (isKept)
             stream.Confirm();
         else
-            stream.Abort($"it cannot keep the file: it could not write it to its disk, or the file exceeds {MaxFileBytes >> 30} GiB");
+            stream.Abort($"the receiver could not write the file to disk, or the file exceeds {MaxFileBytes >> 30} GiB");
     }
 
     // Abort an earlier stream that has stalled because its sender restarted. One that still progresses is another file of the same name and size.
@@ -145,7 +145,7 @@ internal sealed partial class FileReceiver : IDisposable
             if (earlier.Stream.BytesReceived == before && before < earlier.Stream.TotalSize)
             {
                 earlier.File.IsSuperseded = true;
-                earlier.Stream.Abort("the sender has begun it again");
+                earlier.Stream.Abort("the sender restarted the transfer");
                 await earlier.Done;
             }
         }

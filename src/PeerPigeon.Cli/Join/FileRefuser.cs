@@ -5,7 +5,7 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>Refuses incoming files when <c>--save</c> is not given, and notifies both the sender and the local user.</summary>
 internal sealed class FileRefuser : IDisposable
 {
-    /// <summary>The abort reason that the sender receives.</summary>
+    /// <summary>The abort reason that the sender receives. Released senders match this text, so it must not change.</summary>
     public const string Reason = "it saves no files; pigeon join --save DIR does";
 
     private readonly IPeerPigeonMesh _mesh;
@@ -22,6 +22,6 @@ internal sealed class FileRefuser : IDisposable
     private void OnStream(object? sender, MeshStream stream)
     {
         stream.Abort(Reason);
-        _show($"! {FileReceiver.SafeName(stream.FileName, stream.Id)} from {stream.From.ToShortString()} is refused: start with --save DIR to keep files");
+        _show($"! {FileReceiver.SafeName(stream.FileName, stream.Id)} from {stream.From.ToShortString()} was refused: start with --save DIR to accept files");
     }
 }

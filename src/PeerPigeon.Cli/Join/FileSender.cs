@@ -46,7 +46,7 @@ internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfe
             catch (MeshException refused)
             {
                 throw new MeshException(refused.Code, refused.Message.Contains(FileRefuser.Reason, StringComparison.Ordinal)
-                    ? $"{to.ToShortString()} does not take {name}: {FileRefuser.Reason}"
+                    ? $"{to.ToShortString()} refused {name}: it must be started with --save DIR to accept files"
                     : $"{name} was not sent: {refused.Message}");
             }
         }

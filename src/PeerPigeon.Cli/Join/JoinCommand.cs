@@ -33,14 +33,14 @@ internal static class JoinCommand
 
     private static readonly Option<string?> Link = new("--link")
     {
-        Description = "Kind of link to offer: webrtc, also with JavaScript peers, or direct, where one peer can call the other (see --direct-listen) [default: webrtc]",
+        Description = "Link type to offer: webrtc also works with JavaScript peers; direct needs one peer to accept TCP connections (see --direct-listen) [default: webrtc]",
         HelpName = "webrtc|direct",
         CompletionSources = { WebRtcLinkTransport.KindName, DirectLinkTransport.KindName },
         CustomParser = result =>
         {
             string kind = result.Tokens[^1].Value;
             if (kind is not (WebRtcLinkTransport.KindName or DirectLinkTransport.KindName))
-                result.AddError($"--link '{CliOptions.Shown(kind)}' is not a kind of link; use webrtc or direct");
+                result.AddError($"--link '{CliOptions.Shown(kind)}' is not a link type; use webrtc or direct");
             return kind;
         },
     };
@@ -68,7 +68,7 @@ internal static class JoinCommand
     private static readonly Option<FileInfo?> IceServerFile = CliOptions.IceServerFile();
 
     private static readonly Option<IPEndPoint?> Http = HttpAddress.Option(
-        "Serve the peer's dashboard and HTTP API at this port of 127.0.0.1, 0 picks one; or at IP:PORT, which needs --http-token-file");
+        "Serve the dashboard and HTTP API on this port of 127.0.0.1 (0 picks one), or on IP:PORT; a non-loopback address requires --http-token-file");
     private static readonly Option<FileInfo?> HttpToken = HttpAddress.TokenOption("callers of the HTTP API");
     private static readonly Option<bool> Newcomers = new("--newcomers")
     {
@@ -77,7 +77,7 @@ internal static class JoinCommand
 
     private static readonly Option<FileInfo?> NewcomerToken = HttpAddress.NewcomerTokenOption();
     private static readonly Option<string?> Npm = CliOptions.Directory(
-        "--npm", "Directory in which `npm install peerpigeon@1.1.3` was run, for the page /peer [default: the current one]");
+        "--npm", "Directory in which `npm install peerpigeon@1.1.3` was run, for the /peer page [default: the current directory]");
     private static readonly Option<string?> State = CliOptions.Directory(
         "--state", "Directory that keeps the peer's key, id, preferences and data across restarts");
 
@@ -226,7 +226,7 @@ internal static class JoinCommand
         [
             "Standard output, one object per line, each with event, timestamp (ms since 1970) and peer (this one's id):",
             "ready              http: the API's URL, or null",
-            "status             status: the answer of GET /api/status",
+            "status             status: the response of GET /api/status",
             "network            networkName, originalNetworkName, fallbackMode, message",
             "peer-connected     peerId, networkName, link; peer-disconnected has a reason too",
             "member-joined      peerId, networkName, name, tags, verified; member-left without the last two",
@@ -234,14 +234,21 @@ internal static class JoinCommand
             "                   fromName if the sender has a name, and bridged if a bridge forwarded it;",
             "                   after subscribe also topic and missed (messages skipped before this one)",
             "request            requestId, topic, from, fromName, content, networkName, timeLeftMs: after serve; reply with answer",
-            "receipt            messageId, ok, error: when a message of enqueue was handled, was rejected or has expired",
+            "receipt            messageId, ok, error: when an enqueued message was handled, was rejected or has expired",
             "messages-missed    origin, networkName, count",
             "binary, stream     from, size, sha256; streams have additional fields",
             "dht-changed        key, found: after dhtSubscribe",
             "document-changed   name, document (null: deleted, or not readable), isDeleted: after storeWatch",
             "error              code, message",
-            "reply              id, ok, result or error: of each command",
+            "reply              id, ok, result or error: one for each command",
             $"Standard input: {{\"id\":1,\"cmd\":NAME,…}}; NAME is one of {string.Join(", ", JsonCommandLoop.Names)}.",
+            "send               content",
+            "dm, binary         to, and content for dm or base64 for binary",
+            "connect            url (optional)",
+            "network            name",
+            "fallback           allow: true or false",
+            "dhtPut             key, value; dhtGet, dhtDelete and dhtSubscribe need only key",
+            "docs/cli.md lists the fields of the commands for topics, documents and streams.",
             $"A line holds at most {JsonCommandLoop.MaxLineBytes} bytes; {JsonCommandLoop.MaxRunning} commands may be in progress at once.",
             $"In addition, {JsonCommandLoop.MaxAsking} ask commands may wait for their replies.",
             "The peer keeps running after standard input ends, until quit, SIGINT or SIGTERM.",
@@ -251,10 +258,10 @@ internal static class JoinCommand
         [
             "Stores the key, the ids used, recent networks and hubs, and the last /fallback choice;",
             "that choice applies at the next start unless --no-fallback is given.",
-            "One peer at a time: a second one on the same directory ends with exit code 1.",
+            "Only one peer can use the directory at a time; a second one exits with code 1.",
             "A damaged preferences.json is set aside with a warning; a damaged key file, peer.json, is left unchanged and prevents startup.",
         ]),
-        HelpWithSections.Environment("NO_COLOR, TERM=dumb  no colours; no prompt at all"),
+        HelpWithSections.Environment("NO_COLOR   disable colours", "TERM=dumb  disable colours and the interactive prompt"),
         ("Error codes", [.. MeshErrors.All.Select(error => $"{error.Code,-18}  {error.Meaning}")]),
         HelpWithSections.Exits,
     ];

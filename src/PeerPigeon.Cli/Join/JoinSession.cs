@@ -113,7 +113,7 @@ internal sealed class JoinSession
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
         if (_env.InIsTerminal)
             output.Write(
-                $"a line you type goes to everybody in the network; /help lists the commands{(prompt is null ? "" : ", Tab completes")}");
+                $"type a line to broadcast it; /help lists the commands{(prompt is null ? "" : ", Tab completes")}");
         Transfers transfers = new(_env.Time);
         Func<CancellationToken, Task<InputLine>> readAsync = prompt is null ? new LineReader(_env.In).ReadAsync : prompt.ReadAsync;
         TextCommands typed = new(_mesh, commands, output.Write, transfers, _env.Paint);
@@ -180,7 +180,7 @@ internal sealed class JoinSession
     private async Task FinishAsync(HashSet<Task> running, List<Task> files, LineWriter output, CancellationToken stopping)
     {
         if (files.Count > 0)
-            output.Write($"waiting for {files.Count} {(files.Count == 1 ? "file" : "files")} to arrive; Ctrl+C ends at once");
+            output.Write($"waiting for {files.Count} {(files.Count == 1 ? "file" : "files")} to arrive; Ctrl+C exits immediately");
         await Task.WhenAll(files).WaitAsync(stopping);
         // Keep waiting while sends still complete.
         do

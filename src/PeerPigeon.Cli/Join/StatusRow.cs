@@ -13,8 +13,8 @@ internal static class StatusRow
         string links = status.ConnectedCount == 1 ? "1 link" : $"{status.ConnectedCount} links";
         string hub = status.Connected ? "hub connected"
             : status.Hub.IsOwnAddress ? "waiting for others"
-            : status.IsActive ? "looking for the hub"
-            : "disconnected, /connect";
+            : status.IsActive ? "connecting to the hub"
+            : "disconnected, use /connect";
         if (!status.UnreachablePeers.IsEmpty)
             links += $", {status.UnreachablePeers.Length} unreachable";
         string self = MemberNames.Label(status.PeerId, status.Name);
@@ -34,10 +34,10 @@ internal static class StatusRow
         string why = status.Fallback.UnreachableHomePeers > 0 ? "cannot be reached" : "is empty";
         return status.Fallback.State switch
         {
-            FallbackPhase.Thin when status.AllowGlobalFallback => $"{here}, alone{(next.Length > 0 ? $"; to global in {next}" : "")}",
+            FallbackPhase.Thin when status.AllowGlobalFallback => $"{here}, alone{(next.Length > 0 ? $"; fallback in {next}" : "")}",
             FallbackPhase.Thin => $"{here}, alone",
-            FallbackPhase.Fallback => $"in {here}{Since(status, zone)}, because {home} {why}{(next.Length > 0 ? $"; looking again in {next}" : "")}",
-            FallbackPhase.Returning => $"in {here}, going home to {home}{(next.Length > 0 ? $" in {next}" : "")}",
+            FallbackPhase.Fallback => $"in {here}{Since(status, zone)}, because {home} {why}{(next.Length > 0 ? $"; next check in {next}" : "")}",
+            FallbackPhase.Returning => $"in {here}, returning to {home}{(next.Length > 0 ? $" in {next}" : "")}",
             _ => here,
         };
     }

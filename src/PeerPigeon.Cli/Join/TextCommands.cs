@@ -26,9 +26,9 @@ internal sealed class TextCommands
         ("/networks", "list the hub's networks and peer counts"),
         ("/dht put K V", "store a record: JSON or text"),
         ("/dht get K", "read a record"),
-        ("/dht delete K", "delete it"),
+        ("/dht delete K", "delete a record"),
         .. TextDocuments.Usages,
-        ("/help", "this list"),
+        ("/help", "show this list"),
         ("/quit", "finish file transfers, disconnect and exit"),
     ];
 
@@ -166,13 +166,13 @@ internal sealed class TextCommands
         {
             case "put" when text.Length > 0:
                 JObject put = await _commands.DhtPutAsync(key, JsonText.Typed(text), DhtPutOptions.Default, stop);
-                _show($"{Printable.Of(key)} kept in {Printable.Of((string)put["networkName"]!)} by {Counted.Of((long)put["owners"]!, "other member")}"
+                _show($"{Printable.Of(key)} stored in {Printable.Of((string)put["networkName"]!)} by {Counted.Of((long)put["owners"]!, "other member")}"
                     + (put["shortfall"] is { } why ? $": {Printable.Of((string)why!)}" : ""));
                 break;
             case "get" when key.Length > 0:
                 JObject? found = await _commands.DhtGetAsync(key, DhtGetOptions.Default, stop);
                 _show(found is null
-                    ? $"nothing under {Printable.Of(key)}"
+                    ? $"no record {Printable.Of(key)}"
                     : $"{Printable.Of(key)} = {Printable.Of(JsonText.Of(found["value"]!))}  (by {((string)found["publisher"]!)[..8]} in {Printable.Of((string)found["networkName"]!)})");
                 break;
             case "delete" when key.Length > 0:
@@ -203,7 +203,7 @@ internal sealed class TextCommands
         if (networks.Count == 0)
             _show("no networks yet");
         foreach (JToken network in networks)
-            _show($"{Printable.Of((string)network["name"]!),-12}  {network["peers"]} at home there, {network["active"]} in it now, {network["fallback"]} away in global");
+            _show($"{Printable.Of((string)network["name"]!),-12}  peers: {network["peers"]}, active: {network["active"]}, in fallback: {network["fallback"]}");
     }
 
     // A full id may name any peer, but a name or a prefix must match exactly one known peer.
@@ -262,16 +262,16 @@ internal sealed class TextCommands
             MeshMember member = row.Member;
             string seen = member.LastSeen is { } at ? string.Create(CultureInfo.InvariantCulture, $"  seen {at.ToLocalTime():HH:mm:ss}") : "";
             string tags = Printable.Of(string.Concat(row.Tags.Select(tag => $"  {tag}")));
-            string proof = member.Verified ? "" : "  unproven";
+            string proof = member.Verified ? "" : "  unverified";
             string agent = member.Agent is { } name ? $"  {Printable.Of(name)}" : "";
-            _show($"{Label(member.PeerId)}  {(member.IsSuspected ? "may be gone" : "here")}{proof}{agent}  {row.Path}{seen}{tags}");
+            _show($"{Label(member.PeerId)}  {(member.IsSuspected ? "may be offline" : "online")}{proof}{agent}  {row.Path}{seen}{tags}");
         }
     }
 
     private void ShowStatus()
     {
         MeshStatus status = _mesh.GetStatus();
-        string hub = status.Connected ? "connected to" : status.Hub.IsOwnAddress ? "waiting for others at" : status.IsActive ? "trying" : "disconnected from";
+        string hub = status.Connected ? "connected to" : status.Hub.IsOwnAddress ? "waiting for others at" : status.IsActive ? "connecting to" : "disconnected from";
         _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
             + $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links, peers known: {status.DiscoveredCount}");
         if (status.Tags.Count > 0)

@@ -19,9 +19,9 @@ internal sealed class TextDocuments(IMeshStorage storage, Action<string> show)
     public static IReadOnlyList<(string Usage, string Meaning)> Usages { get; } =
     [
         ("/store put N V", "write a document, private by default; put --space shared before N to share it"),
-        ("/store get N", "read it"),
+        ("/store get N", "read a document"),
         ("/store list [P]", "list documents, optionally with the prefix P"),
-        ("/store delete N", "delete it"),
+        ("/store delete N", "delete a document"),
     ];
 
     /// <summary>Runs the text that follows <c>/store</c>.</summary>
@@ -75,6 +75,6 @@ internal sealed class TextDocuments(IMeshStorage storage, Action<string> show)
         foreach (DocumentInfo document in page.Documents)
             show($"{document.Space.ToString().ToLowerInvariant(),-7}  {ProgressText.Bytes(document.Bytes),9}  {Printable.Of(document.Name)}");
         if (page.Next is not null)
-            show($"and more than these {Counted.Of(page.Documents.Length, "document")}; /store list PREFIX shows fewer");
+            show($"showing the first {Counted.Of(page.Documents.Length, "document")}; use /store list PREFIX to narrow the list");
     }
 }

@@ -59,13 +59,13 @@ internal sealed class TextView : IDisposable
         _show($"{Writer(message)}{(message.Direct ? " → you" : "")}  {Content(message.Content)}");
 
     private string Writer(MeshMessage message) => message.Bridged is { } bridged
-        ? $"{_paint.Name(bridged.Origin)} of {Printable.Of(bridged.NetworkName.Value)}, by bridge {_paint.Name(message.From, _mesh.SenderOf(message))}"
+        ? $"{_paint.Name(bridged.Origin)} in {Printable.Of(bridged.NetworkName.Value)}, via bridge {_paint.Name(message.From, _mesh.SenderOf(message))}"
         : _paint.Name(message.From, _mesh.SenderOf(message));
 
     private void OnBinary(object? sender, MeshBinary binary) => _show($"{Label(binary.From)} → you  {Counted.Of(binary.Data.Length, "byte")}");
 
     private void OnMissed(object? sender, MessagesMissed missed) =>
-        _show(_paint.Fault($"! missed {missed.Count} {(missed.Count == 1 ? "message" : "messages")} of {_mesh.LabelOf(missed.Origin)}"));
+        _show(_paint.Fault($"! missed {missed.Count} {(missed.Count == 1 ? "message" : "messages")} from {_mesh.LabelOf(missed.Origin)}"));
 
     private void OnConnected(object? sender, PeerLinked peer) => _show($"{_paint.Good("+")} {Label(peer.PeerId)}");
 

@@ -11,12 +11,12 @@ namespace PeerPigeon.Cli.Keys;
 internal static class KeyCommand
 {
     private const int DefaultHours = 24;
-    private const string Header = "# The key of a private network. Whoever has it is a member and reads everything. See `pigeon key --help`.\n";
+    private const string Header = "# The key of a private network. Anyone with this key can join and read all data. See `pigeon key --help`.\n";
 
     private static readonly Argument<string[]> Phrase = new("PHRASE") { Arity = ArgumentArity.ZeroOrMore, Hidden = true };
     private static readonly Argument<FileInfo?> KeyFile = CliOptions.FileArgument("FILE", "File with the network's key");
     private static readonly Option<int?> After = CliOptions.Number(
-        "--after", 0, 8_760, "hours", $"Hours until the new message key is used; every member needs the file by then, 0 to 8760 [default: {DefaultHours}]");
+        "--after", 0, 8_760, "hours", $"Hours until the new message key is used, 0 to 8760; every member needs the file by then [default: {DefaultHours}]");
     private static readonly Option<bool> DropOld = new("--drop-old")
     {
         Description = "Remove old message keys instead of adding a new one"
@@ -28,7 +28,7 @@ internal static class KeyCommand
         make.Sections =
         [
             ("Examples", ["(umask 077; pigeon key new > family.key)", "pigeon join ws://127.0.0.1:3000 --network family --network-key-file family.key"]),
-            ("What it is", ["The key is random. Anyone with the file can join and read everything, so give it to members only, and not through the network itself."]),
+            ("Security", ["The key is random. Anyone with the file can join and read everything, so give it to members only, and not through the network itself."]),
             HelpWithSections.Exits,
         ];
         make.SetAction(parsed => New(parsed, env));
@@ -37,12 +37,12 @@ internal static class KeyCommand
         rotate.Sections =
         [
             ("Examples", ["pigeon key rotate family.key", "pigeon key rotate family.key --drop-old"]),
-            ("How",
+            ("Procedure",
             [
                 "1. Rotate, and give the file to every member; each reads it at its next start. No messages are lost in the meantime.",
-                "2. When the new key is in use, run pigeon store reencrypt at every member, until it lists nothing as left.",
+                "2. When the new key is in use, run pigeon store reencrypt on every member, until it reports 0 left.",
                 "3. Drop the old keys, and give the file to every member again.",
-                "What is still stored under a dropped key cannot be read any more. A file has room for 8 keys.",
+                "Data that is still encrypted with a dropped key becomes unreadable. A file holds up to 8 message keys.",
                 "To exclude a member, create a new key instead: rotation does not stop holders of this key from finding the network.",
             ]),
             HelpWithSections.Exits,

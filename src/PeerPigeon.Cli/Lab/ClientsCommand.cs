@@ -9,7 +9,7 @@ namespace PeerPigeon.Cli.Lab;
 internal static class ClientsCommand
 {
     private static readonly Argument<Uri[]> Hubs = new("HUB-URL") { Arity = ArgumentArity.OneOrMore, CustomParser = Read };
-    private static readonly Option<int?> Count = CliOptions.Number("--count", 1, 100_000, "clients", "How many");
+    private static readonly Option<int?> Count = CliOptions.Number("--count", 1, 100_000, "clients", "Number of clients");
     private static readonly Option<int?> Networks = CliOptions.Number("--networks", 1, 10_000, "networks", "Number of networks to spread the clients over");
     private static readonly Option<bool> Json = new("--json");
 

@@ -25,7 +25,7 @@ internal static class NetworksCommand
                 "peers     peers with this home network",
                 "active    peers in the network now",
                 "fallback  peers that have fallen back to global",
-                "Networks whose peers asked to be unlisted do not show.",
+                "Unlisted networks are not shown.",
             ]),
             ("With --json", ["One network-listed line each: name, peers, active, fallback."]),
             HelpWithSections.Exits,

@@ -32,12 +32,12 @@ internal static class HttpAddress
     /// <param name="who">The clients that need the token, for the help text.</param>
     public static Option<FileInfo?> TokenOption(string who) => CliOptions.File(
         "--http-token-file",
-        $"File with the token, {PeerPigeonApiOptions.MinTokenLength} characters or more, that {who} on other machines must present");
+        $"File with the token that all {who} must present, at least {PeerPigeonApiOptions.MinTokenLength} characters; required for remote access");
 
     /// <summary><c>--newcomer-token-file FILE</c>.</summary>
     public static Option<FileInfo?> NewcomerTokenOption() => CliOptions.File(
         NewcomerToken,
-        $"File with a token, {PeerPigeonApiOptions.MinTokenLength} characters or more, with which peers may join the network at the port of --http; it grants no other access");
+        $"File with a token that lets peers join through the --http port, at least {PeerPigeonApiOptions.MinTokenLength} characters; it grants no other access");
 
     /// <summary>The token for newcomers.</summary>
     /// <exception cref="CliException">The token is too short, or not valid in an HTTP header.</exception>

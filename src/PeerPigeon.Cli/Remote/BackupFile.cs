@@ -125,7 +125,7 @@ internal static class BackupFile
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            throw Bad(file, $"it cannot be read twice ({Printable.Of(error.Message.TrimEnd('.'))})");
+            throw Bad(file, $"it is not a readable, seekable file ({Printable.Of(error.Message.TrimEnd('.'))})");
         }
     }
 

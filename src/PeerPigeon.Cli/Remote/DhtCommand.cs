@@ -28,9 +28,9 @@ internal static class DhtCommand
             NodeVerb.Sub(
                 "dht", "put", "Store a value under a key.", env, PutAsync, [Key, Value], [Readers],
                 ["pigeon dht put motd \"be kind\"", "pigeon dht put limits '{\"players\":8}'"],
-                ["One stored line: key, networkName, owners (other members that keep it), shortfall (why none does, if so)."]),
+                ["One stored line: key, networkName, owners (other members that store it), shortfall (the reason, if there are none)."]),
             NodeVerb.Sub(
-                "dht", "get", "Read the value under a key, from whichever member keeps it.", env, GetAsync, [Key], [],
+                "dht", "get", "Read the value of a key.", env, GetAsync, [Key], [],
                 ["pigeon dht get motd", "pigeon dht get limits --json | jq .record.value.players"],
                 ["One record line; its record field has key, value, publisher, timestamp, networkName, verified, expires (both times in ms since 1970)."],
                 (
@@ -51,7 +51,7 @@ internal static class DhtCommand
 
     private static string PathOf(ParseResult parsed) => parsed.GetValue(Key) is { Length: > 0 } key
         ? "api/dht/" + Uri.EscapeDataString(key)
-        : throw new CliException(ExitCodes.UsageError, "pigeon dht: KEY is empty; name one");
+        : throw new CliException(ExitCodes.UsageError, "pigeon dht: KEY is empty; specify a key");
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -70,7 +70,7 @@ internal static class DhtCommand
         if (parsed.GetValue(NodeUrl.Json))
             WriteJson("stored", put, env);
         else
-            env.Out.WriteLine($"kept in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
+            env.Out.WriteLine($"stored in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
     }
 
     private static async Task GetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

@@ -21,7 +21,7 @@ internal static class DirectCommand
         verb.Sections = NodeVerb.Help(
             ["pigeon dm 3fa1 \"are you there?\" --node http://127.0.0.1:8080"],
             (
-                "How it goes",
+                "Delivery",
                 [
                     "The member may be any number of hops away. A native peer must acknowledge within 10 s,",
                     "or the exit code is 1. A PeerPigeon 1.1.3 peer cannot acknowledge: the output says so, and the exit code is 0.",

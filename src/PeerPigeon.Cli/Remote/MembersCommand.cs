@@ -62,7 +62,7 @@ internal static class MembersCommand
         NodeJson.Text(member["name"]) is { Length: > 0 } name ? name : "-",
         NodeJson.Text(member["peerId"]),
         NodeJson.Text(member["path"]),
-        Age(NodeJson.Number(member["lastSeen"]), time) + (NodeJson.Flag(member["suspected"]) ? ", may be gone" : ""),
+        Age(NodeJson.Number(member["lastSeen"]), time) + (NodeJson.Flag(member["suspected"]) ? ", may be offline" : ""),
         NodeJson.Tags(member["tags"]),
     ];
 

@@ -124,7 +124,7 @@ internal sealed class NodeClient : IDisposable
                 $"pigeon {_verb}: peer id '{Printable.Input(text)}' must be {PeerId.TextLength} hexadecimal characters, or the first few of them, "
                     + "or the name of a current member; see pigeon members"),
             [] => throw Failed(
-                $"no peer that the node knows has an id that begins with '{text}'; see pigeon members, or give all {PeerId.TextLength} characters"),
+                $"no known peer has an id that begins with '{text}'; see pigeon members, or give all {PeerId.TextLength} characters"),
             _ => throw Failed($"{known.Length} peers have ids that begin with '{text}'; give more characters"),
         };
     }
@@ -203,7 +203,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
-            throw Failed($"{Node} did not answer within {Stopwatch.GetElapsedTime(start).TotalSeconds:0} s; is the peer overloaded, or something else on that port?");
+            throw Failed($"{Node} did not answer within {Stopwatch.GetElapsedTime(start).TotalSeconds:0} s; is the peer overloaded, or is another program using that port?");
         }
         catch (HttpRequestException broken) when (broken.HttpRequestError is HttpRequestError.InvalidResponse)
         {
@@ -257,7 +257,7 @@ internal sealed class NodeClient : IDisposable
         return NotAPeerApi(
             path,
             response.Headers.Location is { } elsewhere
-                ? $"{(int)response.StatusCode}, go to {Printable.Brief(elsewhere.OriginalString)},"
+                ? $"{(int)response.StatusCode} (a redirect to {Printable.Brief(elsewhere.OriginalString)})"
                 : $"{(int)response.StatusCode} and no problem document");
     }
 
@@ -272,7 +272,7 @@ internal sealed class NodeClient : IDisposable
         return at < 0 ? token : throw new CliException(
             ExitCodes.UsageError,
             $"pigeon {_verb}: {NodeUrl.TokenVariable} has "
-                + $"{(char.IsWhiteSpace(token[at]) ? "white space" : "a character that no header can carry")} at character {at + 1} of "
+                + $"{(char.IsWhiteSpace(token[at]) ? "white space" : "a control or non-ASCII character")} at character {at + 1} of "
                 + $"{token.Length}; it must contain only the token, for example {NodeUrl.TokenVariable}=$(cat token.txt)");
     }
 

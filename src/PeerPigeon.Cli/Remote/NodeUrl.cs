@@ -14,7 +14,7 @@ internal static class NodeUrl
 
     public static readonly Option<string?> Option = new("--node")
     {
-        Description = $"The HTTP API of a running peer, for example http://127.0.0.1:8080 [default: {Variable} of the environment]",
+        Description = $"The HTTP API of a running peer, for example http://127.0.0.1:8080 [default: the {Variable} environment variable]",
         HelpName = "URL",
     };
 
@@ -27,7 +27,7 @@ internal static class NodeUrl
             $"{Variable}   the node's URL, if --node is not given",
             $"{TokenVariable}  its token, if the node requires one",
             "NO_COLOR      disable colours",
-            "An answer may take 75 s; a message waits 60 s for a link.",
+            "Requests time out after 75 s, because a message can wait 60 s for a link.",
         ]);
 
     /// <exception cref="CliException">No URL is given, or it is invalid.</exception>

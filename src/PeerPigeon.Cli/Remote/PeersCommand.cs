@@ -21,6 +21,8 @@ internal static class PeersCommand
                     "peer       its id; pigeon dm accepts a unique prefix",
                     "network    the network of the link",
                     "link       webrtc or direct",
+                    "path       direct or relay",
+                    "rtt        round-trip time",
                     "direction  outgoing: this peer made the offer",
                     "in, out    bytes of frames on this link",
                     "agent      the software that the peer reports; empty for JavaScript peers",

@@ -19,7 +19,7 @@ internal static class PublishCommand
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon pub telemetry.edge-1 '{\"celsius\":21.5}' --node http://127.0.0.1:8080", "uptime | pigeon pub load.edge-1 -"],
-            ("Delivery", ["The current subscribers in the home network receive the message, which may have up to 1 MiB."]),
+            ("Delivery", ["The current subscribers in the home network receive the message, whose size limit is 1 MiB including the topic."]),
             ("With --json", ["One published line: topic."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("pub", parsed, env, async node =>
         {

@@ -16,7 +16,7 @@ internal static class SendCommand
         verb.Sections = NodeVerb.Help(
             ["pigeon send \"good morning\" --node http://127.0.0.1:8080"],
             (
-                "How it goes",
+                "Delivery",
                 [
                     "The command completes when a link accepts the message. Without a link it waits up to outbox.age (60 s),",
                     "and then fails with outbox_expired and exit code 1.",

@@ -45,7 +45,7 @@ internal static class StatusCommand
     {
         JToken fallback = status["fallback"]!, hub = status["hub"] as JObject ?? [];
         string state = NodeJson.Text(fallback["state"]), home = NodeJson.Text(status["originalNetworkName"]);
-        string others = NodeJson.Number(fallback["homePeers"]) is { } count ? $", others at home in {home}: {count}" : "";
+        string others = NodeJson.Number(fallback["homePeers"]) is { } count ? $", other peers in {home}: {count}" : "";
         bool connected = NodeJson.Flag(status["connected"]), allowed = NodeJson.Flag(status["allowGlobalFallback"]);
         if (NodeJson.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
             others += $", and {unreachable} that cannot be reached";
@@ -57,7 +57,7 @@ internal static class StatusCommand
             ("peer", NodeJson.Text(status["peerId"])),
             .. NodeJson.Text(status["name"]) is { Length: > 0 } own ? [("name", own)] : Array.Empty<(string, string)>(),
             .. NodeJson.Tags(status["tags"]) is { Length: > 0 } tags ? [("tags", tags)] : Array.Empty<(string, string)>(),
-            ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", away from {home}" : "")),
+            ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", in fallback from {home}" : "")),
             .. status["privacy"] is { } privacy ? [("privacy", NodeJson.Text(privacy))] : Array.Empty<(string, string)>(),
             ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeJson.Number(fallback["nextCheck"]), env.Time.GetUtcNow())}"),
             ("links", string.Create(

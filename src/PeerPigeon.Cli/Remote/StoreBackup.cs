@@ -183,7 +183,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         foreach (JToken reader in item["readers"] as JArray ?? [])
         {
             string path = $"api/storage/{Escaped(item["name"])}?grant={Escaped(reader.ToString())}";
-            Note($"a reader of {item["name"]}, which is imported", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
+            Note($"a read grant for {item["name"]}", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
         }
     }
 }

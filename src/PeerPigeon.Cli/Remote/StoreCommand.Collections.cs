@@ -10,7 +10,7 @@ namespace PeerPigeon.Cli.Remote;
 internal static partial class StoreCommand
 {
     private static readonly Argument<string> Collection = new("NAME") { Description = "Collection name; pigeon store usage lists them" };
-    private static readonly Argument<string> Field = new("FIELD") { Description = "The field" };
+    private static readonly Argument<string> Field = new("FIELD") { Description = "Field name" };
 
     private static readonly Argument<string?> OnlyField = new("FIELD")
     {
@@ -28,11 +28,11 @@ internal static partial class StoreCommand
         yield return CollectionVerb(
             "map", "stock", "Read and change a shared map.", env,
             Change("map", "put", "Write a field.", "stock apple 3", HttpMethod.Put, [Field, ValueInput.Text], withValue, "written", "written"),
-            Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "was not there"));
+            Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "not present"));
         yield return CollectionVerb(
             "set", "fruit", "Read and change a shared set.", env,
-            Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "added", "was there already"),
-            Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "was not there"));
+            Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "added", "already present"),
+            Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "not present"));
         yield return CollectionVerb(
             "counter", "visits", "Read and change a shared counter.", env,
             NodeVerb.Sub(
@@ -60,7 +60,7 @@ internal static partial class StoreCommand
         Verb verb = new(kind, description)
         {
             NodeVerb.Sub(
-                parent, "get", "Read it.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
+                parent, "get", $"Print the {kind}.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
                 kind == "map" ? [Collection, OnlyField] : [Collection], [], [$"pigeon {parent} get {example}"],
                 [$"One {kind} line: name, value{(kind == "map" ? "; with FIELD also conflicts" : "")}."]),
         };

@@ -37,7 +37,7 @@ internal static partial class StoreCommand
         else
             ValueInput.Write(value, env);
         if (!parsed.GetValue(NodeUrl.Json) && document["conflicts"] is JArray conflicts)
-            env.Error.WriteLine($"pigeon store get: it won over {Counted.Of(conflicts.Count, "concurrent write")}, which --json shows");
+            env.Error.WriteLine($"pigeon store get: this value was chosen over {Counted.Of(conflicts.Count, "concurrent write")}; use --json to see the conflicts");
     }
 
     private static async Task DeleteAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -115,7 +115,7 @@ internal static partial class StoreCommand
         {
             // The owner stays a reader, whatever is revoked.
             bool reads = (document["readers"] as JArray ?? []).Any(id => NodeJson.Raw(id) == reader);
-            env.Out.WriteLine($"{NodeJson.Text(document["name"])}: {reader} can read it{(reads ? "" : " no more")}");
+            env.Out.WriteLine($"{NodeJson.Text(document["name"])}: {reader} can {(reads ? "" : "no longer ")}read it");
         }
     }
 
@@ -124,9 +124,9 @@ internal static partial class StoreCommand
 
     private static string PathOf(string path, string name, params (string Name, string? Value)[] query) => name switch
     {
-        "" => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME is empty; name a document"),
+        "" => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME is empty; specify a name"),
         // URL parsers treat these as path segments, however they are encoded.
-        "." or ".." => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME cannot be . or .. alone; choose another, or put @OWNER/ before it"),
+        "." or ".." => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME cannot be . or ..; choose another, or put @OWNER/ before it"),
         _ => $"{path}/{Uri.EscapeDataString(name)}{Query(query)}",
     };
 
@@ -134,7 +134,7 @@ internal static partial class StoreCommand
 
     private static (string, string?) CopiesOf(ParseResult parsed) => ("copies", NumberOf(parsed, Copies));
 
-    private static string Unreadable(long count) => $"not listed: {Counted.Of(count, "document")} under a network key that this peer lacks";
+    private static string Unreadable(long count) => $"not listed: {Counted.Of(count, "document")} encrypted with a network key that this peer lacks";
 
     private static string Query(params IEnumerable<(string Name, string? Value)> given) =>
         "?" + string.Join('&', given.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));

@@ -18,7 +18,7 @@ internal static partial class StoreCommand
     private static IEnumerable<Verb> UpkeepVerbs(CliEnvironment env) =>
     [
         NodeVerb.Sub(
-            "store", "usage", "Show what fills the store, the largest first, and whether the peer has caught up.", env, UsageAsync, [], [],
+            "store", "usage", "Show storage use by owner and collection, and whether the peer has caught up.", env, UsageAsync, [], [],
             ["pigeon store usage"],
             ["One store-usage line: networkName, catchUp, pending, entries, maxEntries, bytes, maxBytes, blocked, and shares with kind, name, owner."]),
         NodeVerb.Sub(
@@ -32,20 +32,20 @@ internal static partial class StoreCommand
         NodeVerb.Sub(
             "store", "reencrypt", "Re-encrypt everything this peer can write with the newest network key, and list what remains.", env,
             ReencryptAsync, [], [], ["pigeon store reencrypt"], ["One reencrypted line: rewritten, and left with kind, name, writer."],
-            ("What is left", ["Also run it on each peer that owns documents or has added to a counter. While anything is left, the exit code is 1."])),
+            ("Remaining entries", ["Also run it on each peer that owns documents or has added to a counter. While anything is left, the exit code is 1."])),
         NodeVerb.Sub(
             "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", env,
             ExportAsync, [ExportFile], [], ["pigeon store export backup.jsonl"],
-            ["One skipped line for each that is left out (name, reason), then one exported line: count, skipped."],
-            ("The file", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
+            ["One skipped line for each omitted item (name, reason), then one exported line: count, skipped."],
+            ("File format", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
         NodeVerb.Sub(
             "store", "import", "Import a file from pigeon store export into this network.", env, ImportAsync, [ImportFile], [],
             ["pigeon store import backup.jsonl"],
-            ["One skipped line for each that was refused (name, reason), then one imported line: count, skipped."],
+            ["One skipped line for each refused or expired item (name, reason), then one imported line: count, skipped."],
             (
-                "What is there",
+                "Existing data",
                 [
-                    "Documents and fields of the same name are replaced, and counters are set to the file's number; nothing is deleted.",
+                    "Documents and fields of the same name are replaced, and counters are set to the file's values; nothing is deleted.",
                     "This peer becomes the owner of the exporter's documents. If anything is refused, the rest is written and the exit code is 1.",
                 ])),
     ];
@@ -66,7 +66,7 @@ internal static partial class StoreCommand
         {
             string what = NodeJson.Text(share["kind"]) switch
             {
-                "removal" => "records of deletions",
+                "removal" => "tombstones",
                 "document" => NodeJson.Raw(share["owner"]) is null ? "shared documents" : $"documents of {NodeJson.Text(share["owner"])}",
                 string kind => $"{kind} {NameOf(share)}",
             };
@@ -108,7 +108,7 @@ internal static partial class StoreCommand
         }
 
         if (left.Length > 0)
-            throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some still need an earlier key; run this at their writers before you drop it");
+            throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some entries still use an old key; run this command on the peers that wrote them before you drop the key");
     }
 
     private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -138,8 +138,8 @@ internal static partial class StoreCommand
         else
             env.Out.WriteLine($"{count} {what}, {backup.Skipped} skipped");
         if (backup.Failed > 0)
-            throw new CliException(ExitCodes.Failed, $"pigeon store: {backup.Failed} could not be {what}; the lines above say why");
+            throw new CliException(ExitCodes.Failed, $"pigeon store: {Counted.Of(backup.Failed, "item")} could not be {what}; the lines above say why");
     }
 
-    private static string NameOf(JObject entry) => NodeJson.Raw(entry["name"]) is { } name ? Printable.Of(name) : "(name under a key that this peer lacks)";
+    private static string NameOf(JObject entry) => NodeJson.Raw(entry["name"]) is { } name ? Printable.Of(name) : "(name encrypted with a key that this peer lacks)";
 }

@@ -50,7 +50,7 @@ internal static partial class StoreCommand
         Description = "Only documents whose names begin with this, ignoring the owner [default: all]", HelpName = "TEXT"
     };
 
-    private static readonly Option<int?> Limit = CliOptions.Number("--limit", 1, MostListed, "documents", "Documents at most [default: all]");
+    private static readonly Option<int?> Limit = CliOptions.Number("--limit", 1, MostListed, "documents", "Maximum number of documents to list [default: all]");
 
     private static readonly Option<int?> Ttl = CliOptions.Number(
         "--ttl", 1, int.MaxValue, "seconds", "Seconds after which the document is deleted, unless it is written again [default: never]");
@@ -67,7 +67,7 @@ internal static partial class StoreCommand
             "private  its owner writes it; the owner and readers added with pigeon store grant read it",
             "public   every member reads it, its owner writes it",
             "shared   every member reads and writes it",
-            "frozen   every member reads it, nobody changes it; its owner can delete it",
+            "frozen   every member reads it, and it cannot be changed; its owner can delete it",
         ]);
 
     public static Command Create(CliEnvironment env)
@@ -89,7 +89,7 @@ internal static partial class StoreCommand
                     [
                         "In files and standard input, the byte-order mark, line ending style and final newline are ignored.",
                         "Input that starts like JSON but is invalid is rejected with a line number; --text stores it unchanged.",
-                        "A value has at most 4 MiB of JSON, a private one 3 MiB, unless the peer's settings say otherwise (storage.document-bytes).",
+                        "By default a value is limited to 4 MiB of JSON, or 3 MiB if it is private (storage.document-bytes).",
                         "Numeric input is stored as a number. To keep it as text, put it in quotes: '\"1.10\"'.",
                     ])),
             NodeVerb.Sub(
@@ -99,7 +99,7 @@ internal static partial class StoreCommand
                 (
                     "Output",
                     [
-                        "Only the value: strings unquoted, anything else as JSON. If the key is not found, the exit code is 1 (not_found).",
+                        "Only the value: strings unquoted, anything else as JSON. If the document is not found, the exit code is 1 (not_found).",
                         $"On a terminal control characters are escaped and {Printable.MaxLength:#,0} characters shown; redirected output is complete.",
                     ])),
             NodeVerb.Sub(
@@ -110,20 +110,20 @@ internal static partial class StoreCommand
                     "Columns",
                     [
                         "space    private, public, shared or frozen",
-                        "written  when, in UTC, by the writer's clock",
-                        "size     of the value as JSON",
+                        "written  time of the last write, in UTC, by the writer's clock",
+                        "size     size of the value as JSON",
                         "read     whether this peer can read it, or the percentage received so far",
-                        "name     with its owner, if it has one: pigeon store get accepts this form",
+                        "name     prefixed with its owner, if it has one; pigeon store get accepts this form",
                     ])),
             NodeVerb.Sub(
                 "store", "delete", "Delete a document.", env, DeleteAsync, [Name], [Owner, InSpace, IfVersion, Copies],
                 ["pigeon store delete list/milk"],
-                ["One deleted line: name, deleted (false: there was none)."]),
+                ["One deleted line: name, deleted (false: the document did not exist)."]),
             NodeVerb.Sub(
                 "store", "watch", "Print document changes until Ctrl+C.", env, WatchAsync, [], [Prefix, Current],
                 ["pigeon store watch --prefix list/", "pigeon store watch --json"],
                 [
-                    "ready once it listens, then one document-changed line for each change: name, document (as in pigeon store put;",
+                    "A ready line, then one document-changed line for each change: name, document (as in pigeon store put;",
                     "null: it was deleted, or this peer cannot read it), isDeleted. Rapid changes to a document may be reported as one.",
                 ]),
         };
@@ -136,7 +136,7 @@ internal static partial class StoreCommand
             verb.Subcommands.Add(NodeVerb.Sub(
                 "store", name, description, env, (node, parsed, _) => ChangeReadersAsync(node, parsed, env, name), [Name, Reader], [],
                 [$"pigeon store {name} diary 3fa1"],
-                ["One stored line, as in pigeon store put; document.readers has the ids of those who can read it."]));
+                ["One stored line, as in pigeon store put; document.readers lists the readers' ids."]));
         }
 
         foreach (Verb more in CollectionVerbs(env).Concat(UpkeepVerbs(env)))

@@ -34,12 +34,12 @@ internal static class SubscribeCommand
         if (json)
             NodeVerb.WriteEvent("ready", [], env);
         else if (env.OutIsTerminal)
-            env.Out.WriteLine(env.Paint.Dim($"subscribed to {topic}; Ctrl+C ends"));
+            env.Out.WriteLine(env.Paint.Dim($"subscribed to {topic}; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject message in messages)
         {
             if (NodeJson.Number(message["missed"]) is > 0 and var missed)
-                env.Error.WriteLine($"pigeon sub: skipped {Counted.Of(missed, "message")} that came too fast or could not be read as JSON");
+                env.Error.WriteLine($"pigeon sub: skipped {Counted.Of(missed, "message")} that arrived too fast or could not be read as JSON");
             if (json)
                 env.Out.Write(JsonText.Of(message) + "\n");
             else

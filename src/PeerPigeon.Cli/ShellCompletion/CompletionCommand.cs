@@ -45,7 +45,7 @@ internal static class CompletionCommand
             (
                 "Environment",
                 [
-                    "PIGEON_NODE   the running peer whose neighbours pigeon dm offers",
+                    "PIGEON_NODE   the running peer whose neighbours' ids are completed",
                     "PIGEON_TOKEN  its token, if it requires one",
                 ]),
             HelpWithSections.Exits,

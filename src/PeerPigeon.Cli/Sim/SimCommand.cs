@@ -30,9 +30,9 @@ internal static class SimCommand
         CompletionSources = { _ => Scenario.All.Select(known => new CompletionItem(known.Name)) },
     };
 
-    private static readonly Option<bool> List = new("--list") { Description = "Name the scenarios" };
+    private static readonly Option<bool> List = new("--list") { Description = "List the scenarios" };
     private static readonly Option<int?> Nodes = CliOptions.Number(
-        "--nodes", 1, MaxNodes, "peers", $"Peers in the network under test, 1 to {MaxNodes} [default: the scenario's own number]");
+        "--nodes", 1, MaxNodes, "peers", $"Peers in the network under test, 1 to {MaxNodes} [default: depends on the scenario]");
     private static readonly Option<ulong?> Seed = new("--seed")
     {
         Description = "Random seed that determines the run; a non-negative integer [default: 1]",
@@ -92,9 +92,9 @@ internal static class SimCommand
 
     internal static SimArguments Read(ParseResult parsed)
     {
-        string name = parsed.GetValue(Name) ?? throw UsageError("no scenario given");
+        string name = parsed.GetValue(Name) ?? throw UsageError($"no scenario given; {Suggest("")}");
         Scenario scenario = Scenario.All.FirstOrDefault(known => known.Name == name)
-            ?? throw UsageError($"no scenario '{CliOptions.Shown(name)}'{(NearName.Of(name, Scenario.All.Select(known => known.Name)) is { } near ? $"; did you mean {near}?" : "")}");
+            ?? throw UsageError($"no scenario '{CliOptions.Shown(name)}'; {Suggest(name)}");
         ulong first = parsed.GetValue(Seed) ?? 1;
         int seeds = parsed.GetValue(Seeds) ?? 1;
         if (ulong.MaxValue - first < (ulong)(seeds - 1))
@@ -114,8 +114,9 @@ internal static class SimCommand
         return ExitCodes.Success;
     }
 
-    private static CliException UsageError(string what) =>
-        new(
-            ExitCodes.UsageError,
-            $"pigeon sim: {what}; the scenarios are {string.Join(", ", Scenario.All.Select(known => known.Name))} (see pigeon sim --help)");
+    private static string Suggest(string name) => NearName.Of(name, Scenario.All.Select(known => known.Name)) is { } near
+        ? $"did you mean {near}?"
+        : $"the scenarios are {string.Join(", ", Scenario.All.Select(known => known.Name))}";
+
+    private static CliException UsageError(string what) => new(ExitCodes.UsageError, $"pigeon sim: {what} (see pigeon sim --help)");
 }

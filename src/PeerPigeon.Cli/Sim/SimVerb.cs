@@ -42,7 +42,7 @@ internal static class SimVerb
         double simulated = results.Sum(result => result.SimulatedSeconds);
         env.Error.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{simulated:0} s simulated in {seconds:0.0} s, {simulated / seconds:0} times as fast; {results.Sum(result => result.Steps) / seconds:#,0} steps/s"));
+            $"{simulated:0} s simulated in {seconds:0.0} s, {simulated / seconds:0} times real time; {results.Sum(result => result.Steps) / seconds:#,0} steps/s"));
         return results.Any(result => result.Violations.Length > 0) ? ExitCodes.CheckFailed : ExitCodes.Success;
     }
 

@@ -30,7 +30,7 @@ internal sealed record ClientsReport(
 
     /// <summary>Checks that all clients are connected and got a pong for a ping sent since then; returns the failure, or null.</summary>
     public string? CheckConnected(DateTimeOffset since) => CheckIsolation()
-        ?? (Connected < Clients ? $"{Clients - Connected} of {Clients} clients have no hub" : AnsweredAt < since ? "some clients get no answer from their hub" : null);
+        ?? (Connected < Clients ? $"{Clients - Connected} of {Clients} clients are not connected to a hub" : AnsweredAt < since ? "some clients get no answer from their hub" : null);
 
     /// <summary>Checks also that each client received a signal sent since then; returns the failure, or null.</summary>
     public string? CheckServed(DateTimeOffset since) =>

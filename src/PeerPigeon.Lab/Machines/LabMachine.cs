@@ -21,14 +21,14 @@ internal sealed record NetworkImpairment(TimeSpan Delay, TimeSpan Jitter, double
     /// <summary>Whether there is neither delay nor loss.</summary>
     public bool IsNone => Delay == TimeSpan.Zero && Loss == 0;
 
-    /// <summary><c>40 ms ± 5 ms, 1 % lost</c>.</summary>
-    public override string ToString() => IsNone ? "plain" : string.Join(", ", Parts());
+    /// <summary><c>40 ms ± 5 ms, 1 % loss</c>.</summary>
+    public override string ToString() => IsNone ? "none" : string.Join(", ", Parts());
 
     private IEnumerable<string> Parts()
     {
         if (Delay > TimeSpan.Zero)
             yield return string.Create(CultureInfo.InvariantCulture, $"{Delay.TotalMilliseconds:0.#} ms{(Jitter > TimeSpan.Zero ? $" ± {Jitter.TotalMilliseconds:0.#} ms" : "")}");
         if (Loss > 0)
-            yield return string.Create(CultureInfo.InvariantCulture, $"{Loss * 100:0.##} % lost");
+            yield return string.Create(CultureInfo.InvariantCulture, $"{Loss * 100:0.##} % loss");
     }
 }

@@ -21,14 +21,14 @@ internal static class LabMachineReader
         if (machines.IsEmpty)
             return routers.IsEmpty ? machines : throw root.Fault("routers", "need machines behind them; describe those in lab.machines");
         if (machines.Length > LabMachines.Max)
-            throw root.Fault("machines", $"are {machines.Length}; there must be at most {LabMachines.Max}");
+            throw root.Fault("machines", $"defines {machines.Length} machines; there must be at most {LabMachines.Max}");
         foreach (string process in processes)
         {
             string[] on = [.. machines.Where(machine => machine.Runs.Contains(process)).Select(machine => machine.Name)];
             if (on.Length != 1)
             {
                 throw root.Fault(
-                    "machines", on.Length == 0 ? $"leave out {process}; let one of them run it" : $"run {process} twice, on {on[0]} and {on[1]}");
+                    "machines", on.Length == 0 ? $"do not run {process}; add it to 'runs' of one machine" : $"run {process} twice, on {on[0]} and {on[1]}");
             }
 
         }

@@ -32,15 +32,15 @@ internal static class NetworkTool
             await process.WaitForExitAsync();
             return process.ExitCode == 0
                 ? await output
-                : throw new LabException($"'{string.Join(' ', start.ArgumentList.Prepend(tool))}' says: {(await errors).Trim().ReplaceLineEndings("; ")}");
+                : throw new LabException($"'{string.Join(' ', start.ArgumentList.Prepend(tool))}' failed: {(await errors).Trim().ReplaceLineEndings("; ")}");
         }
         catch (Win32Exception)
         {
-            throw new LabException($"there is no '{tool}' in PATH");
+            throw new LabException($"'{tool}' was not found in PATH");
         }
         catch (IOException)
         {
-            throw new LabException($"'{tool}' ended before it had read its commands");
+            throw new LabException($"'{tool}' exited before it had read its commands");
         }
     }
 }

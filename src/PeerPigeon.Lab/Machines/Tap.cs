@@ -25,7 +25,7 @@ internal static class Tap
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or Win32Exception)
         {
-            throw new LabException($"no tap device can be made with /dev/net/tun: {refused.Message}");
+            throw new LabException($"cannot create a TAP device with /dev/net/tun: {refused.Message}");
         }
     }
 

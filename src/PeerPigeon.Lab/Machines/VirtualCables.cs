@@ -33,7 +33,7 @@ internal sealed class VirtualCables
                 machine => $"link add {Port(machine)} netns {bridgeOf(machine)} type veth peer name eth0 netns {LabNamespaces.Of(machine)}"));
         if (_hasNetem)
             await Task.WhenAll(impaired.Select(machine => ShapeBothEndsAsync(machine, bridgeOf(machine))));
-        ImpairmentMethod = impaired.Length == 0 ? null : _hasNetem ? "netem" : "the lab's own relay, because this kernel has no netem";
+        ImpairmentMethod = impaired.Length == 0 ? null : _hasNetem ? "netem" : "a userspace relay, because this kernel has no netem";
     }
 
     /// <summary>Moves a machine's port to another namespace, where it arrives down and outside any bridge.</summary>

@@ -30,17 +30,17 @@ internal static class HtmlReport
         "body",
         Element(
             "header",
-            Element("p", Class(result.Passed ? "verdict good" : "verdict bad"), result.Passed ? "✓ Held" : "✕ Did not hold"),
+            Element("p", Class(result.Passed ? "verdict good" : "verdict bad"), result.Passed ? "✓ Passed" : "✕ Failed"),
             Element("h1", result.Plan.Name),
             Element("p", Class("lead"), result.Plan.Description),
             Element("dl", Class("facts"), Facts(result).Select(fact => Element("div", Element("dt", fact.Name), Element("dd", fact.Value))))),
         Element(
-            "section", Element("h2", "Time line"),
+            "section", Element("h2", "Timeline"),
             Element("div", Class("wide"), new TimelineChart(result).Draw()),
             Legend(result.Plan)),
-        Element("section", Element("h2", "What was tried"), Steps(result)),
-        Element("section", Element("h2", "Promised all along"), Element("ul", Class("promises"), result.Invariants.Select(Invariant))),
-        Element("section", Element("h2", "Who took part"), Processes(result.Plan)),
+        Element("section", Element("h2", "Steps"), Steps(result)),
+        Element("section", Element("h2", "Invariants"), Element("ul", Class("promises"), result.Invariants.Select(Invariant))),
+        Element("section", Element("h2", "Processes"), Processes(result.Plan)),
         result.Plan.Machines.IsEmpty ? null : Element("section", Element("h2", "Machines"), Machines(result)),
         result.Plan.Routers.IsEmpty ? null : Element("section", Element("h2", "Routers"), Routers(result.Plan)),
         Element("footer", $"{result.Began.UtcDateTime.ToString("d MMMM yyyy, HH:mm", CultureInfo.InvariantCulture)} UTC · pigeon {Version} · {RuntimeInformation.OSDescription}, {Counted.Of(Environment.ProcessorCount, "processor")}"));
@@ -49,16 +49,16 @@ internal static class HtmlReport
 
     private static IEnumerable<(string Name, string Value)> Facts(LabResult result) =>
     [
-        ("Steps that held", $"{result.Outcomes.Count(outcome => outcome.Fault is null)} of {result.Plan.Steps.Length}"),
+        ("Steps passed", $"{result.Outcomes.Count(outcome => outcome.Fault is null)} of {result.Plan.Steps.Length}"),
         ("Machines", $"{Math.Max(1, result.Plan.Machines.Length)}"),
-        ("Processes", $"{result.Plan.Hubs.Length + result.Plan.Peers.Length}"),
-        ("Lines said", $"{result.Messages.Sent}"),
-        ("Times heard", $"{result.Messages.Received}"),
-        ("Took", Seconds(result.StepsDuration)),
+        ("Processes", $"{result.Plan.Hubs.Length + result.Plan.Peers.Length + result.Plan.Clients.Length}"),
+        ("Messages sent", $"{result.Messages.Sent}"),
+        ("Deliveries", $"{result.Messages.Received}"),
+        ("Duration", Seconds(result.StepsDuration)),
     ];
 
     private static XElement Steps(LabResult result) => Table(
-        ["", "step", "at", "took", "verdict"],
+        ["", "step", "start", "duration", "result"],
         result.Plan.Steps.Select((step, index) => (step, result.Outcomes.ElementAtOrDefault(index))).Select(
             (pair, index) => Element(
                 "tr",
@@ -69,8 +69,8 @@ internal static class HtmlReport
                 Element("td", Class("number"), pair.Item2 is { } over ? Seconds(over.Took) : "–"),
                 pair.Item2 switch
                 {
-                    null => Element("td", "not played"),
-                    { Fault: null } => Element("td", Class("good"), "✓ held"),
+                    null => Element("td", "skipped"),
+                    { Fault: null } => Element("td", Class("good"), "✓ passed"),
                     { Fault: { } fault } => Element("td", Class("bad"), $"✕ {fault}"),
                 })));
 
@@ -81,20 +81,20 @@ internal static class HtmlReport
         invariant.Violations.Count == 0 ? null : Element("ul", invariant.Violations.Select(violation => Element("li", Class("bad"), violation))));
 
     private static XElement Processes(LabPlan plan) => Table(
-        ["process", "is", "home", "links", "stays at home", "keeps its records"],
+        ["process", "type", "home network", "links", "strict", "keeps state"],
         [
             .. plan.Hubs.Select(hub => Row(hub.Name, "hub", "", "", "", "")),
-            .. plan.Clients.Select(clients => Row(clients.Name, $"{clients.Count} clients", $"{clients.Networks} of their own", "", "", "")),
+            .. plan.Clients.Select(clients => Row(clients.Name, $"{clients.Count} clients", $"{clients.Networks} generated", "", "", "")),
             .. plan.Peers.Select(peer => Row(
                 peer.Name, "peer", peer.Network.Value, $"{peer.MaxPeers} at most, {peer.Link}", YesNo(peer.IsStrict), YesNo(peer.KeepsState))),
         ]);
 
     private static IEnumerable<XElement> Machines(LabResult result) =>
     [
-        Table(["machine", "runs", "its line"], result.Plan.Machines.Select(machine => Row(machine.Name, StepDescriptions.Names(machine.Runs), $"{machine.Impairment}"))),
+        Table(["machine", "runs", "delay and loss"], result.Plan.Machines.Select(machine => Row(machine.Name, StepDescriptions.Names(machine.Runs), $"{machine.Impairment}"))),
         Element(
             "p", Class("legend"),
-            $"Each machine is a network namespace of its own.{(result.ImpairmentMethod is { } means ? $" Delay and loss, each way, are made by {means}." : "")}"),
+            $"Each machine is a separate network namespace.{(result.ImpairmentMethod is { } means ? $" Delay and loss apply in each direction, and are emulated by {means}." : "")}"),
     ];
 
     private static XElement Routers(LabPlan plan) => Table(
@@ -110,9 +110,9 @@ internal static class HtmlReport
     private static XElement Legend(LabPlan plan) => Element(
         "p", Class("legend"),
         plan.Networks.Select(network => Sample(TimelineChart.ColorClass(plan, network), network)),
-        Sample(TimelineChart.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "stands still"),
+        Sample(TimelineChart.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "suspended"),
         plan.Machines.IsEmpty ? null : Sample("cut", "cut off"),
-        Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "ended"),
+        Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "exited"),
         plan.Steps.OfType<LabStep.Start>().Any(start => start.Build is not null) ? Element("span", "pale: another version") : null);
 
     private static XElement Sample(string kind, string text) => Element("span", Element("i", Class(kind), ""), text);
@@ -120,7 +120,7 @@ internal static class HtmlReport
     private static XElement Table(IEnumerable<string> titles, IEnumerable<XElement> rows) => Element(
         "div", Class("wide"), Element("table", Element("thead", Element("tr", titles.Select(title => Element("th", title)))), Element("tbody", rows)));
 
-    private static string Verdict(bool held) => held ? "held" : "did not hold";
+    private static string Verdict(bool passed) => passed ? "passed" : "failed";
 
     private static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s");
 }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Lab.Report;
 /// <summary>Renders a lab result as JUnit XML, with a test case for each step and each invariant.</summary>
 internal static class JUnitReport
 {
-    private const string NotPlayed = "not played: an earlier step failed";
+    private const string NotPlayed = "skipped: an earlier step failed";
 
     public static XDocument Of(LabResult result)
     {

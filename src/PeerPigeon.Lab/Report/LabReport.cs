@@ -19,13 +19,13 @@ internal static class LabReport
             return Directory.EnumerateFileSystemEntries(full).Any()
                 ? throw new CliException(
                     ExitCodes.UsageError,
-                    $"pigeon lab: --report '{Printable.Brief(path)}' is not empty; name a new directory, or empty it (see pigeon lab --help)")
+                    $"pigeon lab: --report '{Printable.Brief(path)}' is not empty; specify a new directory, or empty it (see pigeon lab --help)")
                 : full;
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                ExitCodes.UsageError, Printable.Of($"pigeon lab: --report '{Printable.Brief(path)}' cannot be made: {refused.Message}"), refused);
+                ExitCodes.UsageError, Printable.Of($"pigeon lab: --report '{Printable.Brief(path)}' cannot be created: {refused.Message}"), refused);
         }
     }
 
@@ -40,8 +40,8 @@ internal static class LabReport
 
         var page = new StringBuilder();
         page.Append(
-            CultureInfo.InvariantCulture, $"# {result.Plan.Name}: {(result.Passed ? "held" : "did not hold")}\n\n{result.Plan.Description}\n\n");
-        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "line")}, heard {Counted.Of(result.Messages.Received, "time")}\n\n");
+            CultureInfo.InvariantCulture, $"# {result.Plan.Name}: {(result.Passed ? "passed" : "failed")}\n\n{result.Plan.Description}\n\n");
+        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "message")} sent, {result.Messages.Received} received\n\n");
         if (result.ImpairmentMethod is { } means)
             page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Machines.Length, "machine")}; delay and loss by {means}\n\n");
         page.Append("| step | | seconds | |\n|---|---|---|---|\n");

@@ -12,12 +12,12 @@ internal static class StepDescriptions
 
     public static string Of(LabStep step) => step switch
     {
-        LabStep.Start start => $"Start {Names(start.Names)}{(start.Build is { } build ? $", of version {build.Version}" : "")}",
-        LabStep.Stop stop => $"Stop {Names(stop.Names)}, with goodbye",
-        LabStep.Kill kill => $"Kill {Names(kill.Names)}{(kill.Names is [not LabPlan.AllPeers] ? "" : ", in one instant")}",
-        LabStep.Ends ends => $"Expect {Names(ends.Names)} to exit unprompted",
-        LabStep.Freeze freeze => $"Let {Names(freeze.Names)} stand still",
-        LabStep.Thaw thaw => $"Let {Names(thaw.Names)} go on",
+        LabStep.Start start => $"Start {Names(start.Names)}{(start.Build is { } build ? $" with version {build.Version}" : "")}",
+        LabStep.Stop stop => $"Stop {Names(stop.Names)} gracefully",
+        LabStep.Kill kill => $"Kill {Names(kill.Names)}{(kill.Names is [not LabPlan.AllPeers] ? "" : " simultaneously")}",
+        LabStep.Ends ends => $"Expect {Names(ends.Names)} to exit",
+        LabStep.Freeze freeze => $"Suspend {Names(freeze.Names)}",
+        LabStep.Thaw thaw => $"Resume {Names(thaw.Names)}",
         LabStep.Cut cut => $"Cut {Names(cut.Machines)} off from {Names(cut.From)}",
         LabStep.Heal heal => $"Connect {Names(heal.Machines)} with {Names(heal.From)} again",
         LabStep.Move move => $"Move {move.Machine.Name} behind router {move.To.Name}",
@@ -28,19 +28,19 @@ internal static class StepDescriptions
         LabStep.Path path =>
             $"Expect the links between {Names(path.Between)} to be on path “{path.Name}”"
             + (path.Lasts > TimeSpan.Zero ? $" for {Time(path.Lasts)}" : ""),
-        LabStep.Connected connected => $"Expect the clients of {Names(connected.Names)} to have a hub",
-        LabStep.Served served => $"Expect the clients of {Names(served.Names)} to reach each other by their hub",
+        LabStep.Connected connected => $"Expect the clients of {Names(connected.Names)} to be connected to a hub",
+        LabStep.Served served => $"Expect the clients of {Names(served.Names)} to exchange signals through a hub",
         LabStep.Counted counted => $"Expect the clients of {Names(counted.Names)} to receive correct member counts",
         LabStep.Network network =>
             $"Expect {Names(network.Of)} to be in network “{network.Name}”{(network.Lasts > TimeSpan.Zero ? $", and to stay there for {Time(network.Lasts)}" : "")}",
-        LabStep.Say say => $"Say “{say.Line}” from {Names(say.From)}; expect {Names(say.Receivers)} to hear it",
-        LabStep.Talk talk => $"Let {Names(talk.Peers)} say a line every {Time(talk.Every)}",
-        LabStep.Hush { IsByAny: true } hush => $"Hush {Names(hush.Peers)}; expect each line to have reached {Names(hush.Receivers, "or")}",
-        LabStep.Hush hush => $"Hush {Names(hush.Peers)}; expect {Names(hush.Receivers)} to have heard every line",
+        LabStep.Say say => $"Broadcast “{say.Line}” from {Names(say.From)}; expect {Names(say.Receivers)} to receive it",
+        LabStep.Talk talk => $"Broadcast from {Names(talk.Peers)} every {Time(talk.Every)}",
+        LabStep.Hush { IsByAny: true } hush => $"Stop broadcasting from {Names(hush.Peers)}; expect each message to have reached {Names(hush.Receivers, "or")}",
+        LabStep.Hush hush => $"Stop broadcasting from {Names(hush.Peers)}; expect {Names(hush.Receivers)} to have received every message",
         LabStep.Direct direct =>
             $"Send {(direct.Count is { } count ? $"{count} direct messages" : "direct messages")} from {Names(direct.From)} to {Names(direct.To)}; expect each to be acknowledged, and to arrive",
-        LabStep.Put { Records: [var (key, value)] } put => $"Write “{value}” under “{key}”, by {Names(put.By)}",
-        LabStep.Put put => $"Write {put.Records.Length} records, by {Names(put.By)}",
+        LabStep.Put { Records: [var (key, value)] } put => $"Write “{value}” under “{key}” from {Names(put.By)}",
+        LabStep.Put put => $"Write {put.Records.Length} records from {Names(put.By)}",
         LabStep.Get { Records: [var (key, value)] } get =>
             $"Expect {Names(get.By)} to find {(value is null ? "nothing" : $"“{value}”")} under “{key}”",
         LabStep.Get get => $"Expect {Names(get.By)} to find {(get.Records[0].Value is null ? "none of " : "")}{get.Records.Length} records",

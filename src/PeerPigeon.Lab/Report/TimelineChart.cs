@@ -100,9 +100,9 @@ internal sealed class TimelineChart(LabResult result)
     private static string Describe(TimelineSpan span) => span.State switch
     {
         SpanState.Starting => "starting",
-        SpanState.Frozen => "stands still",
+        SpanState.Frozen => "suspended",
         SpanState.Cut => $"cut off from {span.Detail}",
-        _ => span.Detail.Length > 0 ? $"in {span.Detail}" : "runs",
+        _ => span.Detail.Length > 0 ? $"in {span.Detail}" : "running",
     };
 
     private static XElement Label(string kind, double x, double y, string text) => Element("text", Class(kind), At("x", x), At("y", y), text);

@@ -23,7 +23,7 @@ internal sealed class LabRouterReader
     {
         LabRouterReader reader = new(root);
         if (reader._described.Count > LabRouter.Max)
-            throw root.Fault("routers", $"are {reader._described.Count}; there must be at most {LabRouter.Max}");
+            throw root.Fault("routers", $"defines {reader._described.Count} routers; there must be at most {LabRouter.Max}");
         return [.. reader._described.Select(router => reader.Read(router.Name, nested: []))];
     }
 

@@ -38,7 +38,7 @@ public sealed class GrantCommandTests : IDisposable
 
     [Theory]
     [InlineData(Secret, "other", "--by 'other' must be 'gaming' or 'work'")]
-    [InlineData("short", "work", "holds 5 characters; a bridge secret has 16 at least")]
+    [InlineData("short", "work", "holds 5 characters; the minimum is 16")]
     public async Task Invalid_grant_is_reported_in_one_line_without_the_secret(string secret, string by, string named)
     {
         Assert.Equal(ExitCodes.UsageError, await RunAsync(secret, "--by", by));

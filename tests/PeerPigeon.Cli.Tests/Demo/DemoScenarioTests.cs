@@ -82,7 +82,7 @@ public class DemoScenarioTests
         Mesh(_peers[0]).OnDirect = (_, _, _) => Task.FromException<SentDirectMessage>(
             new MeshException(MeshErrors.NotAcknowledged, "no answer in 10 s"));
 
-        Assert.Equal(["ada could not tell cleo 'I saved you the good armour': no answer in 10 s"], (await RunAsync())[^1].Faults);
+        Assert.Equal(["ada could not send 'I saved you the good armour' to cleo: no answer in 10 s"], (await RunAsync())[^1].Faults);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public class DemoScenarioTests
         List<DemoStep> steps = await RunAsync();
 
         Assert.Equal("fallback", steps[^1].Name);
-        Assert.Equal(["gina of family is in family and has no link in global, not in global; its fallback is Home"], steps[^1].Faults);
+        Assert.Equal(["gina of family is in family and has no link in global, not in global; its fallback state is Home"], steps[^1].Faults);
     }
 
     private static FakeMesh Mesh(DemoPeer peer) => (FakeMesh)peer.Mesh;

@@ -36,10 +36,10 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
         await SendAsync();
 
         Assert.Equal(
-            $"! {_peers.Second.PeerId.ToShortString()} does not take {Path.GetFileName(_file)}: it saves no files; pigeon join --save DIR does",
+            $"! {_peers.Second.PeerId.ToShortString()} refused {Path.GetFileName(_file)}: it must be started with --save DIR to accept files",
             Assert.Single(_here.Lines));
         Assert.Equal(
-            $"! {Path.GetFileName(_file)} from {_peers.First.PeerId.ToShortString()} is refused: start with --save DIR to keep files",
+            $"! {Path.GetFileName(_file)} from {_peers.First.PeerId.ToShortString()} was refused: start with --save DIR to accept files",
             Assert.Single(_there.Lines));
     }
 

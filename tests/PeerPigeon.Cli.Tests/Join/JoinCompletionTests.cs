@@ -39,11 +39,11 @@ public class JoinCompletionTests
 
     [Theory]
     [InlineData(FallbackPhase.Home, "gaming", null, "aaaaaaaa  gaming  ·  1 link, 4 known  ·  hub connected")]
-    [InlineData(FallbackPhase.Thin, "gaming", 8, "aaaaaaaa  gaming, alone; to global in 8 s  ·  1 link, 4 known  ·  hub connected")]
+    [InlineData(FallbackPhase.Thin, "gaming", 8, "aaaaaaaa  gaming, alone; fallback in 8 s  ·  1 link, 4 known  ·  hub connected")]
     [InlineData(
         FallbackPhase.Fallback, "global", 8,
-        "aaaaaaaa  in global since 12:03, because gaming is empty; looking again in 8 s  ·  1 link, 4 known  ·  hub connected")]
-    [InlineData(FallbackPhase.Returning, "global", 2, "aaaaaaaa  in global, going home to gaming in 2 s  ·  1 link, 4 known  ·  hub connected")]
+        "aaaaaaaa  in global since 12:03, because gaming is empty; next check in 8 s  ·  1 link, 4 known  ·  hub connected")]
+    [InlineData(FallbackPhase.Returning, "global", 2, "aaaaaaaa  in global, returning to gaming in 2 s  ·  1 link, 4 known  ·  hub connected")]
     public void Status_row_describes_the_fallback_phase(FallbackPhase phase, string network, int? next, string row)
     {
         DateTimeOffset now = new(2026, 5, 1, 12, 4, 0, TimeSpan.Zero);

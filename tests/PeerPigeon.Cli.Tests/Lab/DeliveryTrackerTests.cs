@@ -30,8 +30,8 @@ public class DeliveryTrackerTests
     [InlineData("global", "global", "bob", false, null)]        // both fell back
     [InlineData("gaming", "global", "bob", false, "was sent in gaming, and bob received it in global")]
     [InlineData("gaming", "global", "bob", true, null)]         // it was carried over with its sender
-    [InlineData("gaming", "gaming", "worker", true, "reached worker of work in gaming")]
-    [InlineData("global", "global", "worker", false, "reached worker of work in global")]      // it is strict
+    [InlineData("gaming", "gaming", "worker", true, "reached worker (home network work) in gaming")]
+    [InlineData("global", "global", "worker", false, "reached worker (home network work) in global")]      // it is strict
     public void Delivery_in_the_wrong_network_is_a_violation(
         string sent, string received, string by, bool carriesOver, string? violation)
     {

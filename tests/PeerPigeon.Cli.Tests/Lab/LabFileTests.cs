@@ -73,27 +73,27 @@ public sealed class LabFileTests : IDisposable
             """);
 
         Assert.Equal(["hub-1", "hub-2"], plan.Hubs.Select(hub => hub.Name));
-        Assert.Equal("40 ms ± 5 ms, 1.5 % lost", plan.Machines[0].Impairment.ToString());
+        Assert.Equal("40 ms ± 5 ms, 1.5 % loss", plan.Machines[0].Impairment.ToString());
         Assert.Equal<string>(["hub-1", "p-1", "p-2"], Assert.IsType<LabStep.Kill>(plan.Steps[0]).Names);
         Assert.Equal<string>(["far"], Assert.IsType<LabStep.Cut>(plan.Steps[1]).From);
     }
 
     [Theory]
-    [InlineData("", "lab.peers are 0; there must be 1 to 200")]
+    [InlineData("", "lab.peers defines 0 peers; there must be 1 to 200")]
     [InlineData("peers { p {} }", "lab.steps must hold 1 to 1000 steps")]
-    [InlineData("peers { p {} }, stpes = 3", "lab.stpes is not known here; did you mean steps?")]
+    [InlineData("peers { p {} }, stpes = 3", "lab.stpes is unknown; did you mean steps?")]
     [InlineData("peers { p { count = 0 } }", "lab.peers.p.count '0' must be a whole number from 1 to 200")]
-    [InlineData("peers { p { count = 150 }, q { count = 60 } }", "lab.peers are 210; there must be 1 to 200")]
-    [InlineData("peers { p { count = 2 }, p-1 {} }", "lab.peers.p-1 makes a second 'p-1'; choose another name")]
-    [InlineData("peers { hub {} }", "lab.peers.hub makes a second 'hub'")]
+    [InlineData("peers { p { count = 150 }, q { count = 60 } }", "lab.peers defines 210 peers; there must be 1 to 200")]
+    [InlineData("peers { p { count = 2 }, p-1 {} }", "lab.peers.p-1 defines 'p-1' a second time; choose another name")]
+    [InlineData("peers { hub {} }", "lab.peers.hub defines 'hub' a second time")]
     [InlineData("peers { \"a b\" {} }", "lab.peers.a b is not a name: use 1 to 40 letters, digits and -")]
     [InlineData("peers { p { strict = perhaps } }", "lab.peers.p strict is \"perhaps\"; expected true, on, yes, false, off or no")]
-    [InlineData("peers { p { link = carrier } }", "lab.peers.p.link 'carrier' is not a kind of link; use direct or webrtc")]
-    [InlineData("peers { p {} }, steps = [ { strat = hub } ]", "lab.steps[1].strat is not known here; did you mean start?")]
+    [InlineData("peers { p { link = carrier } }", "lab.peers.p.link 'carrier' is not a link type; use direct or webrtc")]
+    [InlineData("peers { p {} }, steps = [ { strat = hub } ]", "lab.steps[1].strat is unknown; did you mean start?")]
     [InlineData("peers { p {} }, steps = [ { start = hub }, { start = p, kill = p } ]", "lab.steps[2] must have one verb, and has start and kill")]
-    [InlineData("peers { gamer {} }, steps = [ { kill = gamre } ]", "lab.steps[1].kill 'gamre' is not known here; did you mean gamer?")]
+    [InlineData("peers { gamer {} }, steps = [ { kill = gamre } ]", "lab.steps[1].kill 'gamre' is unknown; did you mean gamer?")]
     [InlineData("peers { p {} }, steps = [ { linked = hub } ]", "lab.steps[1].linked names hub, a hub and not a peer")]
-    [InlineData("peers { p {} }, steps = [ { kill = p, within = 3 s } ]", "lab.steps[1].within is not known here; there are kill")]
+    [InlineData("peers { p {} }, steps = [ { kill = p, within = 3 s } ]", "lab.steps[1].within is unknown; use one of kill")]
     [InlineData("peers { p {} }, steps = [ { wait = 2 h } ]", "lab.steps[1].wait '2 h' must be from 0 s to 3600 s")]
     [InlineData("peers { p {} }, steps = [ { hush = p } ]", "lab.steps[1] needs one of heard-by and reaches")]
     [InlineData(
@@ -101,13 +101,13 @@ public sealed class LabFileTests : IDisposable
         "lab.settings has peerpigeon.fallback.dealy, which is not a setting")]
     [InlineData("peers { p {} }, steps = [ { wait = 1 s } ], settings.peerpigeon.fallback.delay = soon", "peerpigeon.fallback.delay is \"soon\"")]
     [InlineData("peers { p {} ", "cannot be used: line ")]
-    [InlineData("peers { p {} }, steps = [ { start = p, program = nowhere } ]", "lab.steps[1].program 'nowhere' is not a file; name the pigeon.dll")]
-    [InlineData("hubs { hub { cluster = on } }, peers { p {} }", "lab.hubs have hub in a cluster, which needs machines")]
-    [InlineData("hubs {}, peers { p {} }", "lab.hubs are 0; there must be 1 to 9")]
-    [InlineData("peers { p {} }, machines { a { runs = hub } }", "lab.machines leave out p; let one of them run it")]
+    [InlineData("peers { p {} }, steps = [ { start = p, program = nowhere } ]", "lab.steps[1].program 'nowhere' is not a file; specify the pigeon.dll")]
+    [InlineData("hubs { hub { cluster = on } }, peers { p {} }", "lab.hubs puts hub in a cluster, which needs machines")]
+    [InlineData("hubs {}, peers { p {} }", "lab.hubs defines 0 hubs; there must be 1 to 9")]
+    [InlineData("peers { p {} }, machines { a { runs = hub } }", "lab.machines do not run p; add it to 'runs' of one machine")]
     [InlineData("peers { p {} }, machines { a { runs = [hub, p] }, b { runs = p } }", "lab.machines run p twice, on a and b")]
-    [InlineData("peers { p {} }, machines { p { runs = [hub, p] } }", "lab.machines.p makes a second 'p'")]
-    [InlineData("peers { p {} }, machines { a { runs = p, loss = 1 } }", "lab.machines.a.loss '1' must be from 0 % to 100 %, with its sign")]
+    [InlineData("peers { p {} }, machines { p { runs = [hub, p] } }", "lab.machines.p defines 'p' a second time")]
+    [InlineData("peers { p {} }, machines { a { runs = p, loss = 1 } }", "lab.machines.a.loss '1' must be from 0 % to 100 %, including the % sign")]
     [InlineData("peers { p {} }, machines { a { runs = p, delay = 5 ms, jitter = 6 ms } }", "lab.machines.a.jitter '6 ms' must be from 0 s to 0.005 s")]
     [InlineData("peers { p {} }, steps = [ { cut = a } ]", "lab.steps[1].cut needs machines; describe them in lab.machines")]
     [InlineData("peers { p {} }, machines { a { runs = [hub, p] } }, steps = [ { cut = a } ]", "lab.steps[1] names every machine")]

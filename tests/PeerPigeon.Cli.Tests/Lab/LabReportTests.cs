@@ -35,14 +35,14 @@ public sealed class LabReportTests : IDisposable
     [Fact]
     public void Each_step_and_each_invariant_is_a_test_case()
     {
-        XElement suite = JUnitReport.Of(Result("one", fault: "gamer-1 has not heard 'one'", "bob heard 'one' of ada more than once")).Root!.Element("testsuite")!;
+        XElement suite = JUnitReport.Of(Result("one", fault: "gamer-1 did not receive 'one'", "bob heard 'one' of ada more than once")).Root!.Element("testsuite")!;
 
         Assert.Equal(
             ["1: one: held", "2: one: failure", "3: one: skipped"],
             suite.Elements("testcase").Take(3).Select(one => $"{(string?)one.Attribute("name")}: {Verdict(one)}"));
         Assert.Equal(["failure", "failure"], suite.Elements("testcase").Skip(3).Select(Verdict));
         Assert.Equal(("5", "3", "1", "0"), (Count("tests"), Count("failures"), Count("skipped"), Count("errors")));
-        Assert.Equal("gamer-1 has not heard 'one'", (string?)suite.Descendants("failure").First().Attribute("message"));
+        Assert.Equal("gamer-1 did not receive 'one'", (string?)suite.Descendants("failure").First().Attribute("message"));
         // JUnit XML consumers require these elements in this order.
         Assert.Equal(["properties", "testcase", "system-out", "system-err"], suite.Elements().Select(part => part.Name.LocalName).Distinct());
         Assert.Equal("2026-02-03T04:05:06", (string?)suite.Attribute("timestamp"));
@@ -58,14 +58,14 @@ public sealed class LabReportTests : IDisposable
         string page = HtmlReport.Of(Result("one", fault: "nobody heard it"));
 
         XElement body = XDocument.Parse(page[page.IndexOf("<html", StringComparison.Ordinal)..]).Root!.Element("body")!;
-        Assert.Equal("✕ Did not hold", body.Element("header")!.Element("p")!.Value);
+        Assert.Equal("✕ Failed", body.Element("header")!.Element("p")!.Value);
         Assert.Equal(
-            ["✓ held", "✕ nobody heard it", "not played"],
+            ["✓ passed", "✕ nobody heard it", "skipped"],
             body.Descendants("table").First().Element("tbody")!.Elements().Select(row => row.Elements().Last().Value));
         Assert.Equal(
-            ["ada: starting, 0.0 s to 0.5 s", "ada: in gaming, 0.5 s to 1.0 s", "ada: stands still, 1.0 s to 1.5 s", "ada: in gaming, 1.5 s to 2.0 s"],
+            ["ada: starting, 0.0 s to 0.5 s", "ada: in gaming, 0.5 s to 1.0 s", "ada: suspended, 1.0 s to 1.5 s", "ada: in gaming, 1.5 s to 2.0 s"],
             body.Descendants("rect").Select(bar => bar.Value));
-        Assert.Contains("ada ended by itself", body.Value, StringComparison.Ordinal);
+        Assert.Contains("ada exited unexpectedly", body.Value, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -84,8 +84,8 @@ public sealed class LabReportTests : IDisposable
 
         XElement body = XDocument.Parse(page[page.IndexOf("<html", StringComparison.Ordinal)..]).Root!.Element("body")!;
         Assert.Equal(["far: cut off from near, 0.5 s to 1.0 s", "ada, 0.1.0: runs, 0.0 s to 1.0 s"], body.Descendants("rect").Select(bar => bar.Value));
-        Assert.Contains("40 ms, 1 % lost", body.Value, StringComparison.Ordinal);
-        Assert.Contains("Delay and loss, each way, are made by netem.", body.Value, StringComparison.Ordinal);
+        Assert.Contains("40 ms, 1 % loss", body.Value, StringComparison.Ordinal);
+        Assert.Contains("Delay and loss apply in each direction, and are emulated by netem.", body.Value, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -57,13 +57,13 @@ public sealed class LabRouterFileTests
     }
 
     [Theory]
-    [InlineData("routers.wifi.kind = cone", "routers.wifi.kind 'cone' is not known here; write one of public, home, symmetric, office, container")]
+    [InlineData("routers.wifi.kind = cone", "routers.wifi.kind 'cone' is unknown; write one of public, home, symmetric, office, container")]
     [InlineData("routers.new {}", "routers.new.kind is missing; write one of public, home")]
-    [InlineData("routers.wifi.ip = 46", "routers.wifi.ip '46' is not known here; write one of 4, 6, both")]
+    [InlineData("routers.wifi.ip = 46", "routers.wifi.ip '46' is unknown; write one of 4, 6, both")]
     [InlineData("routers.wifi.ip = [4, 6]", "routers.wifi.ip is not a single value; write one of 4, 6, both")]
-    [InlineData("routers.wifi.behnid = dual", "routers.wifi.behnid is not known here; did you mean behind?")]
+    [InlineData("routers.wifi.behnid = dual", "routers.wifi.behnid is unknown; did you mean behind?")]
     [InlineData("routers.\"a b\".kind = home", "routers.a b is not a name: use 1 to 40 letters, digits and -")]
-    [InlineData("routers.wifi.behind = isp", "routers.wifi.behind 'isp' is not known here; write one of cloud, wifi, six, dual")]
+    [InlineData("routers.wifi.behind = isp", "routers.wifi.behind 'isp' is unknown; write one of cloud, wifi, six, dual")]
     [InlineData("routers { wifi.behind = dual, dual.behind = wifi }", "routers.dual.behind 'wifi' makes a loop: wifi behind dual behind wifi")]
     [InlineData("routers.cloud.behind = dual", "routers.cloud.behind 'dual' is not possible for a public router; remove 'behind'")]
     [InlineData("routers.six.behind = wifi", "routers.six.behind 'wifi' has IPv4 only, and six has IPv6 only; set ip = both for wifi")]
@@ -74,14 +74,14 @@ public sealed class LabRouterFileTests
     [InlineData("routers.cloud.ip = 6", "machines.laptop.behind 'wifi' has IPv4 only, and hub has IPv6 only; set ip = both for cloud")]
     [InlineData("hubs.hub.count = 2", "machines.server runs hub-1 and hub-2 on port 80; give each hub its own machine or port")]
     [InlineData("hubs.hub.port = 0", "hubs.hub.port '0' must be a whole number from 1 to 65535")]
-    [InlineData("hubs.hub.port = 80, routers = null, routers {}, machines = null, machines {}", "hubs give hub port 80, which needs machines")]
-    [InlineData("steps = [ { move = ada, to = six } ]", "steps[1].move 'ada' is not known here; write one of server, laptop")]
+    [InlineData("hubs.hub.port = 80, routers = null, routers {}, machines = null, machines {}", "hubs gives hub port 80, which needs machines")]
+    [InlineData("steps = [ { move = ada, to = six } ]", "steps[1].move 'ada' is unknown; write one of server, laptop")]
     [InlineData("steps = [ { move = laptop } ]", "steps[1].to is missing; write one of cloud, wifi, six, dual")]
     [InlineData("steps = [ { move = server, to = wifi } ]", "steps[1].move 'server' runs hub, whose address must not change")]
     [InlineData("routers.cloud.ip = 4, steps = [ { move = laptop, to = six } ]", "steps[1].to 'six' has IPv6 only, and hub has IPv4 only")]
     [InlineData("steps = [ { renumber = cloud } ]", "steps[1].renumber 'cloud' (public, IPv4 and IPv6) has no NAT; name a router that is not public")]
     [InlineData("steps = [ { renumber = six } ]", "steps[1].renumber 'six' (home, IPv6 only) has no NAT")]
-    [InlineData("steps = [ { path = turn, between = [ada, bob] } ]", "steps[1].path 'turn' is not known here; write one of direct, relay")]
+    [InlineData("steps = [ { path = turn, between = [ada, bob] } ]", "steps[1].path 'turn' is unknown; write one of direct, relay")]
     [InlineData("steps = [ { path = relay, between = ada } ]", "steps[1].between names only ada, and a link needs two peers")]
     [InlineData("steps = [ { path = relay, between = [ada, hub] } ]", "steps[1].between names hub, a hub and not a peer")]
     public void Mistake_is_reported_with_its_place_and_remedy(string change, string expected) =>
@@ -92,7 +92,7 @@ public sealed class LabRouterFileTests
     {
         string routers = string.Join('\n', Enumerable.Range(1, 47).Select(number => $"routers.r{number}.kind = home"));
 
-        Mistake_is_reported_with_its_place_and_remedy(routers, "routers are 51; there must be at most 50");
+        Mistake_is_reported_with_its_place_and_remedy(routers, "routers defines 51 routers; there must be at most 50");
     }
 
     private static LabPlan Read(string change) => LabText.Read($"{Valid}\n{change}");

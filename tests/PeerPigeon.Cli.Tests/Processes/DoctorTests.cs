@@ -65,7 +65,7 @@ public class DoctorTests
         Assert.Equal(3, await doctor.ExitAsync(TestTimeouts.End));
         JObject[] ice = [.. Checks(doctor).Where(finding => (string?)finding["check"] == "ice")];
         Assert.Equal(["ok", "ok", "error", "error"], ice.Select(finding => (string?)finding["severity"]));
-        Assert.Contains("sees us as 127.0.0.1:", (string?)ice[0]["message"], StringComparison.Ordinal);
+        Assert.Contains("sees this machine as 127.0.0.1:", (string?)ice[0]["message"], StringComparison.Ordinal);
         Assert.Contains("allocated a relay at 127.0.0.1:", (string?)ice[1]["message"], StringComparison.Ordinal);
         Assert.Contains("password", (string?)ice[2]["remedy"], StringComparison.Ordinal);
         Assert.Contains("open", (string?)ice[3]["remedy"], StringComparison.Ordinal);

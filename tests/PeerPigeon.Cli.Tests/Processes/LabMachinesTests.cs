@@ -43,7 +43,7 @@ public sealed class LabMachinesTests : IDisposable
         JObject[] steps = [.. lab.Events.Where(line => (string?)line["event"] == "step")];
         Assert.Equal(10, steps.Length);
         Assert.All(steps.SkipLast(1), step => Assert.True((bool)step["ok"]!, (string?)step["detail"]));
-        Assert.StartsWith("far has not heard 'hello", (string?)steps[^1]["detail"], StringComparison.Ordinal);
+        Assert.StartsWith("far did not receive 'hello", (string?)steps[^1]["detail"], StringComparison.Ordinal);
         Assert.True((double)steps[2]["seconds"]! >= 0.4, "an acknowledgement was back sooner than the way there and back takes");
         string namespaces = await NamespacesAsync();
         Assert.DoesNotContain(left, namespaces, StringComparison.Ordinal);

@@ -63,7 +63,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
         Assert.Equal(0, await RunAsync("dm", "bbcc", "psst"));
         Assert.Equal(["bbcc0000  delivered"], _out.Lines);
         Assert.Equal(0, await RunAsync("dht", "put", "a/b c", """{"n":1}"""));
-        Assert.Equal(["kept in gaming by 3 other members"], _out.Lines);
+        Assert.Equal(["stored in gaming by 3 other members"], _out.Lines);
         Assert.Equal(0, await RunAsync("dht", "get", "a/b c"));
         Assert.Equal(["""{"n":1}"""], _out.Lines);
         Assert.Equal(0, await RunAsync("dht", "delete", "a/b c"));
@@ -108,7 +108,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("dm bb x", "2 peers have ids that begin with 'bb'; give more characters")]
-    [InlineData("dm ee x", "no peer that the node knows has an id that begins with 'ee'")]
+    [InlineData("dm ee x", "no known peer has an id that begins with 'ee'")]
     [InlineData("dht get nothing", "nothing under 'nothing' (not_found)")]
     public async Task Peer_error_is_reported_in_one_line_with_exit_code_1(string arguments, string expected)
     {
@@ -186,7 +186,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("0123456789\nabcdef", "PIGEON_TOKEN has white space at character 11 of 17; it must contain only the token")]
-    [InlineData("0123456789é", "PIGEON_TOKEN has a character that no header can carry at character 11 of 11")]
+    [InlineData("0123456789é", "PIGEON_TOKEN has a control or non-ASCII character at character 11 of 11")]
     public async Task Token_that_is_invalid_in_a_header_is_refused_and_not_shown(string token, string expected)
     {
         Assert.Equal(2, await RunAtAsync(_server.BaseUrl, token, ["status"]));

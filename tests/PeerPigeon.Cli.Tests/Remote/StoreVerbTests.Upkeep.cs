@@ -12,7 +12,7 @@ public sealed partial class StoreVerbTests
         foreach ((string command, string output) in ((string, string)[])
             [
                 ("map put stock apple 3", "written"), ("map get stock", """{"apple":3}"""), ("map get stock apple", "3"),
-                ("map remove stock plum", "was not there"), ("set add fruit pear", "added"), ("set add fruit pear", "was there already"),
+                ("map remove stock plum", "not present"), ("set add fruit pear", "added"), ("set add fruit pear", "already present"),
                 ("set add fruit 7 --text", "added"), ("set remove fruit pear", "removed"), ("set get fruit", """["7"]"""),
                 ("counter add visits", "1"), ("counter add visits -5", "-4"), ("counter clear visits", "cleared"), ("counter get visits", "0"),
                 ("reencrypt", "0 re-encrypted, 0 left"),
@@ -20,7 +20,7 @@ public sealed partial class StoreVerbTests
             Assert.Equal(output, await OneAsync(["store", .. command.Split(' ')]));
 
         Assert.Equal(0, await RunAsync("store", "usage"));
-        Assert.Equal(["map stock", "records of deletions", "set fruit"], _out.Lines.Skip(1).Select(line => line[20..]).Order(StringComparer.Ordinal));
+        Assert.Equal(["map stock", "set fruit", "tombstones"], _out.Lines.Skip(1).Select(line => line[20..]).Order(StringComparer.Ordinal));
     }
 
     [Theory]

@@ -133,11 +133,11 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     [InlineData("put doc 1 --file no-such-file", 2, "--file 'no-such-file' is not a file")]
     [InlineData("put doc 1 --space all", 2, "--space 'all' must be private, public, shared or frozen")]
     [InlineData("put doc 1 --if-version \"x\"", 2, "is not a version; use the one that pigeon store get --json shows")]
-    [InlineData("put .. 1", 2, "NAME cannot be . or .. alone")]
+    [InlineData("put .. 1", 2, "NAME cannot be . or ..; choose")]
     [InlineData("list --limit 0", 2, "--limit '0' must be a whole number of documents from 1")]
     [InlineData("list --owner me", 2, "peer id 'me' must be 40 hexadecimal characters, or the first few of them")]
     [InlineData("get nothing", 1, "no document 'nothing'")]
-    [InlineData("grant doc eeee", 1, "no peer that the node knows has an id that begins with 'eeee'")]
+    [InlineData("grant doc eeee", 1, "no known peer has an id that begins with 'eeee'")]
     [InlineData("grant doc bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb", 1, "(not_found)")]
     public async Task Invalid_store_command_is_reported_in_one_line(string arguments, int code, string expected)
     {
@@ -156,7 +156,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
         await Polling.UntilAsync(async () => await RunAsync("store", "grant", "diary", reader) == 0 ? this : null, HangGuard, "key of the reader");
 
         Assert.Equal($"@{Owner}/diary: {reader} can read it", Assert.Single(_out.Lines));
-        Assert.Equal($"@{Owner}/diary: {reader} can read it no more", await OneAsync("store", "revoke", "diary", reader));
+        Assert.Equal($"@{Owner}/diary: {reader} can no longer read it", await OneAsync("store", "revoke", "diary", reader));
         Assert.Equal($"@{Owner}/diary: {Owner} can read it", await OneAsync("store", "revoke", "diary", Owner));
     }
 
