@@ -96,7 +96,7 @@ internal sealed class StepRunner
                 return await _poller.HoldsAsync(static string? () => null, wait.Time);
             case LabStep.Linked linked:
                 return await _poller.UntilAsync(
-                    () => ConnectivityCheck.Check([.. _processes.Find(linked.Peers).Select(peer => peer.Snapshot)]), linked.Within);
+                    () => ConnectivityCheck.Check([.. FindAtLeastOne(linked.Peers).Select(peer => peer.Snapshot)]), linked.Within);
             case LabStep.Unbroken unbroken:
                 return JoinFailures(_processes.Find(unbroken.Peers).Select(
                     static peer => peer.LostLinks is > 0 and var lost ? $"{peer.Name} has lost {Counted.Of(lost, "link")}" : null));
@@ -121,7 +121,7 @@ internal sealed class StepRunner
             case LabStep.Direct direct:
                 return await _messageSteps.RunAsync(direct, number);
             case LabStep.Put put:
-                IReadOnlyList<LabProcess> writers = _processes.Find(put.By);
+                IReadOnlyList<LabProcess> writers = FindAtLeastOne(put.By);
                 return JoinFailures(
                     await Task.WhenAll(put.Records.Select((record, index) => PutAsync(writers[index % writers.Count], record, put.Within))));
             case LabStep.Get get:
@@ -130,6 +130,10 @@ internal sealed class StepRunner
                 throw new UnreachableException(step.GetType().Name);
         }
     }
+
+    // "everybody" matches no process while no peer is running.
+    private IReadOnlyList<LabProcess> FindAtLeastOne(IEnumerable<string> peers) =>
+        _processes.Find(peers) is { Count: > 0 } running ? running : throw new LabException("no peer is running; start one first");
 
     private string? Check(IEnumerable<string> clients, Func<ClientsReport, string?> check) => JoinFailures(_processes.Find(clients).Select(
         process => process.Clients is { } report ? check(report) : $"{process.Name} has not reported yet"));

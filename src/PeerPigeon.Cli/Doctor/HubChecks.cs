@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
@@ -19,8 +20,16 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
 
     private const string SetClock = "correct the clock here or at the hub: timedatectl set-ntp true";
 
+    private const string FixCertificate =
+        "trust the certificate's issuer if it is a private authority; otherwise check this machine's clock, "
+        + "and ask the hub's operator for a valid certificate for this host name, with its full chain";
+    private const string FixTls = "check the scheme and port in the URL: wss:// and https:// need a port that serves TLS";
+
     // The size limit for the /health response, which normally has a few hundred bytes.
     private const int MaxHealthBytes = 1 << 20;
+
+    // Set by the HTTP check. The session uses the same TLS endpoint, but its exception does not keep the cause.
+    private string? _tlsRemedy;
 
     /// <summary>The hub's NAT traversal services; null before <see cref="RunAsync"/>, or if no session opened.</summary>
     public HubTraversalInfo? Offer { get; private set; }
@@ -37,6 +46,12 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
             DateTimeOffset after = time.GetUtcNow();
             string body = await answer.Content.ReadAsStringAsync(stop);
             return [Health(pages.Describe(answer), answer, body), Clock(ReadHubTime(answer, body), before, after)];
+        }
+        catch (SignalingException refused) when (refused.GetBaseException() is AuthenticationException tls)
+        {
+            _tlsRemedy = tls.Message.Contains("certificate", StringComparison.OrdinalIgnoreCase) ? FixCertificate : FixTls;
+            string message = $"the TLS handshake with {HubAddress.Redact(hub)} failed: {HttpFault.Cause(tls, hub)}";
+            return [Finding.Warning("hub", Printable.Of(message), _tlsRemedy)];
         }
         catch (SignalingException refused)
         {
@@ -132,7 +147,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         HttpStatusCode.Forbidden => "ask the operator of the hub, or of a proxy in front of it, for access; give a token with --hub-token-file FILE",
         HttpStatusCode.TooManyRequests => "try again later, or have the hub's operator raise the limit that the error names",
         HttpStatusCode.ServiceUnavailable => "try again later; if the error persists, ask the hub's operator to check the hub and proxy logs",
-        _ => "check that the hub is running (pigeon hub), that the URL is correct, and that proxies forward WebSockets",
+        _ => _tlsRemedy ?? "check that the hub is running (pigeon hub), that the URL is correct, and that proxies forward WebSockets",
     };
 
     private async Task<HubTraversalInfo> AskOfferAsync(

@@ -180,7 +180,7 @@ internal sealed class TextCommands
                 _show($"{Printable.Of(key)} deleted");
                 break;
             default:
-                Refuse("/dht");
+                Refuse(what is "get" or "delete" ? $"/dht {what}" : "/dht");
                 break;
         }
     }

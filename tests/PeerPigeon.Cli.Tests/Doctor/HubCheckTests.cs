@@ -28,6 +28,18 @@ public class HubCheckTests
 
         Assert.Equal(["hub", "session"], found.Select(finding => finding.Check));
         Assert.All(found, finding => Assert.Contains("does not trust its certificate", finding.Message, StringComparison.Ordinal));
+        Assert.All(found, finding => Assert.StartsWith("trust the certificate's issuer", finding.Remedy, StringComparison.Ordinal));
+        Assert.All(found, finding => Assert.DoesNotContain("running", finding.Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task TLS_to_a_plain_port_is_not_blamed_on_a_certificate()
+    {
+        await using WebApplication hub = await StartAsync(tls: false);
+
+        IReadOnlyList<Finding> found = await FindAsync(new UriBuilder(hub.Urls.First()) { Scheme = "wss" }.Uri);
+
+        Assert.All(found, finding => Assert.StartsWith("check the scheme and port", finding.Remedy, StringComparison.Ordinal));
     }
 
     private static Task<IReadOnlyList<Finding>> FindAsync(Uri hub) => new HubChecks(hub, TimeProvider.System).RunAsync(CancellationToken.None);

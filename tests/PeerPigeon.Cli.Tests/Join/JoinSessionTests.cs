@@ -83,6 +83,7 @@ public sealed class JoinSessionTests : IDisposable
             ("/peers", "bbbb0000  gaming        direct   outgoing  connected  direct        -  js/1"),
             ("/members", "about 1000 in gaming, this peer included"),
             ("/members", "bbbb0000  here  ours/1  direct"),
+            ("/dht get", "! use /dht get K"),
             ("/members", "aaaaaaaa  may be offline  unverified  forwarded"),
             ("/dm bbbb see you", "→ bbbb0000  delivered"),
             ("/dm cccc see you", "! no known peer has the name or id prefix 'cccc'; give the full id, or see /peers and /members"),

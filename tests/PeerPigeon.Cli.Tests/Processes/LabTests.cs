@@ -42,6 +42,17 @@ public sealed class LabTests : IDisposable
             File.ReadLines(Path.Combine(report, "gamer-1.jsonl")).Count(line => line.StartsWith("""{"event":"ready",""", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("{ linked = everybody }")]
+    [InlineData("{ put = key, value = text, by = everybody }")]
+    public async Task Step_fails_if_it_needs_a_peer_and_none_is_running(string step)
+    {
+        await using PigeonProcess lab = Start(step);
+
+        Assert.Equal(3, await lab.ExitAsync(TestTimeouts.Start));
+        Assert.Equal("no peer is running; start one first", (string?)lab.Events[0]["detail"]);
+    }
+
     [LinuxTheory("signals and /proc")]
     [InlineData(PosixSignal.SIGINT, 130)]
     [InlineData((PosixSignal)9, 137)]
