@@ -13,7 +13,6 @@ namespace PeerPigeon.Bench.WebRtc;
 internal sealed class RemoteAgent(Action<JObject> write) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<int, BenchConnection> _connections = new();
-    private readonly ConcurrentDictionary<int, (CancellationTokenSource Stop, Task Done)> _floods = new();
     private RtcEndpoint? _endpoint;
 
     public static RtcOptions Options(DatagramSocketKind sockets, long sendLimit) => new()
@@ -60,21 +59,6 @@ internal sealed class RemoteAgent(Action<JObject> write) : IAsyncDisposable
                 {
                     ["at"] = Stopwatch.GetTimestamp() * 1e6 / Stopwatch.Frequency, ["bytes"] = counted.Bytes, ["messages"] = counted.Messages
                 };
-            case "flood":
-                CancellationTokenSource stop = new();
-                BenchConnection flooded = Connection(command);
-                int bytes = (int)command["bytes"]!;
-                _floods[(int)command["id"]!] = (stop, Task.Run(() => flooded.FloodAsync(bytes, stop.Token), CancellationToken.None));
-                return [];
-            case "calm":
-                if (_floods.TryRemove((int)command["id"]!, out (CancellationTokenSource Stop, Task Done) flood))
-                {
-                    await flood.Stop.CancelAsync();
-                    await flood.Done;
-                    flood.Stop.Dispose();
-                }
-
-                return [];
             case "usage":
                 return Usage();
             case var other:

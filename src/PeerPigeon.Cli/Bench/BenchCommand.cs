@@ -71,13 +71,13 @@ internal static class BenchCommand
         foreach (Option option in (Option[])[Seconds, Sockets, NoChromium, Processes])
         {
             if (parsed.GetResult(option) is OptionResult { Implicit: false } && !benchmark.Options.Contains(option.Name))
-                throw Unusable($"{option.Name} does not apply to the {benchmark.Name} benchmark; omit it");
+                throw Usage.Error("bench", $"{option.Name} does not apply to the {benchmark.Name} benchmark; omit it");
         }
 
         bool quick = parsed.GetValue(Quick);
         int? seconds = parsed.GetValue(Seconds);
         if (quick && seconds is not null)
-            throw Unusable("--quick and --seconds cannot be used together; use only one");
+            throw Usage.Error("bench", "--quick and --seconds cannot be used together; use only one");
         return (benchmark, new(
             seconds ?? (quick ? QuickSeconds : DefaultSeconds), quick, ReadSockets(parsed.GetValue(Sockets)), !parsed.GetValue(NoChromium),
             parsed.GetValue(Processes) ?? 1, parsed.GetValue(Json)));
@@ -86,11 +86,11 @@ internal static class BenchCommand
     private static Benchmark ReadName(string? name)
     {
         if (name is null)
-            throw Unusable($"no benchmark given; use one of {Benchmark.Names}");
+            throw Usage.Error("bench", $"no benchmark given; use one of {Benchmark.Names}");
         if (Benchmark.All.FirstOrDefault(known => known.Name == name) is { } benchmark)
             return benchmark;
         string? near = NearName.Of(name, Benchmark.All.Select(known => known.Name));
-        throw Unusable($"no benchmark '{CliOptions.Shown(name)}'; {(near is null ? $"use one of {Benchmark.Names}" : $"did you mean {near}?")}");
+        throw Usage.Error("bench", $"no benchmark '{CliOptions.Shown(name)}'; {(near is null ? $"use one of {Benchmark.Names}" : $"did you mean {near}?")}");
     }
 
     private static DatagramSocketKind? ReadSockets(string? text) => text switch
@@ -99,7 +99,7 @@ internal static class BenchCommand
         "plain" => DatagramSocketKind.Plain,
         "batched" => DatagramSocketKind.Batched,
         "segmented" => DatagramSocketKind.Segmented,
-        _ => throw Unusable($"--sockets '{CliOptions.Shown(text)}' is not a socket type; use plain, batched or segmented"),
+        _ => throw Usage.Error("bench", $"--sockets '{CliOptions.Shown(text)}' is not a socket type; use plain, batched or segmented"),
     };
 
     private static Task<int> RunAsync(ParseResult parsed, CliEnvironment env)
@@ -116,6 +116,4 @@ internal static class BenchCommand
             env.Out.WriteLine($"{benchmark.Name,-12}  {benchmark.Summary}");
         return Task.FromResult(ExitCodes.Success);
     }
-
-    private static CliException Unusable(string what) => new(ExitCodes.UsageError, $"pigeon bench: {what} (see pigeon bench --help)");
 }

@@ -16,12 +16,7 @@ internal static class BridgeCommand
     {
         Description = "The hub [default: peerpigeon.bridge.hub in the configuration]",
         HelpName = "HUB-URL",
-        CustomParser = result =>
-        {
-            if (!HubUrl.TryParse(result.Tokens[^1].Value, out Uri? hub, out string? error))
-                result.AddError(error);
-            return hub;
-        },
+        CustomParser = CliOptions.ParseHub,
     };
 
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Output;
@@ -49,8 +50,7 @@ internal sealed class BridgeJsonView(LineWriter output, TimeProvider time) : IBr
     public void Failed(BridgeEvent.Failed failed) => Write("error", peer: null, ("code", failed.Code), ("message", failed.Message));
 
     /// <summary>The name of a verdict in kebab case.</summary>
-    internal static string NameOf(BridgeVerdict verdict) =>
-        string.Concat(verdict.ToString().Select((c, i) => char.IsUpper(c) ? $"{(i > 0 ? "-" : "")}{char.ToLowerInvariant(c)}" : $"{c}"));
+    internal static string NameOf(BridgeVerdict verdict) => JsonNamingPolicy.KebabCaseLower.ConvertName(verdict.ToString());
 
     private void Write(string name, PeerId? peer, params ReadOnlySpan<(string Name, JToken? Value)> fields) =>
         output.Write(EventLine.Of(time, name, peer, fields));

@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
@@ -19,10 +20,7 @@ internal static class BridgeVerb
     public static async Task<int> RunAsync(BridgeArguments arguments, CliEnvironment env)
     {
         if (arguments.A == arguments.B)
-            throw new CliException(
-                ExitCodes.UsageError,
-                Printable.Of(
-                    $"pigeon bridge: NETWORK-A and NETWORK-B are both '{arguments.A}'; a bridge joins two networks (see pigeon bridge --help)"));
+            throw Usage.Error("bridge", $"NETWORK-A and NETWORK-B are both '{arguments.A}'; a bridge joins two networks");
         using StopSignals signals = new(env.Time);
         using StderrLog log = new(env.Error, arguments.Verbose);
         await using LineWriter output = new(env.Out);
@@ -72,11 +70,7 @@ internal static class BridgeVerb
     {
         string? text = overlay.WithFallback(MeshSettings.Reference).GetString("peerpigeon.bridge.hub");
         if (string.IsNullOrEmpty(text))
-        {
-            throw new CliException(
-                ExitCodes.UsageError,
-                Printable.Of($"pigeon bridge: no hub; set peerpigeon.bridge.hub in '{file.Name}' or give --hub URL (see pigeon bridge --help)"));
-        }
+            throw Usage.Error("bridge", $"no hub; set peerpigeon.bridge.hub in '{file.Name}' or give --hub URL");
 
         return HubUrl.TryParse(text, out Uri? hub, out string? error)
             ? hub

@@ -50,13 +50,13 @@ internal static class GrantCommand
         NetworkName from = parsed.GetValue(From), to = parsed.GetValue(To);
         string by = parsed.GetValue(By)!;
         if (from == to)
-            throw UsageError($"FROM and TO are both '{from}'; a bridge joins two networks");
+            throw Usage.Error("grant", $"FROM and TO are both '{from}'; a bridge joins two networks");
         if (by != from.Value && by != to.Value)
-            throw UsageError($"--by '{CliOptions.Shown(by)}' must be '{from}' or '{to}'");
+            throw Usage.Error("grant", $"--by '{CliOptions.Shown(by)}' must be '{from}' or '{to}'");
         FileInfo file = parsed.GetValue(Secret)!;
         string secret = SecretFile.Read("grant", "--secret-file", file);
         if (secret.Length < BridgeGrant.MinSecretLength)
-            throw UsageError($"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; the minimum is {BridgeGrant.MinSecretLength}");
+            throw Usage.Error("grant", $"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; the minimum is {BridgeGrant.MinSecretLength}");
 
         BridgeGrant grant = new BridgeGrant(
             NetworkName.Parse(by),
@@ -80,6 +80,4 @@ internal static class GrantCommand
         ("writer", grant.Writer.ToString()),
         ("expires", grant.Expires.ToUnixTimeMilliseconds()),
         ("grant", grant.ToString()));
-
-    private static CliException UsageError(string what) => new(ExitCodes.UsageError, Printable.Of($"pigeon grant: {what} (see pigeon grant --help)"));
 }

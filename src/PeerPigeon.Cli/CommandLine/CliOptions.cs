@@ -51,8 +51,12 @@ internal static class CliOptions
     public static Argument<Uri> Hub() => new("HUB-URL")
     {
         Description = "The hub, for example ws://127.0.0.1:3000 (ws, wss, http or https)",
-        CustomParser = result => Parse<Uri>(result, text => HubUrl.TryParse(text, out Uri? hub, out string? error) ? (hub, null) : (null, error)),
+        CustomParser = ParseHub,
     };
+
+    /// <summary>Parses a hub URL; null, with a parse error, if it is invalid.</summary>
+    public static Uri? ParseHub(ArgumentResult result) =>
+        Parse<Uri>(result, text => HubUrl.TryParse(text, out Uri? hub, out string? error) ? (hub, null) : (null, error));
 
     /// <summary>The repeatable option for failover hubs.</summary>
     public static Option<Uri[]> OtherHubs() => new("--hub")

@@ -14,6 +14,7 @@ using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.ShellCompletion;
 using PeerPigeon.Cli.Sim;
+using PeerPigeon.Lab.Clients;
 
 namespace PeerPigeon.Cli.CommandLine;
 
@@ -26,7 +27,7 @@ internal static class PigeonProgram
         ("status", StatusCommand.Create), ("peers", PeersCommand.Create), ("send", SendCommand.Create), ("dm", DirectCommand.Create),
         ("members", MembersCommand.Create), ("pub", PublishCommand.Create), ("sub", SubscribeCommand.Create), ("ask", AskCommand.Create),
         ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
-        ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), ("clients", ClientsCommand.Create),
+        ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), (ClientsVerb.Name, ClientsCommand.Create),
         ("bench", BenchCommand.Create), ("doctor", DoctorCommand.Create),
     ];
 

@@ -61,8 +61,7 @@ internal static class DemoCommand
             parsed.GetValue(Seconds), parsed.GetValue(Http), parsed.GetValue(Npm), parsed.GetValue(Config), parsed.GetValue(Json),
             parsed.GetValue(Verbose));
         return arguments is { NpmDirectory: not null, HttpPort: null }
-            ? throw new CliException(
-                ExitCodes.UsageError, "pigeon demo: --npm requires --http PORT, which serves the /peer page (see pigeon demo --help)")
+            ? throw Usage.Error("demo", "--npm requires --http PORT, which serves the /peer page")
             : arguments;
     }
 }

@@ -18,13 +18,7 @@ internal static class DoctorCommand
     {
         Description = "Hub to test, for example ws://127.0.0.1:3000",
         Arity = ArgumentArity.ZeroOrOne,
-        CustomParser = result =>
-        {
-            if (HubUrl.TryParse(result.Tokens[^1].Value, out Uri? hub, out string? error))
-                return hub;
-            result.AddError(error);
-            return null;
-        },
+        CustomParser = CliOptions.ParseHub,
     };
 
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
@@ -77,7 +71,7 @@ internal static class DoctorCommand
     private static async Task<int> RunAsync(ParseResult parsed, CliEnvironment env)
     {
         using StopSignals signals = new(env.Time);
-        try
+        return await signals.RunAsync(async () =>
         {
             var errors = 0;
             var warnings = 0;
@@ -90,15 +84,11 @@ internal static class DoctorCommand
             }
 
             if (json)
-                env.Out.Write(EventLine.Of(env.Time, "result", peer: null, ("errors", errors), ("warnings", warnings)) + "\n");
+                env.WriteEvent("result", ("errors", errors), ("warnings", warnings));
             else
                 env.Out.Write(errors + warnings == 0 ? "no problems found\n" : $"{Counted.Of(errors, "error")}, {Counted.Of(warnings, "warning")}\n");
             return signals.ExitCode ?? (errors > 0 ? ExitCodes.CheckFailed : ExitCodes.Success);
-        }
-        catch (OperationCanceledException) when (signals.ExitCode is not null)
-        {
-            return signals.ExitCode.Value;
-        }
+        });
     }
 
     private static async IAsyncEnumerable<Finding> FindAsync(
@@ -147,20 +137,14 @@ internal static class DoctorCommand
 
     private static void Show(Finding finding, bool json, CliEnvironment env)
     {
+        string severity = finding.Severity.ToString().ToLowerInvariant();
         if (json)
         {
-            env.Out.Write(EventLine.Of(
-                env.Time,
-                "finding",
-                peer: null,
-                ("check", finding.Check),
-                ("severity", finding.Severity.ToString().ToLowerInvariant()),
-                ("message", finding.Message),
-                ("remedy", finding.Remedy)) + "\n");
+            env.WriteEvent("finding", ("check", finding.Check), ("severity", severity), ("message", finding.Message), ("remedy", finding.Remedy));
         }
         else
         {
-            env.Out.Write($"{finding.Severity.ToString().ToLowerInvariant(),-8}{finding.Check,-9}{Printable.Of(finding.Message)}\n");
+            env.Out.Write($"{severity,-8}{finding.Check,-9}{Printable.Of(finding.Message)}\n");
             if (finding.Remedy is { } remedy)
                 env.Out.Write($"{"",-17}→ {remedy}\n");
         }

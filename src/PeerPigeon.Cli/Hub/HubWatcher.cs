@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Akka.Actor;
 using PeerPigeon.Hub;
 using PeerPigeon.Protocol;
@@ -54,8 +55,7 @@ internal sealed class HubWatcher : ReceiveActor, IWithTimers
 
     protected override void PreStart() => _view.Ready();
 
-    private static string Snake(string name) =>
-        string.Concat(name.Select((c, i) => char.IsUpper(c) ? $"{(i > 0 ? "_" : "")}{char.ToLowerInvariant(c)}" : $"{c}"));
+    private static string Snake(string name) => JsonNamingPolicy.SnakeCaseLower.ConvertName(name);
 
     private void OnOpened(SessionOpened opened)
     {

@@ -122,27 +122,19 @@ internal static class JoinCommand
     {
         int maxPeers = parsed.GetValue(MaxPeers) ?? DefaultMaxPeers;
         if (parsed.GetValue(MinPeers) is { } minPeers && minPeers > maxPeers)
-        {
-            throw new CliException(
-                ExitCodes.UsageError,
-                $"pigeon join: --min-peers {minPeers} exceeds --max-peers {maxPeers}; lower the minimum or raise the maximum (see pigeon join --help)");
-        }
+            throw Usage.Error("join", $"--min-peers {minPeers} exceeds --max-peers {maxPeers}; lower the minimum or raise the maximum");
 
         if (parsed.GetValue(Save) is not null && parsed.GetValue(Json))
-            throw new CliException(
-                ExitCodes.UsageError, "pigeon join: --save and --json cannot be used together; a script reads the stream event (see pigeon join --help)");
+            throw Usage.Error("join", "--save and --json cannot be used together; a script reads the stream event");
 
         if (parsed.GetValue(SaveQuota) is not null && parsed.GetValue(Save) is null)
-            throw new CliException(
-                ExitCodes.UsageError, "pigeon join: --save-quota requires --save DIR (see pigeon join --help)");
+            throw Usage.Error("join", "--save-quota requires --save DIR");
 
         if (parsed.GetValue(Http) is null && (parsed.GetValue(Newcomers) || parsed.GetValue(NewcomerToken) is not null))
-            throw new CliException(
-                ExitCodes.UsageError, "pigeon join: --newcomers and --newcomer-token-file require --http (see pigeon join --help)");
+            throw Usage.Error("join", "--newcomers and --newcomer-token-file require --http");
 
         if (parsed.GetValue(Newcomers) && parsed.GetValue(NewcomerToken) is not null)
-            throw new CliException(
-                ExitCodes.UsageError, "pigeon join: --newcomers admits any peer, and --newcomer-token-file only those with a token; use only one (see pigeon join --help)");
+            throw Usage.Error("join", "--newcomers admits any peer, and --newcomer-token-file only those with a token; use only one");
 
         (string? name, IReadOnlyDictionary<string, string> tags) = ProfileOptions.Read(parsed, parsed.GetValue(PeerIdText) is not null);
         return new()
@@ -187,13 +179,9 @@ internal static class JoinCommand
         if (parsed.GetValue(Key) is not { } file)
             return null;
         if (parsed.GetValue(Network).IsGlobal)
-            throw new CliException(
-                ExitCodes.UsageError,
-                "pigeon join: --network-key-file makes a network private, and 'global' is public; choose another with --network (see pigeon join --help)");
+            throw Usage.Error("join", "--network-key-file makes a network private, and 'global' is public; choose another with --network");
         if (parsed.GetValue(PeerIdText) is not null)
-            throw new CliException(
-                ExitCodes.UsageError,
-                "pigeon join: --network-key-file and --peer-id cannot be used together: members must prove their ids, and an explicit id has no key (see pigeon join --help)");
+            throw Usage.Error("join", "--network-key-file and --peer-id cannot be used together: members must prove their ids, and an explicit id has no key");
         return KeyCommand.Read("join", "--network-key-file", file);
     }
 

@@ -180,14 +180,14 @@ internal sealed class JoinSession
     private async Task FinishAsync(HashSet<Task> running, List<Task> files, LineWriter output, CancellationToken stopping)
     {
         if (files.Count > 0)
-            output.Write($"waiting for {files.Count} {(files.Count == 1 ? "file" : "files")} to arrive; Ctrl+C exits immediately");
+            output.Write($"waiting for {Counted.Of(files.Count, "file")} to arrive; Ctrl+C exits immediately");
         await Task.WhenAll(files).WaitAsync(stopping);
         // Keep waiting while sends still complete.
         do
             await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.DrainTimeout, _env.Time, stopping));
         while (running.RemoveWhere(task => task.IsCompleted) > 0 && running.Count > 0);
         if (running.Count > 0)
-            output.Write($"! {running.Count} {(running.Count == 1 ? "line" : "lines")} may not have been sent");
+            output.Write($"! {Counted.Of(running.Count, "line")} may not have been sent");
     }
 
     // The peer keeps running at the end of the input, but stops if reading fails.

@@ -31,19 +31,19 @@ internal static class ProfileOptions
             foreach ((string key, string value) in (parsed.GetValue(Tag) ?? []).Select(MessagingCommands.SplitTag))
             {
                 if (!profile.Tags.TryAdd(key, value))
-                    throw UsageError($"--tag '{CliOptions.Shown(key)}' is given twice; give each key one value");
+                    throw Usage.Error("join", $"--tag '{CliOptions.Shown(key)}' is given twice; give each key one value");
             }
 
             if (profile.Name is not null || profile.Tags.Count > 0)
             {
                 if (hasExplicitId)
-                    throw UsageError("--name and --tag are signed, and a peer with --peer-id has no key; use --state to keep an id");
+                    throw Usage.Error("join", "--name and --tag are signed, and a peer with --peer-id has no key; use --state to keep an id");
                 profile.Validate();
             }
         }
         catch (Exception invalid) when (invalid is MeshException or ValidationException)
         {
-            throw UsageError(invalid.Message.Split(": ", 2) switch
+            throw Usage.Error("join", invalid.Message.Split(": ", 2) switch
             {
                 [nameof(MeshOptions.Name), var reason] => $"--name: {reason}",
                 [nameof(MeshOptions.Tags), var reason] => $"--tag: {reason}",
@@ -53,6 +53,4 @@ internal static class ProfileOptions
 
         return (profile.Name, profile.Tags.AsReadOnly());
     }
-
-    private static CliException UsageError(string what) => new(ExitCodes.UsageError, $"pigeon join: {what} (see pigeon join --help)");
 }

@@ -65,7 +65,7 @@ internal sealed class TextView : IDisposable
     private void OnBinary(object? sender, MeshBinary binary) => _show($"{Label(binary.From)} → you  {Counted.Of(binary.Data.Length, "byte")}");
 
     private void OnMissed(object? sender, MessagesMissed missed) =>
-        _show(_paint.Fault($"! missed {missed.Count} {(missed.Count == 1 ? "message" : "messages")} from {_mesh.LabelOf(missed.Origin)}"));
+        _show(_paint.Fault($"! missed {Counted.Of(missed.Count, "message")} from {_mesh.LabelOf(missed.Origin)}"));
 
     private void OnConnected(object? sender, PeerLinked peer) => _show($"{_paint.Good("+")} {Label(peer.PeerId)}");
 

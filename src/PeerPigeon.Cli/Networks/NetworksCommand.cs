@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -61,14 +62,8 @@ internal static class NetworksCommand
     {
         foreach (NetworkListing network in networks)
         {
-            env.Out.Write(EventLine.Of(
-                env.Time,
-                "network-listed",
-                peer: null,
-                ("name", network.Name.Value),
-                ("peers", network.Peers),
-                ("active", network.Active),
-                ("fallback", network.Fallback)) + "\n");
+            env.WriteEvent(
+                "network-listed", ("name", network.Name.Value), ("peers", network.Peers), ("active", network.Active), ("fallback", network.Fallback));
         }
     }
 

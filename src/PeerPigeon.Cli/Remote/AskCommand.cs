@@ -2,6 +2,7 @@ using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -42,7 +43,7 @@ internal static class AskCommand
     {
         (string? member, string? tag) = (parsed.GetValue(Member), parsed.GetValue(Tag));
         if (member is not null && (tag is not null || parsed.GetValue(All)))
-            throw new CliException(ExitCodes.UsageError, "pigeon ask: --to selects one member; omit --tag and --all (see pigeon ask --help)");
+            throw Usage.Error("ask", "--to selects one member; omit --tag and --all");
         if (tag is not null)
             NodeVerb.Validate("ask", () => MessagingCommands.SplitTag(tag));
         if (member is not null)
@@ -63,7 +64,7 @@ internal static class AskCommand
     {
         JObject reply = await node.PostAsync("api/ask", request, ("from", JTokenType.String));
         if (json)
-            NodeVerb.WriteEvent("answer", reply, env);
+            env.WriteEvent("answer", reply);
         else
             ValueInput.Write(NodeJson.Content(reply), env);
     }
@@ -74,7 +75,7 @@ internal static class AskCommand
         foreach (JObject reply in replies)
         {
             if (json)
-                NodeVerb.WriteEvent("answer", reply, env);
+                env.WriteEvent("answer", reply);
             else if (reply["error"] is JObject error)
                 env.Out.WriteLine(env.Paint.Fault($"{NodeJson.Sender(reply)}  ! {NodeJson.Text(error["message"])} ({NodeJson.Text(error["code"])})"));
             else

@@ -55,20 +55,12 @@ internal static class DhtCommand
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JToken value;
-        try
-        {
-            value = JsonText.Typed(parsed.GetValue(Value)!);
-        }
-        catch (MeshException refused)
-        {
-            throw new CliException(ExitCodes.UsageError, $"pigeon dht put: {refused.Message} (see pigeon dht put --help)", refused);
-        }
+        JToken value = NodeVerb.Validate("dht put", () => JsonText.Typed(parsed.GetValue(Value)!));
 
         JObject put = await node.PutAsync(
             PathOf(parsed) + (parsed.GetValue(Readers) is { } readers ? $"?readers={Uri.EscapeDataString(readers)}" : ""), value, ("networkName", JTokenType.String), ("owners", JTokenType.Integer));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", put, env);
+            env.WriteEvent("stored", put);
         else
             env.Out.WriteLine($"stored in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
     }
@@ -78,7 +70,7 @@ internal static class DhtCommand
         JObject found = await node.GetAsync(PathOf(parsed), ("key", JTokenType.String), ("networkName", JTokenType.String));
         JToken value = found["value"] ?? JValue.CreateNull();
         if (parsed.GetValue(NodeUrl.Json))
-            env.Out.Write(EventLine.Of(env.Time, "record", peer: null, ("record", found)) + "\n");
+            env.WriteEvent("record", ("record", found));
         else
             ValueInput.Write(value, env);
     }
@@ -87,12 +79,8 @@ internal static class DhtCommand
     {
         JObject deleted = await node.DeleteAsync(PathOf(parsed), ("networkName", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("deleted", new JObject { ["key"] = parsed.GetValue(Key), ["networkName"] = deleted["networkName"] }, env);
+            env.WriteEvent("deleted", ("key", parsed.GetValue(Key)), ("networkName", deleted["networkName"]));
         else
             env.Out.WriteLine($"deleted in {NodeJson.Text(deleted["networkName"])}");
     }
-
-    private static void WriteJson(string name, JObject fields, CliEnvironment env) =>
-        env.Out.Write(
-            EventLine.Of(env.Time, name, peer: null, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]) + "\n");
 }

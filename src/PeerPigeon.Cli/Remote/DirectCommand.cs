@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Protocol;
 
@@ -36,9 +37,8 @@ internal static class DirectCommand
             bool acknowledged = NodeJson.Flag(sent["acknowledged"]);
             if (parsed.GetValue(NodeUrl.Json))
             {
-                env.Out.Write(EventLine.Of(
-                    env.Time, "sent", peer: null, ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]),
-                    ("acknowledged", acknowledged)) + "\n");
+                env.WriteEvent(
+                    "sent", ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]), ("acknowledged", acknowledged));
             }
             else
             {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 
@@ -42,7 +43,7 @@ internal static class MembersCommand
         if (parsed.GetValue(NodeUrl.Json))
         {
             foreach (JObject member in members)
-                NodeVerb.WriteEvent("member-listed", member, env);
+                env.WriteEvent("member-listed", member);
         }
         else if (members.Length == 0)
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -38,19 +39,17 @@ internal static class NodeUrl
             (given, source) = (env.Variable(Variable), Variable);
         if (string.IsNullOrEmpty(given))
         {
-            throw UsageError(
+            throw Usage.Error(
                 verb, $"no node given; start a peer with pigeon join … --http 8080, then use --node http://127.0.0.1:8080 or set {Variable}");
         }
 
         if (!Uri.TryCreate(given, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https") || url.Host.Length == 0)
-            throw UsageError(
+            throw Usage.Error(
                 verb,
                 $"{source} '{Printable.Address(given)}' is not a URL such as http://127.0.0.1:8080; give scheme, host and port of the peer's --http");
         // Never echo credentials from the URL, here or in any later error.
         return url.UserInfo.Length == 0
             ? new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/")
-            : throw UsageError(verb, $"{source}: the URL of {url.Host} contains a user name and password, which peers do not accept; omit them, and put the peer's token into {TokenVariable}");
+            : throw Usage.Error(verb, $"{source}: the URL of {url.Host} contains a user name and password, which peers do not accept; omit them, and put the peer's token into {TokenVariable}");
     }
-
-    private static CliException UsageError(string verb, string what) => new(ExitCodes.UsageError, $"pigeon {verb}: {what} (see pigeon {verb} --help)");
 }

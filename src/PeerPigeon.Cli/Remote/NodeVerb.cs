@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
@@ -14,15 +13,11 @@ internal static class NodeVerb
     {
         using StopSignals signals = new(env.Time);
         using NodeClient node = new(verb, NodeUrl.Of(verb, parsed, env), env.Variable(NodeUrl.TokenVariable), signals.Stopping);
-        try
+        return await signals.RunAsync(async () =>
         {
             await handler(node);
             return signals.ExitCode ?? ExitCodes.Success;
-        }
-        catch (OperationCanceledException) when (signals.ExitCode is not null)
-        {
-            return signals.ExitCode.Value;
-        }
+        });
     }
 
     /// <summary>Checks an argument with the library's own rules, and turns a refusal into a usage error.</summary>
@@ -34,13 +29,9 @@ internal static class NodeVerb
         }
         catch (MeshException invalid)
         {
-            throw new CliException(ExitCodes.UsageError, $"pigeon {verb}: {invalid.Message} (see pigeon {verb} --help)", invalid);
+            throw Usage.Error(verb, invalid.Message, invalid);
         }
     }
-
-    /// <summary>Writes the fields of a response as one JSON Lines event.</summary>
-    public static void WriteEvent(string name, JObject fields, CliEnvironment env) => env.Out.Write(
-        EventLine.Of(env.Time, name, peer: null, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]) + "\n");
 
     /// <summary>Creates a subcommand, for example <c>dht put</c>.</summary>
     /// <param name="parent">The name of the parent verb.</param>

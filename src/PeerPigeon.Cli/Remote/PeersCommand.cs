@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Protocol;
@@ -43,7 +44,7 @@ internal static class PeersCommand
     private static void WriteJson(JObject[] peers, CliEnvironment env)
     {
         foreach (JObject peer in peers)
-            NodeVerb.WriteEvent("peer-listed", peer, env);
+            env.WriteEvent("peer-listed", peer);
     }
 
     private static void WriteTable(JObject[] peers, CliEnvironment env)

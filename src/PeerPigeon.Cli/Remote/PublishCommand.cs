@@ -2,6 +2,7 @@ using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -27,7 +28,7 @@ internal static class PublishCommand
             JObject message = new() { ["topic"] = topic, ["content"] = await ValueInput.ReadAsync("pub", parsed, env, node.Stopping) };
             JObject published = await node.PostAsync("api/publish", message, ("topic", JTokenType.String));
             if (parsed.GetValue(NodeUrl.Json))
-                NodeVerb.WriteEvent("published", published, env);
+                env.WriteEvent("published", published);
             else
                 env.Out.WriteLine($"published on {topic}");
         }));

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -28,8 +29,7 @@ internal static class SendCommand
                 "api/messages", new JObject { ["content"] = parsed.GetValue(Text) }, ("messageId", JTokenType.String),
                 ("networkName", JTokenType.String));
             if (parsed.GetValue(NodeUrl.Json))
-                env.Out.Write(
-                    EventLine.Of(env.Time, "sent", peer: null, ("messageId", sent["messageId"]), ("networkName", sent["networkName"])) + "\n");
+                env.WriteEvent("sent", ("messageId", sent["messageId"]), ("networkName", sent["networkName"]));
             else
                 env.Out.WriteLine($"sent in {NodeJson.Text(sent["networkName"])}");
         }));

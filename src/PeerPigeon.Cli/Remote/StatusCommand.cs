@@ -32,9 +32,7 @@ internal static class StatusCommand
         {
             JObject status = await node.GetAsync("api/status", Needed);
             if (parsed.GetValue(NodeUrl.Json))
-                env.Out.Write(
-                    EventLine.Of(env.Time, "status", PeerId.TryParse((string)status["peerId"]!, out PeerId peer) ? peer : null, ("status", status))
-                        + "\n");
+                env.Out.Write(EventLine.Of(env.Time, "status", NodeJson.Peer(status["peerId"]), ("status", status)) + "\n");
             else
                 Write(status, env);
         }));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -108,7 +109,7 @@ internal static partial class StoreCommand
     {
         JObject answer = await node.WriteAsync(method, path, body, ifVersion: null, ("changed", JTokenType.Boolean));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("changed", env, ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
+            env.WriteEvent("changed", ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
         else
             env.Out.WriteLine(NodeJson.Flag(answer["changed"]) ? words.Changed : words.Unchanged);
     }
@@ -116,11 +117,8 @@ internal static partial class StoreCommand
     private static void Show(string kind, JObject answer, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson(kind, env, answer);
+            env.WriteEvent(kind, answer);
         else
             ValueInput.Write(answer["value"] ?? JValue.CreateNull(), env);
     }
-
-    private static void WriteJson(string name, CliEnvironment env, JObject fields) =>
-        WriteJson(name, env, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
 }

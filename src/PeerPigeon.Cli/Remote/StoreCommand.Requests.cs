@@ -22,7 +22,7 @@ internal static partial class StoreCommand
             HttpMethod.Put, path, value, parsed.GetValue(IfVersion),
             ("name", JTokenType.String), ("space", JTokenType.String), ("version", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", env, ("document", document));
+            env.WriteEvent("stored", ("document", document));
         else
             env.Out.WriteLine($"{NodeJson.Text(document["name"])} written, {NodeJson.Text(document["space"])}, version {NodeJson.Text(document["version"])}");
     }
@@ -33,7 +33,7 @@ internal static partial class StoreCommand
             PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace))), ("name", JTokenType.String), ("version", JTokenType.String));
         JToken value = document["value"] ?? JValue.CreateNull();
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("document", env, ("document", document));
+            env.WriteEvent("document", ("document", document));
         else
             ValueInput.Write(value, env);
         if (!parsed.GetValue(NodeUrl.Json) && document["conflicts"] is JArray conflicts)
@@ -47,7 +47,7 @@ internal static partial class StoreCommand
             parsed.GetValue(IfVersion), ("deleted", JTokenType.Boolean));
         string name = parsed.GetValue(Name)!;
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("deleted", env, ("name", name), ("deleted", answer["deleted"]));
+            env.WriteEvent("deleted", ("name", name), ("deleted", answer["deleted"]));
         else
             env.Out.WriteLine(NodeJson.Flag(answer["deleted"]) ? $"{Printable.Of(name)} deleted" : $"no document {Printable.Of(name)}");
     }
@@ -73,7 +73,7 @@ internal static partial class StoreCommand
             foreach (JObject document in documents)
             {
                 if (json)
-                    WriteJson("document-listed", env, ("document", document));
+                    env.WriteEvent("document-listed", ("document", document));
                 else
                     env.Out.WriteLine(DocumentRow.Of(document));
             }
@@ -91,14 +91,14 @@ internal static partial class StoreCommand
             Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), ("current", parsed.GetValue(Current) ? "true" : null)));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
-            WriteJson("ready", env);
+            env.WriteEvent("ready");
         else if (env.OutIsTerminal)
             env.Out.WriteLine(env.Paint.Dim("watching for changes; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject change in changes)
         {
             if (json)
-                WriteJson("document-changed", env, change);
+                env.WriteEvent("document-changed", change);
             else
                 env.Out.WriteLine(DocumentRow.OfChange(change, env.OutIsTerminal));
             await env.Out.FlushAsync(node.Stopping);
@@ -110,7 +110,7 @@ internal static partial class StoreCommand
         var reader = (await node.FindAsync(parsed.GetValue(Reader)!)).ToString();
         JObject document = await node.WriteAsync(HttpMethod.Post, PathOf(parsed, (change, reader)), null, null, ("name", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", env, ("document", document));
+            env.WriteEvent("stored", ("document", document));
         else
         {
             // The owner stays a reader, whatever is revoked.
@@ -141,7 +141,4 @@ internal static partial class StoreCommand
 
     private static async Task<string?> OwnerAsync(NodeClient node, ParseResult parsed) =>
         parsed.GetValue(Owner) is { } owner ? (await node.FindAsync(owner)).ToString() : null;
-
-    private static void WriteJson(string name, CliEnvironment env, params (string Name, JToken? Value)[] fields) =>
-        env.Out.Write(EventLine.Of(env.Time, name, peer: null, fields) + "\n");
 }

@@ -55,7 +55,7 @@ internal static partial class StoreCommand
         JObject usage = await node.GetAsync("api/store", ("shares", JTokenType.Array));
         if (parsed.GetValue(NodeUrl.Json))
         {
-            WriteJson("store-usage", env, usage);
+            env.WriteEvent("store-usage", usage);
             return;
         }
 
@@ -87,7 +87,7 @@ internal static partial class StoreCommand
         JObject answer = await node.WriteAsync(method, $"api/store/blocked/{owner}", body: null, ifVersion: null, ("dropped", JTokenType.Integer));
         bool isBlocked = method == HttpMethod.Put;
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("blocked", env, ("owner", owner), ("blocked", isBlocked), ("dropped", answer["dropped"]));
+            env.WriteEvent("blocked", ("owner", owner), ("blocked", isBlocked), ("dropped", answer["dropped"]));
         else
             env.Out.WriteLine(isBlocked ? $"{owner} is blocked; {Counted.Of((long)answer["dropped"]!, "document")} dropped" : $"{owner} is not blocked");
     }
@@ -99,7 +99,7 @@ internal static partial class StoreCommand
             HttpMethod.Post, "api/store/reencrypt", body: null, ifVersion: null, ("rewritten", JTokenType.Integer), ("left", JTokenType.Array));
         JObject[] left = [.. NodeJson.Objects(result["left"])];
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("reencrypted", env, result);
+            env.WriteEvent("reencrypted", result);
         else
         {
             env.Out.WriteLine($"{result["rewritten"]} re-encrypted, {left.Length} left");
@@ -126,7 +126,7 @@ internal static partial class StoreCommand
     private static StoreBackup BackupOf(NodeClient node, ParseResult parsed, CliEnvironment env) => new(node, env.Time, (name, reason) =>
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("skipped", env, ("name", name), ("reason", reason));
+            env.WriteEvent("skipped", ("name", name), ("reason", reason));
         else
             env.Out.WriteLine($"skipped {Printable.Of(name)}: {Printable.Of(reason)}");
     });
@@ -134,7 +134,7 @@ internal static partial class StoreCommand
     private static void Report(string what, int count, StoreBackup backup, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson(what, env, ("count", count), ("skipped", backup.Skipped));
+            env.WriteEvent(what, ("count", count), ("skipped", backup.Skipped));
         else
             env.Out.WriteLine($"{count} {what}, {backup.Skipped} skipped");
         if (backup.Failed > 0)

@@ -32,7 +32,7 @@ internal static class SubscribeCommand
         IAsyncEnumerable<JObject> messages = await node.OpenAsync($"api/subscribe?topic={Uri.EscapeDataString(topic)}");
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
-            NodeVerb.WriteEvent("ready", [], env);
+            env.WriteEvent("ready");
         else if (env.OutIsTerminal)
             env.Out.WriteLine(env.Paint.Dim($"subscribed to {topic}; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);

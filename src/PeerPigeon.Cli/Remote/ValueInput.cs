@@ -35,20 +35,20 @@ internal static partial class ValueInput
         {
             return (parsed.GetValue(Text), parsed.GetValue(File)) switch
             {
-                (null, null) => throw UsageError(verb, "no value given; write VALUE, - for standard input, or --file FILE"),
+                (null, null) => throw Usage.Error(verb, "no value given; write VALUE, - for standard input, or --file FILE"),
                 ("-", null) => Typed(await ReadAllAsync(env.In, stop), "standard input", isText),
                 (string text, null) => isText ? new JValue(text) : JsonText.Typed(text),
                 (null, { } file) => await ReadFileAsync(file, isText, stop),
-                _ => throw UsageError(verb, "VALUE and --file cannot be used together; use only one"),
+                _ => throw Usage.Error(verb, "VALUE and --file cannot be used together; use only one"),
             };
         }
         catch (Exception refused) when (refused is MeshException or HoconParserException)
         {
-            throw UsageError(verb, Printable.Of(refused.Message), refused);
+            throw Usage.Error(verb, refused.Message, refused);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            throw UsageError(verb, Printable.Of($"the value cannot be read: {refused.Message.TrimEnd('.')}; check its permissions"), refused);
+            throw Usage.Error(verb, $"the value cannot be read: {refused.Message.TrimEnd('.')}; check its permissions", refused);
         }
     }
 
@@ -113,7 +113,4 @@ internal static partial class ValueInput
 
         return all.ToArray();
     }
-
-    private static CliException UsageError(string verb, string what, Exception? cause = null) =>
-        new(ExitCodes.UsageError, $"pigeon {verb}: {what} (see pigeon {verb} --help)", cause);
 }

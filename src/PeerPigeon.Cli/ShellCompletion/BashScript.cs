@@ -33,7 +33,7 @@ internal static class BashScript
 
             """.ReplaceLineEndings("\n"));
         foreach (CompletableVerb verb in model.Verbs.Where(verb => verb.Path.Length > 0))
-            script.Append($"      '{CompletionModel.Parent(verb)}|{verb.Path.Split(' ')[^1]}') verb='{verb.Path}' ;;\n");
+            script.Append($"      {verb.Pattern}) verb='{verb.Path}' ;;\n");
         script.Append($"      {string.Join('|', model.Values().Select(pair => $"'{pair.Verb.Path}|{pair.Option.Name}'"))}) ((i++)) ;;\n");
         script.Append("      *'|-'*) ;;\n      *) ((place++)) ;;\n    esac\n  done\n  case \"$verb|$prev\" in\n");
         foreach ((CompletableVerb verb, CompletableWord option) in model.Values())

@@ -32,6 +32,9 @@ internal sealed record CompletableWord(string Name, string Description, WordKind
 internal sealed record CompletableVerb(
     string Path, string Description, IReadOnlyList<string> Verbs, IReadOnlyList<CompletableWord> Options, CompletableWord? Argument)
 {
+    /// <summary>The quoted <c>'PARENT|NAME'</c> pattern with which a shell script recognizes this verb.</summary>
+    public string Pattern => Path.LastIndexOf(' ') is var end and > 0 ? $"'{Path[..end]}|{Path[(end + 1)..]}'" : $"'|{Path}'";
+
     /// <summary>The words that may directly follow the verb: its subcommands, or the values of its argument.</summary>
     public IEnumerable<string> First => Verbs.Concat(Argument is { Kind: WordKind.Words } argument ? argument.Words : []);
 }
@@ -44,8 +47,9 @@ internal sealed record CompletionModel(IReadOnlyList<CompletableVerb> Verbs)
 
     public static CompletionModel Of(RootCommand root) => new([.. Walk(root, "")]);
 
-    /// <summary>The path of a verb's parent; empty for the root command.</summary>
-    public static string Parent(CompletableVerb verb) => verb.Path.LastIndexOf(' ') is var end and > 0 ? verb.Path[..end] : "";
+    /// <summary>The description of a subcommand of <paramref name="verb"/>; empty if there is no such subcommand.</summary>
+    public string DescriptionOf(CompletableVerb verb, string name) =>
+        Verbs.FirstOrDefault(known => known.Path == $"{verb.Path} {name}".Trim())?.Description ?? "";
 
     /// <summary>The options that take a value, each with its verb.</summary>
     public IEnumerable<(CompletableVerb Verb, CompletableWord Option)> Values() =>

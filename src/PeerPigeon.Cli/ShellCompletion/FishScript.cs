@@ -22,7 +22,7 @@ internal static class FishScript
                   continue
                 end
                 switch "$verb|$word"
-                  case {{string.Join(' ', model.Verbs.Where(verb => verb.Path.Length > 0).Select(verb => $"'{CompletionModel.Parent(verb)}|{verb.Path.Split(' ')[^1]}'"))}}
+                  case {{string.Join(' ', model.Verbs.Where(verb => verb.Path.Length > 0).Select(verb => verb.Pattern))}}
                     set verb (string trim "$verb $word")
                   case {{string.Join(' ', model.Values().Select(pair => $"'{pair.Verb.Path}|{pair.Option.Name}'"))}}
                     set value 1
@@ -42,7 +42,7 @@ internal static class FishScript
         {
             string when = $"\"__pigeon_at '{verb.Path}'\"", first = $"\"__pigeon_at '{verb.Path}' 0\"";
             foreach (string name in verb.Verbs)
-                script.Append($"complete -c pigeon -n {first} -a {name} -d '{model.Verbs.First(known => known.Path == $"{verb.Path} {name}".Trim()).Description}'\n");
+                script.Append($"complete -c pigeon -n {first} -a {name} -d '{model.DescriptionOf(verb, name)}'\n");
             if (verb.Argument is { } argument && Value(argument) is { Length: > 0 } value)
                 script.Append($"complete -c pigeon -n {first} {value}\n");
             foreach (CompletableWord option in verb.Options)

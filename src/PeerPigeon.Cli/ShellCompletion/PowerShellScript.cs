@@ -20,8 +20,7 @@ internal static class PowerShellScript
             """.ReplaceLineEndings("\n"));
         foreach (CompletableVerb verb in model.Verbs)
         {
-            IEnumerable<(string, string)> verbs = verb.Verbs.Select(
-                name => (name, model.Verbs.First(known => known.Path == $"{verb.Path} {name}".Trim()).Description));
+            IEnumerable<(string, string)> verbs = verb.Verbs.Select(name => (name, model.DescriptionOf(verb, name)));
             script.Append($"    '{verb.Path}' = {(verb.Argument is { } argument ? Values(argument) : List(verbs))}\n");
         }
 

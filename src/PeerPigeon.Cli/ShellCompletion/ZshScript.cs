@@ -20,7 +20,7 @@ internal static class ZshScript
 
             """.ReplaceLineEndings("\n"));
         foreach (CompletableVerb verb in model.Verbs.Where(verb => verb.Path.Length > 0))
-            script.Append($"      '{CompletionModel.Parent(verb)}|{verb.Path.Split(' ')[^1]}') verb='{verb.Path}' ;;\n");
+            script.Append($"      {verb.Pattern}) verb='{verb.Path}' ;;\n");
         script.Append($"      {string.Join('|', model.Values().Select(pair => $"'{pair.Verb.Path}|{pair.Option.Name}'"))}) ((i++)) ;;\n");
         script.Append("      *'|-'*) ;;\n      *) ((place++)) ;;\n    esac\n  done\n  case \"$verb|${words[CURRENT-1]}\" in\n");
         foreach ((CompletableVerb verb, CompletableWord option) in model.Values())
@@ -31,7 +31,7 @@ internal static class ZshScript
             if (verb.Argument is { Kind: WordKind.Peer or WordKind.File or WordKind.Directory } at)
                 script.Append($"      '{verb.Path}|0') {Reply(at)}; return ;;\n");
             else if (verb.First.Any())
-                script.Append($"      '{verb.Path}|0') list=({string.Join(' ', verb.First.Select(name => Entry(name, DescriptionOf(model, verb, name))))}) ;;\n");
+                script.Append($"      '{verb.Path}|0') list=({string.Join(' ', verb.First.Select(name => Entry(name, model.DescriptionOf(verb, name))))}) ;;\n");
         }
 
         script.Append("    esac\n  fi\n  case \"$verb\" in\n");
@@ -44,9 +44,6 @@ internal static class ZshScript
             "  esac\n  _describe 'pigeon' list\n}\nif [[ $funcstack[1] == _pigeon ]]; then\n  _pigeon \"$@\"\nelse\n  compdef _pigeon pigeon\nfi\n");
         return script.ToString();
     }
-
-    private static string DescriptionOf(CompletionModel model, CompletableVerb verb, string name) =>
-        model.Verbs.FirstOrDefault(known => known.Path == $"{verb.Path} {name}".Trim())?.Description ?? "";
 
     private static string Entry(string name, string description) =>
         description.Length == 0 ? $"'{name}'" : $"'{name}:{description.Replace(":", "\\:", StringComparison.Ordinal)}'";

@@ -86,19 +86,19 @@ internal static class SimCommand
 
     private static string? ReadPlan(Scenario scenario, string? plan) => plan is null || scenario.Plans.Contains(plan)
         ? plan
-        : throw UsageError(scenario.Plans.IsEmpty
+        : throw Usage.Error("sim", scenario.Plans.IsEmpty
             ? $"--plan '{CliOptions.Shown(plan)}': {scenario.Name} has no plans; omit it"
             : $"--plan '{CliOptions.Shown(plan)}' must be one of {string.Join(", ", scenario.Plans)}");
 
     internal static SimArguments Read(ParseResult parsed)
     {
-        string name = parsed.GetValue(Name) ?? throw UsageError($"no scenario given; {Suggest("")}");
+        string name = parsed.GetValue(Name) ?? throw Usage.Error("sim", $"no scenario given; {Suggest("")}");
         Scenario scenario = Scenario.All.FirstOrDefault(known => known.Name == name)
-            ?? throw UsageError($"no scenario '{CliOptions.Shown(name)}'; {Suggest(name)}");
+            ?? throw Usage.Error("sim", $"no scenario '{CliOptions.Shown(name)}'; {Suggest(name)}");
         ulong first = parsed.GetValue(Seed) ?? 1;
         int seeds = parsed.GetValue(Seeds) ?? 1;
         if (ulong.MaxValue - first < (ulong)(seeds - 1))
-            throw UsageError($"--seed {first} and {seeds - 1} more exceed {ulong.MaxValue}; use a lower seed");
+            throw Usage.Error("sim", $"--seed {first} and {seeds - 1} more exceed {ulong.MaxValue}; use a lower seed");
         return new(
             scenario, parsed.GetValue(Nodes) ?? scenario.DefaultNodes, first, seeds,
             parsed.GetValue(MaxPeers) ?? DefaultMaxPeers, parsed.GetValue(Trace), parsed.GetValue(Json))
@@ -117,6 +117,4 @@ internal static class SimCommand
     private static string Suggest(string name) => NearName.Of(name, Scenario.All.Select(known => known.Name)) is { } near
         ? $"did you mean {near}?"
         : $"the scenarios are {string.Join(", ", Scenario.All.Select(known => known.Name))}";
-
-    private static CliException UsageError(string what) => new(ExitCodes.UsageError, $"pigeon sim: {what} (see pigeon sim --help)");
 }

@@ -17,12 +17,7 @@ internal sealed record Completion(int Start, IReadOnlyList<string> Candidates)
             return "";
         int length = Candidates[0].Length;
         foreach (string candidate in Candidates)
-        {
-            int same = 0;
-            while (same < length && same < candidate.Length && candidate[same] == Candidates[0][same])
-                same++;
-            length = same;
-        }
+            length = Math.Min(length, candidate.AsSpan().CommonPrefixLength(Candidates[0]));
 
         return Candidates[0][..length];
     }
