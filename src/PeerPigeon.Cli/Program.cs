@@ -20,7 +20,7 @@ if (!StandardStreams.IsInherited(StandardStreams.Error))
 HttpClient.DefaultProxy = new OutboundProxy(HttpClient.DefaultProxy);
 
 SqliteLibrary.RegisterResolver();
-if (args is [var verb, ..] && SocketThreads.ReadLinksFor(verb))
+if (args is [var verb, ..] && SocketThreads.UsesInlineCompletions(verb))
     SocketThreads.EnableInlineCompletions();
 OwnProgram.EndWithParent(Environment.GetEnvironmentVariable, static () => Environment.Exit(ExitCodes.Failed));
 return await PigeonProgram.RunAsync(args, CliEnvironment.OfProcess());

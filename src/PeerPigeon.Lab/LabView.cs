@@ -11,19 +11,19 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
     /// <param name="impairmentMethod">The mechanism that emulates delay and loss; null if there are none.</param>
     public void Begin(LabPlan plan, string? impairmentMethod)
     {
-        Say($"{plan.Name}{(plan.Description.Length > 0 ? ": " : "")}{Printable.Of(plan.Description)}");
+        WriteText($"{plan.Name}{(plan.Description.Length > 0 ? ": " : "")}{Printable.Of(plan.Description)}");
         string routers = plan.Routers.IsEmpty ? "" : $", {Counted.Of(plan.Routers.Length, "router")}";
         if (!plan.Machines.IsEmpty)
-            Say($"{Counted.Of(plan.Machines.Length, "machine")}{routers}{(impairmentMethod is null ? "" : $"; delay and loss by {impairmentMethod}")}");
+            WriteText($"{Counted.Of(plan.Machines.Length, "machine")}{routers}{(impairmentMethod is null ? "" : $"; delay and loss by {impairmentMethod}")}");
     }
 
     public void Add(StepOutcome outcome)
     {
         if (isJson)
             WriteLine(EventLine.Of(env.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
-        Say($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
+        WriteText($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
         if (outcome.Fault is { } fault)
-            Say($"               {Printable.Of(fault)}");
+            WriteText($"               {Printable.Of(fault)}");
     }
 
     public void End(LabResult result)
@@ -31,11 +31,11 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
         if (isJson)
             WriteLine(EventLine.Of(env.Time, "result", peer: null, result.Fields));
         foreach (string violation in result.Violations)
-            Say($"FAIL  {Printable.Of(violation)}");
-        Say($"{(result.Passed ? "passed" : "failed")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "message")} sent, {result.Messages.Received} received");
+            WriteText($"FAIL  {Printable.Of(violation)}");
+        WriteText($"{(result.Passed ? "passed" : "failed")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "message")} sent, {result.Messages.Received} received");
     }
 
-    private void Say(FormattableString line)
+    private void WriteText(FormattableString line)
     {
         if (!isJson)
             WriteLine(line.ToString(CultureInfo.InvariantCulture));

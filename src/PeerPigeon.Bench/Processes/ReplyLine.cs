@@ -17,7 +17,7 @@ internal readonly record struct ReplyLine(int Id, string? Fault)
     private const string Done = ",\"ok\":true";
     private const string Nothing = "\"result\":null}";
 
-    /// <summary>Null when the line is no reply.</summary>
+    /// <summary>Null when the line is not a reply.</summary>
     public static ReplyLine? Of(string line)
     {
         if (!line.StartsWith(Begin, StringComparison.Ordinal))

@@ -19,24 +19,24 @@ internal sealed class ChromiumCases(
         await using RtcEndpoint endpoint = new(RemoteAgent.Options(kind, new RtcOptions().SendLimit));
         LocalSide local = new(endpoint, one, stop);
         (int id, BenchConnection connection) = await local.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
-        (int among, _) = await ConnectTabsAsync(BenchConnection.Echo, BenchConnection.Bulk);
+        (int tabsId, _) = await ConnectTabsAsync(BenchConnection.Echo, BenchConnection.Bulk);
         // Warm-up: a tab's first second of data is slow with any remote end.
         await local.FloodAsync(id, connection, WebRtcPlan.BulkBytes, plan);
         await local.ReceiveFloodAsync(id, connection, WebRtcPlan.BulkBytes, plan);
-        await FloodTabAsync(among, WebRtcPlan.BulkBytes);
+        await FloodTabAsync(tabsId, WebRtcPlan.BulkBytes);
         foreach (int bytes in WebRtcPlan.MessageBytes)
         {
             view.Add(WebRtcCases.Throughput(Net, Tab, _sockets, bytes, await local.FloodAsync(id, connection, bytes, plan)));
             view.Add(WebRtcCases.Throughput(Tab, Net, _sockets, bytes, await local.ReceiveFloodAsync(id, connection, bytes, plan)));
-            view.Add(WebRtcCases.Throughput(Tab, Tab, null, bytes, await FloodTabAsync(among, bytes)));
+            view.Add(WebRtcCases.Throughput(Tab, Tab, null, bytes, await FloodTabAsync(tabsId, bytes)));
         }
 
         view.Add(WebRtcCases.RoundTrip(Net, Tab, _sockets, "idle", [("behind", "nothing")], await local.PingAsync(connection, plan), null));
         (double[] micros, double megabytes) = await local.PingBehindBulkAsync(id, connection, plan);
         view.Add(WebRtcCases.RoundTrip(Net, Tab, _sockets, "under load", [("behind", "bulk")], micros, megabytes));
-        view.Add(WebRtcCases.RoundTrip(Tab, Tab, null, "idle", [("behind", "nothing")], await PingTabAsync(among), null));
+        view.Add(WebRtcCases.RoundTrip(Tab, Tab, null, "idle", [("behind", "nothing")], await PingTabAsync(tabsId), null));
         await connection.CloseAsync();
-        await CloseTabsAsync(among);
+        await CloseTabsAsync(tabsId);
 
         view.Add(WebRtcCases.Connect(Net, Tab, _sockets, await local.ConnectAsync(plan.Connects)));
         List<double> millis = [];
@@ -73,7 +73,7 @@ internal sealed class ChromiumCases(
         await one.CommandAsync("flood", stop, ("id", id), ("bytes", bytes));
         (BenchColumn, double?)[] figures = await ThroughputMeter.MeasureAsync(
             async () => TrafficCounters.Of(await two.CommandAsync("count", stop, ("id", id))), cpu, cpu, plan, stop);
-        await one.CommandAsync("calm", stop, ("id", id));
+        await one.CommandAsync("stopFlood", stop, ("id", id));
         return figures;
     }
 

@@ -56,7 +56,7 @@ internal sealed class LocalSide(RtcEndpoint endpoint, RemoteSide remote, Cancell
             LocalCpu,
             plan,
             stop);
-        await remote.CommandAsync("calm", stop, ("id", id));
+        await remote.CommandAsync("stopFlood", stop, ("id", id));
         return figures;
     }
 

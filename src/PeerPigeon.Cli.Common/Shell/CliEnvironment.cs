@@ -33,7 +33,7 @@ internal sealed record CliEnvironment
     public bool IsInteractive => InIsTerminal && OutIsTerminal && Variable("TERM") != "dumb";
 
     /// <summary>Colours for standard output: on a terminal that has them, unless NO_COLOR is set (no-color.org).</summary>
-    public AnsiColors Paint => OutIsTerminal && string.IsNullOrEmpty(Variable("NO_COLOR")) && Variable("TERM") != "dumb" ? new(isOn: true) : AnsiColors.None;
+    public AnsiColors Colors => OutIsTerminal && string.IsNullOrEmpty(Variable("NO_COLOR")) && Variable("TERM") != "dumb" ? new(isOn: true) : AnsiColors.None;
 
     /// <summary>Whether these are the real streams of this process, which a child process can inherit.</summary>
     public bool OwnsStreams { get; init; }

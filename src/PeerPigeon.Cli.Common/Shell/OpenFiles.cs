@@ -2,10 +2,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Shell;
 
-/// <summary>Checks how many files and sockets this process may have open, and every process that it starts.</summary>
+/// <summary>Checks the open file limit of this process, which its child processes inherit.</summary>
 internal static class OpenFiles
 {
-    /// <summary>Ends the program if fewer may be open than a verb needs.</summary>
+    /// <summary>Throws a <see cref="CliException"/> if the limit is lower than the verb needs.</summary>
     public static void Ensure(string verb, int files)
     {
         if (OpenFileLimit.OfProcess is { } limit && limit < files)

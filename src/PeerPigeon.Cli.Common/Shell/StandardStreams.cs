@@ -4,7 +4,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Cli.Shell;
 
 /// <summary>
-/// Inspects the standard file descriptors on Unix. They may be closed at startup: by a shell with <c>&gt;&amp;-</c>, or by some supervisors.
+/// Checks, on Unix, whether a standard stream was open when the process started, and whether a write to it would block.
 /// </summary>
 internal static class StandardStreams
 {

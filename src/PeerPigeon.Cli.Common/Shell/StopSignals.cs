@@ -31,7 +31,7 @@ internal sealed class StopSignals : IDisposable
     /// <summary>Cancelled by the first signal.</summary>
     public CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>130 or 143 once a signal came, else null.</summary>
+    /// <summary>130 or 143 after a signal, otherwise null.</summary>
     public int? ExitCode => Volatile.Read(ref _exitCode) is var code and >= 0 ? code : null;
 
     /// <summary>Runs a verb, and returns the signal's exit code if a signal cancels it, even during startup.</summary>

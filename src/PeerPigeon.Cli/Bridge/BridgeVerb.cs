@@ -15,7 +15,7 @@ namespace PeerPigeon.Cli.Bridge;
 internal static class BridgeVerb
 {
     // File systems allow 255 bytes.
-    private const int LongestDirectoryName = 100;
+    private const int MaxDirectoryNameLength = 100;
 
     public static async Task<int> RunAsync(BridgeArguments arguments, CliEnvironment env)
     {
@@ -52,7 +52,7 @@ internal static class BridgeVerb
     internal static string StateOf(string directory, NetworkName network)
     {
         string name = Uri.EscapeDataString(network.Value);
-        if (name.Length > LongestDirectoryName)
+        if (name.Length > MaxDirectoryNameLength)
             name = $"sha256-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(network.Value)))}";
         return Path.Combine(directory, $"network-{name}");
     }

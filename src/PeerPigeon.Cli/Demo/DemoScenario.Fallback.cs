@@ -20,7 +20,7 @@ internal sealed partial class DemoScenario
         return new("fallback", $"{others} left, so {last.Name} fell back to global and chatted there", faults);
     }
 
-    private async Task<DemoStep> ComeHomeAsync(CancellationToken stop)
+    private async Task<DemoStep> ReturnAsync(CancellationToken stop)
     {
         DemoPeer last = Find(DemoScript.Emptied.Last);
         foreach (string name in DemoScript.Emptied.Others)

@@ -44,7 +44,7 @@ internal sealed partial class DemoScenario
     /// <summary>Runs the steps in order, and stops after the first one that fails.</summary>
     public async IAsyncEnumerable<DemoStep> RunAsync([System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
     {
-        Func<CancellationToken, Task<DemoStep>>[] steps = [JoinAsync, ChatAsync, SendDirectAsync, FallBackAsync, ComeHomeAsync];
+        Func<CancellationToken, Task<DemoStep>>[] steps = [JoinAsync, ChatAsync, SendDirectAsync, FallBackAsync, ReturnAsync];
         foreach (Func<CancellationToken, Task<DemoStep>> step in steps)
         {
             DemoStep result = await step(stop);

@@ -68,7 +68,7 @@ internal static class DemoVerb
         Task<bool> play;
         await using (IDemoView view = View(arguments, env, output))
         {
-            play = PlayAsync(arguments, env, peers, hub.Urls[0], view, signals.Stopping);
+            play = RunScenarioAsync(arguments, env, peers, hub.Urls[0], view, signals.Stopping);
             await VerbLifetime.FirstAsync(output, play, signals.Stopping);
         }
 
@@ -77,7 +77,7 @@ internal static class DemoVerb
         return signals.ExitCode ?? (await play ? ExitCodes.Success : ExitCodes.CheckFailed);
     }
 
-    private static async Task<bool> PlayAsync(
+    private static async Task<bool> RunScenarioAsync(
         DemoArguments arguments, CliEnvironment env, DemoPeer[] peers, string hub, IDemoView view, CancellationToken stop)
     {
         long start = env.Time.GetTimestamp();

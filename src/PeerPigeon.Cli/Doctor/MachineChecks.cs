@@ -10,9 +10,9 @@ namespace PeerPigeon.Cli.Doctor;
 /// <summary>Checks the local machine: DTLS, sockets, IPv6, the state directory and the open file limit.</summary>
 internal static class MachineChecks
 {
-    private const long LeastFree = 100L << 20;
-    private const long EnoughFree = 1L << 30;
-    private const int EnoughFiles = 4096;
+    private const long MinFreeBytes = 100L << 20;
+    private const long RecommendedFreeBytes = 1L << 30;
+    private const int RecommendedOpenFiles = 4096;
 
     /// <summary>The implementation of DTLS that a peer gets by default, and the UDP socket of webrtc links.</summary>
     public static async Task<IReadOnlyList<Finding>> WebRtcAsync(IPEndPoint udp)
@@ -104,9 +104,9 @@ internal static class MachineChecks
         return
         [
             writable,
-            free < LeastFree ? Finding.Error(
-                "disk", $"{room}; at least {LeastFree >> 20} MiB are needed", "free space there, or lower peerpigeon.dht.store.file-bytes")
-                : free < EnoughFree ? Finding.Warning(
+            free < MinFreeBytes ? Finding.Error(
+                "disk", $"{room}; at least {MinFreeBytes >> 20} MiB are needed", "free space there, or lower peerpigeon.dht.store.file-bytes")
+                : free < RecommendedFreeBytes ? Finding.Warning(
                     "disk", $"{room}; the record database can grow to 1 GiB", "free space there, or lower peerpigeon.dht.store.file-bytes")
                 : Finding.Ok("disk", room),
         ];
@@ -114,9 +114,9 @@ internal static class MachineChecks
 
     /// <summary>How many files and sockets the process may have open.</summary>
     public static Finding? Files() => OpenFileLimit.OfProcess is not { } files ? null
-        : files < EnoughFiles ? Finding.Warning(
+        : files < RecommendedOpenFiles ? Finding.Warning(
             "files", $"the open file limit is {files}; a hub needs one file for each session",
-            $"raise it: ulimit -n {EnoughFiles}, or LimitNOFILE= in the systemd unit")
+            $"raise it: ulimit -n {RecommendedOpenFiles}, or LimitNOFILE= in the systemd unit")
         : Finding.Ok("files", $"the open file limit is {files}");
 
     // 2000::/3

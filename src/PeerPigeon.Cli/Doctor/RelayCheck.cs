@@ -63,7 +63,7 @@ internal static class RelayCheck
 
         public void OnReady()
         {
-            // The packet is sent once the hub has accepted the connection, so that its round trip is measured alone.
+            // The packet is sent once the hub has accepted the connection, so that the round trip excludes the connection setup.
         }
 
         public void OnDatagrams(Memory<byte> datagrams, int segment) => _received.TrySetResult(time.GetTimestamp());

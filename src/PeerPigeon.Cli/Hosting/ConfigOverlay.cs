@@ -20,12 +20,12 @@ internal static class ConfigOverlay
         Config own = HoconConfig.Parse($$"""
             akka {
               coordinated-shutdown.run-by-clr-shutdown-hook = off
-              loglevel = {{(verbose ? "DEBUG" : Telemetry.TakesLogs ? "INFO" : "WARNING")}}
+              loglevel = {{(verbose ? "DEBUG" : Telemetry.ExportsLogs ? "INFO" : "WARNING")}}
               loggers = ["{{typeof(StderrActorLog).AssemblyQualifiedName}}"]
               stdout-loglevel = OFF
               scheduler.implementation = "{{typeof(TicklessScheduler).AssemblyQualifiedName}}"
             }
-            {{(SocketThreads.ReadLinksFor(verb) ? LocalFirst : "")}}
+            {{(SocketThreads.UsesInlineCompletions(verb) ? LocalFirst : "")}}
             {{StderrActorLog.MinLevelSetting}} = {{(verbose ? "DEBUG" : "WARNING")}}
             {{KnownSettings.ReportedSetting}} = on
             """);

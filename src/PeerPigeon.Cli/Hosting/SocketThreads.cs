@@ -7,7 +7,7 @@ internal static class SocketThreads
 
     /// <summary>Whether a verb uses inline completions.</summary>
     /// <remarks>The hub does not, despite faster joins: one client that never stops sending could starve the others on its thread.</remarks>
-    public static bool ReadLinksFor(string verb) => verb is "join" or "bridge";
+    public static bool UsesInlineCompletions(string verb) => verb is "join" or "bridge";
 
     /// <summary>Enables inline completions, which saves waking two pool threads per message. Call it before the first socket is opened.</summary>
     /// <remarks>

@@ -27,8 +27,8 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
 
     private void OnLogged(LogEvent logged)
     {
-        if (logged.LogLevel() >= _minLevel && !IsForServices(logged) && !IsShownAlready(logged)
-            && (_minLevel < ActorLevel.WarningLevel || !IsOfOtherProcesses(logged)))
+        if (logged.LogLevel() >= _minLevel && !IsLibraryOnlyAdvice(logged) && !IsShownAlready(logged)
+            && (_minLevel < ActorLevel.WarningLevel || !IsClusterRetryNoise(logged)))
             Console.Error.WriteLine(
                 StderrLog.Line(
                     ActorLogRecord.LevelOf(logged.LogLevel()), logged.LogClass?.Name ?? logged.LogSource, $"{logged.Message}", logged.Cause));
@@ -36,15 +36,15 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
     }
 
     // Akka.Remote logs every attempt to reach a lost cluster node, which the hub already reports once. TLS errors are still shown.
-    private static bool IsOfOtherProcesses(LogEvent logged) =>
+    private static bool IsClusterRetryNoise(LogEvent logged) =>
         logged.LogSource.StartsWith("remoting", StringComparison.OrdinalIgnoreCase)
         || (logged.LogClass?.Namespace is { } library && (library.StartsWith("Akka.Cluster", StringComparison.Ordinal)
             || library == "Akka.Remote" || (library == "Akka.Actor" && logged.Cause?.GetType().Namespace == "Akka.Remote")));
 
-    // Standard output reports it too, and on a terminal both lines would stand together.
+    // Standard output reports it too, and on a terminal both lines would appear together.
     private static bool IsShownAlready(LogEvent logged) => !Console.IsErrorRedirected && !Console.IsOutputRedirected
         && logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.PeerUnreachable.Id;
 
     // This warning suggests an option in code. A CLI user has a flag instead, and already sees the current network.
-    private static bool IsForServices(LogEvent logged) => logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;
+    private static bool IsLibraryOnlyAdvice(LogEvent logged) => logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;
 }

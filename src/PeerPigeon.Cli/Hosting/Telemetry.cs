@@ -32,7 +32,7 @@ internal sealed class Telemetry : IDisposable
     }
 
     /// <summary>Whether logs are exported to a collector.</summary>
-    public static bool TakesLogs => _logs is not null;
+    public static bool ExportsLogs => _logs is not null;
 
     /// <summary>Starts the exporters that the environment requests. By default there are none.</summary>
     /// <param name="variable">Reads a variable of the environment.</param>
@@ -41,21 +41,21 @@ internal sealed class Telemetry : IDisposable
         if (string.Equals(variable("OTEL_SDK_DISABLED"), "true", StringComparison.OrdinalIgnoreCase))
             return new(null, null);
         // The exporter reads its own variables; this code only decides whether to create it.
-        MeterProvider? metrics = IsAskedFor("METRICS", variable)
+        MeterProvider? metrics = IsEnabled("METRICS", variable)
             ? Sdk.CreateMeterProviderBuilder()
                 .SetResourceBuilder(Resource())
                 .AddMeter($"{MeshMeters.Prefix}*", "System.Runtime")
                 .AddOtlpExporter()
                 .Build()
             : null;
-        TracerProvider? traces = IsAskedFor("TRACES", variable)
+        TracerProvider? traces = IsEnabled("TRACES", variable)
             ? Sdk.CreateTracerProviderBuilder()
                 .SetResourceBuilder(Resource())
                 .AddSource(MeshActivities.SourceName, "Microsoft.AspNetCore")
                 .AddOtlpExporter()
                 .Build()
             : null;
-        if (IsAskedFor("LOGS", variable))
+        if (IsEnabled("LOGS", variable))
             _logs = StartLogs();
         // Meters are created on first use, so force that now.
         _ = MeshMeters.Count + HubMeters.Count;
@@ -101,7 +101,7 @@ internal sealed class Telemetry : IDisposable
         }))
         .BuildServiceProvider();
 
-    private static bool IsAskedFor(string signal, Func<string, string?> variable) => variable($"OTEL_{signal}_EXPORTER") switch
+    private static bool IsEnabled(string signal, Func<string, string?> variable) => variable($"OTEL_{signal}_EXPORTER") switch
     {
         "none" => false,
         "otlp" => true,

@@ -71,7 +71,7 @@ internal static class HubClusterArguments
         {
             Address = address,
             Members = parsed.GetValue(Members) ?? [],
-            Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery() : parsed.GetValue(Kubernetes) is not null ? OfPod() : null,
+            Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery() : parsed.GetValue(Kubernetes) is not null ? CreateKubernetesDiscovery() : null,
             Service = parsed.GetValue(Dns) ?? parsed.GetValue(Kubernetes) ?? "",
             CertificateFile = certificate?.FullName,
             AuthorityFile = authority?.FullName,
@@ -79,7 +79,7 @@ internal static class HubClusterArguments
         return parsed.GetValue(Quorum) is { } quorum ? all with { Quorum = quorum } : all;
     }
 
-    private static KubernetesDiscovery OfPod()
+    private static KubernetesDiscovery CreateKubernetesDiscovery()
     {
         try
         {

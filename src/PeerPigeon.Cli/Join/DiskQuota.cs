@@ -37,7 +37,7 @@ internal sealed class DiskQuota(string directory, long quotaBytes, Func<long>? f
             if (continued is not null && _kept.Remove(continued, out long counted))
                 _bytes -= counted;
             if (_kept.Count + _inProgress >= MaxFiles)
-                ForgetGone();
+                ForgetRemovedFiles();
             if (_kept.Count + _inProgress >= MaxFiles)
                 throw new IOException($"{MaxFiles:#,0} received files are in {directory}, which is the limit; move some elsewhere");
             Check(Math.Max(0, announced ?? 0));
@@ -77,7 +77,7 @@ internal sealed class DiskQuota(string directory, long quotaBytes, Func<long>? f
     private void Check(long more)
     {
         if (more > quotaBytes - _bytes)
-            ForgetGone();
+            ForgetRemovedFiles();
         if (more > quotaBytes - _bytes)
         {
             throw new IOException(
@@ -89,7 +89,7 @@ internal sealed class DiskQuota(string directory, long quotaBytes, Func<long>? f
             throw new IOException($"{ProgressText.Bytes(left)} are free in {directory}, and {ProgressText.Bytes(MinFreeBytes)} must stay free; free space there, or choose another directory with --save");
     }
 
-    private void ForgetGone()
+    private void ForgetRemovedFiles()
     {
         foreach (string gone in _kept.Keys.Where(path => !File.Exists(path)).ToArray())
         {

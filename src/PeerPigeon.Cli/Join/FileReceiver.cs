@@ -26,7 +26,7 @@ internal sealed partial class FileReceiver : IDisposable
     private readonly DiskQuota _quota;
     private readonly Transfers _transfers;
     private readonly Action<string> _show;
-    private readonly AnsiColors _paint;
+    private readonly AnsiColors _colors;
     private long _sweptAt;
 
     /// <param name="mesh">The mesh that receives the streams.</param>
@@ -34,15 +34,15 @@ internal sealed partial class FileReceiver : IDisposable
     /// <param name="quotaBytes">The maximum total size of received files.</param>
     /// <param name="transfers">Tracks the progress of each file.</param>
     /// <param name="show">Displays a line.</param>
-    /// <param name="paint">The terminal colours.</param>
+    /// <param name="colors">The terminal colours.</param>
     /// <param name="free">Returns the free disk space in bytes. If null, the operating system is queried.</param>
     public FileReceiver(
-        IPeerPigeonMesh mesh, string directory, long quotaBytes, Transfers transfers, Action<string> show, AnsiColors paint, Func<long>? free = null)
+        IPeerPigeonMesh mesh, string directory, long quotaBytes, Transfers transfers, Action<string> show, AnsiColors colors, Func<long>? free = null)
     {
-        (_mesh, _directory, _transfers, _show, _paint) = (mesh, Directory.CreateDirectory(directory).FullName, transfers, show, paint);
+        (_mesh, _directory, _transfers, _show, _colors) = (mesh, Directory.CreateDirectory(directory).FullName, transfers, show, colors);
         _quota = new(_directory, quotaBytes, free);
         _parts = new(_directory, transfers.Time);
-        Sweep(namesAll: true);
+        Sweep(reportsAll: true);
         mesh.StreamReceived += OnStream;
     }
 
@@ -67,7 +67,7 @@ internal sealed partial class FileReceiver : IDisposable
         return safe[0] == '.' || DeviceName().IsMatch(safe) ? Shorten($"_{safe}").TrimEnd('.', ' ') : safe;
     }
 
-    private string Label(PeerId peer) => _paint.Name(peer, _mesh.NameOf(peer));
+    private string Label(PeerId peer) => _colors.Name(peer, _mesh.NameOf(peer));
 
     private static string Shorten(string safe)
     {
@@ -98,7 +98,7 @@ internal sealed partial class FileReceiver : IDisposable
                 PartialFiles.TryDelete(part);
             string rest = stays ? "; the transfer resumes if it is sent again within a day" : "";
             if (!file.IsSuperseded)
-                _show(_paint.Fault($"! {file.Name} from {file.Sender.ToShortString()} was not saved: {Printable.Of(fault.Message)}{rest}"));
+                _show(_colors.Fault($"! {file.Name} from {file.Sender.ToShortString()} was not saved: {Printable.Of(fault.Message)}{rest}"));
             return false;
         }
     }
@@ -187,15 +187,15 @@ internal sealed partial class FileReceiver : IDisposable
     private void SweepHourly()
     {
         if (_transfers.Time.GetElapsedTime(_sweptAt) >= TimeSpan.FromHours(1))
-            Sweep(namesAll: false);
+            Sweep(reportsAll: false);
     }
 
-    private void Sweep(bool namesAll)
+    private void Sweep(bool reportsAll)
     {
         _sweptAt = _transfers.Time.GetTimestamp();
         try
         {
-            foreach ((string name, long bytes, bool isRemoved) in _parts.Sweep().Where(part => namesAll || part.IsRemoved))
+            foreach ((string name, long bytes, bool isRemoved) in _parts.Sweep().Where(part => reportsAll || part.IsRemoved))
             {
                 string fate = isRemoved ? "removed, because it was not completed within a day" : "the transfer resumes if it is sent again";
                 _show($"{Printable.Of(name)} is incomplete at {ProgressText.Bytes(bytes)}: {fate}");
@@ -203,7 +203,7 @@ internal sealed partial class FileReceiver : IDisposable
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            _show(_paint.Fault($"! incomplete files in {_directory} cannot be listed: {Printable.Of(fault.Message)}"));
+            _show(_colors.Fault($"! incomplete files in {_directory} cannot be listed: {Printable.Of(fault.Message)}"));
         }
     }
 

@@ -9,8 +9,8 @@ namespace PeerPigeon.Cli.Join;
 /// <param name="mesh">The sending mesh.</param>
 /// <param name="transfers">Tracks the progress.</param>
 /// <param name="show">Displays a line.</param>
-/// <param name="paint">The terminal colours.</param>
-internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, AnsiColors paint)
+/// <param name="colors">The terminal colours.</param>
+internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, AnsiColors colors)
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(250);
 
@@ -36,7 +36,7 @@ internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfe
             {
                 SentStream sent = await mesh.SendStreamAsync(to, file, new StreamOptions { FileName = name, Confirm = true }, transfer, stop);
                 string outcome = sent.IsConfirmed ? "sent" : "unconfirmed: that peer cannot report whether it saved the file";
-                show($"→ {paint.Name(to, mesh.NameOf(to))}  {shown}, {ProgressText.Bytes(sent.Bytes)}, {outcome}");
+                show($"→ {colors.Name(to, mesh.NameOf(to))}  {shown}, {ProgressText.Bytes(sent.Bytes)}, {outcome}");
                 return;
             }
             catch (MeshException refused) when (refused.Code == MeshErrors.Busy)

@@ -35,8 +35,8 @@ internal sealed class JoinFooter : IDisposable
 
     private List<string> Rows(int room)
     {
-        List<string> rows = [.. _transfers.Rows(room).Select(_env.Paint.Notice)];
-        rows.Add(StatusRow.Of(_mesh.GetStatus(), _env.Time.GetUtcNow(), _env.Time.LocalTimeZone, room, _env.Paint));
+        List<string> rows = [.. _transfers.Rows(room).Select(_env.Colors.Notice)];
+        rows.Add(StatusRow.Of(_mesh.GetStatus(), _env.Time.GetUtcNow(), _env.Time.LocalTimeZone, room, _env.Colors));
         return rows;
     }
 }

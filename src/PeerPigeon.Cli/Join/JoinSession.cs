@@ -116,12 +116,12 @@ internal sealed class JoinSession
                 $"type a line to broadcast it; /help lists the commands{(prompt is null ? "" : ", Tab completes")}");
         Transfers transfers = new(_env.Time);
         Func<CancellationToken, Task<InputLine>> readAsync = prompt is null ? new LineReader(_env.In).ReadAsync : prompt.ReadAsync;
-        TextCommands typed = new(_mesh, commands, output.Write, transfers, _env.Paint);
+        TextCommands typed = new(_mesh, commands, output.Write, transfers, _env.Colors);
         _ = FollowAsync(AfterAsync(connecting, () => ReadLinesAsync(readAsync, typed, output, stopping)), quit);
         return new CompositeDisposable(
-            new TextView(_mesh, output.Write, _env.Paint),
+            new TextView(_mesh, output.Write, _env.Colors),
             _arguments.SavePath is { } directory
-                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _env.Paint)
+                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _env.Colors)
                 : new FileRefuser(_mesh, output.Write),
             prompt is null ? null : new JoinFooter(prompt, _mesh, transfers, _env));
     }

@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>Formats a peer's status as one row: network, fallback state, links and hub.</summary>
 internal static class StatusRow
 {
-    public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, AnsiColors paint)
+    public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, AnsiColors colors)
     {
         string links = status.ConnectedCount == 1 ? "1 link" : $"{status.ConnectedCount} links";
         string hub = status.Connected ? "hub connected"
@@ -22,7 +22,7 @@ internal static class StatusRow
         if (TextWidth.Of(text) > room)
             text = $"{Printable.Of(status.NetworkName.Value)}  ·  {links}  ·  {hub}";
         string clipped = TextWidth.Clip(text, room);
-        return !status.IsActive ? paint.Fault(clipped) : !status.Connected || status.IsInFallbackMode ? paint.Warning(clipped) : paint.Dim(clipped);
+        return !status.IsActive ? colors.Fault(clipped) : !status.Connected || status.IsInFallbackMode ? colors.Warning(clipped) : colors.Dim(clipped);
     }
 
     private static string Where(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone)

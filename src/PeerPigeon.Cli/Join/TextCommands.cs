@@ -36,15 +36,15 @@ internal sealed class TextCommands
     private readonly MeshCommands _commands;
     private readonly Action<string> _show;
     private readonly FileSender _files;
-    private readonly AnsiColors _paint;
+    private readonly AnsiColors _colors;
 
-    public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, AnsiColors paint)
+    public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, AnsiColors colors)
     {
         _mesh = mesh;
         _commands = commands;
         _show = show;
-        _files = new(mesh, transfers, show, paint);
-        _paint = paint;
+        _files = new(mesh, transfers, show, colors);
+        _colors = colors;
     }
 
     /// <summary>The help text, one line per command.</summary>
@@ -76,7 +76,7 @@ internal sealed class TextCommands
         catch (Exception fault)
         {
             (_, string message) = Faults.Describe(fault);
-            _show(_paint.Fault($"! {Printable.Of(message)}"));
+            _show(_colors.Fault($"! {Printable.Of(message)}"));
         }
     }
 
@@ -138,10 +138,10 @@ internal sealed class TextCommands
     {
         (string usage, _) = Usages.FirstOrDefault(known => $"{known.Usage} ".StartsWith($"{name} ", StringComparison.Ordinal));
         if (usage is not null)
-            _show(_paint.Fault($"! use {usage}"));
+            _show(_colors.Fault($"! use {usage}"));
         else
             _show(
-                _paint.Fault($"! no command {CliOptions.Shown(name)}{(NearName.Of(name, Names) is { } near ? $"; did you mean {near}?" : "")} (/help)"));
+                _colors.Fault($"! no command {CliOptions.Shown(name)}{(NearName.Of(name, Names) is { } near ? $"; did you mean {near}?" : "")} (/help)"));
     }
 
     private async Task SendDirectAsync(string rest, CancellationToken stop)
@@ -234,7 +234,7 @@ internal sealed class TextCommands
         await _commands.ConnectAsync(hub, stop);
     }
 
-    private string Label(PeerId peer) => _paint.Name(peer, _mesh.NameOf(peer));
+    private string Label(PeerId peer) => _colors.Name(peer, _mesh.NameOf(peer));
 
     private void ShowPeers()
     {

@@ -11,14 +11,14 @@ internal sealed class TextView : IDisposable
 {
     private readonly IPeerPigeonMesh _mesh;
     private readonly Action<string> _show;
-    private readonly AnsiColors _paint;
+    private readonly AnsiColors _colors;
     private readonly HubOutageReporter _outages;
 
-    public TextView(IPeerPigeonMesh mesh, Action<string> show, AnsiColors paint)
+    public TextView(IPeerPigeonMesh mesh, Action<string> show, AnsiColors colors)
     {
         _mesh = mesh;
         _show = show;
-        _paint = paint;
+        _colors = colors;
         _outages = new(mesh, Notice, Notice);
         mesh.StatusChanged += OnStatus;
         mesh.MessageReceived += OnMessage;
@@ -46,29 +46,29 @@ internal sealed class TextView : IDisposable
     private void OnStatus(object? sender, MeshStatusChanged change)
     {
         if (change.Change is MeshStatusChange.Error)
-            _show(_paint.Fault($"! {Printable.Of(change.Message)}"));
+            _show(_colors.Fault($"! {Printable.Of(change.Message)}"));
         else if (change.Change is MeshStatusChange.Network or MeshStatusChange.Connected or MeshStatusChange.Disconnected)
             Notice(change.Message);
     }
 
-    private string Label(PeerId peer) => _paint.Name(peer, _mesh.NameOf(peer));
+    private string Label(PeerId peer) => _colors.Name(peer, _mesh.NameOf(peer));
 
-    private void Notice(string message) => _show(_paint.Notice($"* {Printable.Of(message)}"));
+    private void Notice(string message) => _show(_colors.Notice($"* {Printable.Of(message)}"));
 
     private void OnMessage(object? sender, MeshMessage message) =>
         _show($"{Writer(message)}{(message.Direct ? " → you" : "")}  {Content(message.Content)}");
 
     private string Writer(MeshMessage message) => message.Bridged is { } bridged
-        ? $"{_paint.Name(bridged.Origin)} in {Printable.Of(bridged.NetworkName.Value)}, via bridge {_paint.Name(message.From, _mesh.SenderOf(message))}"
-        : _paint.Name(message.From, _mesh.SenderOf(message));
+        ? $"{_colors.Name(bridged.Origin)} in {Printable.Of(bridged.NetworkName.Value)}, via bridge {_colors.Name(message.From, _mesh.SenderOf(message))}"
+        : _colors.Name(message.From, _mesh.SenderOf(message));
 
     private void OnBinary(object? sender, MeshBinary binary) => _show($"{Label(binary.From)} → you  {Counted.Of(binary.Data.Length, "byte")}");
 
     private void OnMissed(object? sender, MessagesMissed missed) =>
-        _show(_paint.Fault($"! missed {Counted.Of(missed.Count, "message")} from {_mesh.LabelOf(missed.Origin)}"));
+        _show(_colors.Fault($"! missed {Counted.Of(missed.Count, "message")} from {_mesh.LabelOf(missed.Origin)}"));
 
-    private void OnConnected(object? sender, PeerLinked peer) => _show($"{_paint.Good("+")} {Label(peer.PeerId)}");
+    private void OnConnected(object? sender, PeerLinked peer) => _show($"{_colors.Good("+")} {Label(peer.PeerId)}");
 
     private void OnDisconnected(object? sender, PeerUnlinked peer) =>
-        _show($"{_paint.Warning("-")} {Label(peer.PeerId)}  {_paint.Dim(Printable.Of(peer.Reason))}");
+        _show($"{_colors.Warning("-")} {Label(peer.PeerId)}  {_colors.Dim(Printable.Of(peer.Reason))}");
 }

@@ -77,7 +77,7 @@ internal static class AskCommand
             if (json)
                 env.WriteEvent("answer", reply);
             else if (reply["error"] is JObject error)
-                env.Out.WriteLine(env.Paint.Fault($"{NodeJson.Sender(reply)}  ! {NodeJson.Text(error["message"])} ({NodeJson.Text(error["code"])})"));
+                env.Out.WriteLine(env.Colors.Fault($"{NodeJson.Sender(reply)}  ! {NodeJson.Text(error["message"])} ({NodeJson.Text(error["code"])})"));
             else
                 env.Out.WriteLine($"{NodeJson.Sender(reply)}  {JsonText.Of(NodeJson.Content(reply))}");
         }

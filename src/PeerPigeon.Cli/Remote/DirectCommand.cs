@@ -42,7 +42,7 @@ internal static class DirectCommand
             }
             else
             {
-                env.Out.WriteLine($"{env.Paint.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
+                env.Out.WriteLine($"{env.Colors.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
             }
         }));
         return verb;

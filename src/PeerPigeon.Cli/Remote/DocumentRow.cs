@@ -8,14 +8,14 @@ namespace PeerPigeon.Cli.Remote;
 internal static class DocumentRow
 {
     // Timestamps are clamped to this, so that any value can be displayed.
-    private static readonly long LastMoment = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+    private static readonly long MaxTimestamp = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     /// <summary>The header row.</summary>
     public static string Header { get; } = Row("space", "written", "size", "read", "name");
 
     public static string Of(JObject document) => Row(
         NodeJson.Text(document["space"]),
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(NodeJson.Number(document["timestamp"]) ?? 0, 0, LastMoment))
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(NodeJson.Number(document["timestamp"]) ?? 0, 0, MaxTimestamp))
             .ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture),
         ProgressText.Bytes(NodeJson.Number(document["bytes"]) ?? 0),
         Readable(document),

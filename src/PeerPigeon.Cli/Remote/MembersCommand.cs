@@ -52,7 +52,7 @@ internal static class MembersCommand
         else
         {
             string[] lines = TextTable.Lines([["name", "peer", "path", "last seen", "tags"], .. members.Select(member => Row(member, env.Time))]);
-            env.Out.WriteLine(env.Paint.Dim(lines[0]));
+            env.Out.WriteLine(env.Colors.Dim(lines[0]));
             foreach (string line in lines.Skip(1))
                 env.Out.WriteLine(line);
         }

@@ -131,7 +131,7 @@ internal sealed class NodeClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    // Names count only in the home network: during a fallback, the members are strangers.
+    // Names count only in the home network: during a fallback, the members belong to the global network.
     private async Task<PeerId[]> NamedAsync(string name, JObject members)
     {
         JObject status = await GetAsync("api/status");

@@ -59,13 +59,13 @@ internal static class PeersCommand
         int widestName = peers.Max(peer => TextWidth.Of(Text(peer, "name")));
         string NameCell(string text) => widestName == 0 ? "" : $"  {TextTable.Pad(text, Math.Max("name".Length, widestName))}";
         env.Out.WriteLine(
-            env.Paint.Dim(
+            env.Colors.Dim(
                 $"{"peer",-40}{NameCell("name")}  {"network".PadRight(network)}"
                 + $"  {"status",-10}  {"link",-7}  {"path",-6}  {"rtt",7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
         foreach (JObject peer in peers)
         {
             string id = Text(peer, "peerId");
-            string shown = PeerId.TryParse(id, out PeerId known) ? env.Paint.Name(known) + id[known.ToShortString().Length..] : id;
+            string shown = PeerId.TryParse(id, out PeerId known) ? env.Colors.Name(known) + id[known.ToShortString().Length..] : id;
             string name = Text(peer, "networkName");
             env.Out.WriteLine(
                 $"{shown}{NameCell(Text(peer, "name"))}  {TextTable.Pad(name, network)}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"

@@ -47,9 +47,9 @@ internal static class StatusCommand
         bool connected = NodeJson.Flag(status["connected"]), allowed = NodeJson.Flag(status["allowGlobalFallback"]);
         if (NodeJson.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
             others += $", and {unreachable} that cannot be reached";
-        string connection = connected ? env.Paint.Good("connected")
+        string connection = connected ? env.Colors.Good("connected")
             : NodeJson.Flag(hub["isOwnAddress"]) ? "waiting for others at"
-            : env.Paint.Warning("not connected");
+            : env.Colors.Warning("not connected");
         (string Name, string Value)[] rows =
         [
             ("peer", NodeJson.Text(status["peerId"])),
@@ -63,11 +63,11 @@ internal static class StatusCommand
                 $"{NodeJson.Number(status["connectedCount"])} open of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
             .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeJson.Text(dtls))] : Array.Empty<(string, string)>(),
             ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
-            .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Paint.Warning(
+            .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Colors.Warning(
                 $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),
         ];
         foreach ((string name, string value) in rows)
-            env.Out.WriteLine($"{env.Paint.Dim($"{name,-9}")} {value}");
+            env.Out.WriteLine($"{env.Colors.Dim($"{name,-9}")} {value}");
     }
 
     private static string Next(long? at, DateTimeOffset now)

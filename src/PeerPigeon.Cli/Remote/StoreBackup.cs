@@ -44,9 +44,9 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             // Shared documents come first: one cannot be created while an own document has its name.
             foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeJson.Raw(item["space"]) == "shared"))
             {
-                JObject[] due = [.. group.Where(IsDue)];
+                JObject[] due = [.. group.Where(IsUnexpired)];
                 string?[] refusals = await Task.WhenAll(due.Select(item => RefusalOfAsync(() => WriteAsync(item))));
-                foreach ((JObject item, _) in due.Zip(refusals).Where(written => Note((string)written.First["name"]!, written.Second)))
+                foreach ((JObject item, _) in due.Zip(refusals).Where(written => CheckSucceeded((string)written.First["name"]!, written.Second)))
                 {
                     count++;
                     await GrantAsync(item);
@@ -72,7 +72,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
     }
 
-    private bool Note(string name, string? refusal)
+    private bool CheckSucceeded(string name, string? refusal)
     {
         Failed += refusal is null ? 0 : 1;
         return refusal is null || Skip(name, refusal);
@@ -85,7 +85,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         return false;
     }
 
-    private bool IsDue(JObject item) => SecondsLeft(item) is null or > 0 || Skip((string)item["name"]!, "it has expired");
+    private bool IsUnexpired(JObject item) => SecondsLeft(item) is null or > 0 || Skip((string)item["name"]!, "it has expired");
 
     private long? SecondsLeft(JObject item) => (NodeJson.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
 
@@ -108,7 +108,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         {
             string kind = (string)share["kind"]!;
             if (NodeJson.Raw(share["name"]) is not { } name)
-                Note($"a {kind}", "it is encrypted with a network key that this peer lacks");
+                CheckSucceeded($"a {kind}", "it is encrypted with a network key that this peer lacks");
             else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}") is { } collection)
             {
                 foreach (JObject item in ItemsOf(kind, name, collection["value"]!))
@@ -123,7 +123,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         {
             JObject page = await node.GetAsync($"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}", ("documents", JTokenType.Array));
             if ((space, after) is ("shared", "") && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
-                Note(string.Create(CultureInfo.InvariantCulture, $"{unreadable} documents"), "they are encrypted with a network key that this peer lacks");
+                CheckSucceeded(string.Create(CultureInfo.InvariantCulture, $"{unreadable} documents"), "they are encrypted with a network key that this peer lacks");
             foreach (JObject listed in NodeJson.Objects(page["documents"]))
                 yield return (string)listed["name"]!;
             after = NodeJson.Raw(page["next"]);
@@ -135,7 +135,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     {
         JObject? read = null;
         string? refusal = await RefusalOfAsync(async () => read = await node.GetAsync(path, ("name", JTokenType.String)));
-        Note(name, refusal?.EndsWith("(not_found)", StringComparison.Ordinal) == true ? null : refusal);
+        CheckSucceeded(name, refusal?.EndsWith("(not_found)", StringComparison.Ordinal) == true ? null : refusal);
         return read;
     }
 
@@ -183,7 +183,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         foreach (JToken reader in item["readers"] as JArray ?? [])
         {
             string path = $"api/storage/{Escaped(item["name"])}?grant={Escaped(reader.ToString())}";
-            Note($"a read grant for {item["name"]}", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
+            CheckSucceeded($"a read grant for {item["name"]}", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
         }
     }
 }

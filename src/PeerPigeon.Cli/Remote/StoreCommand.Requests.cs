@@ -69,7 +69,7 @@ internal static partial class StoreCommand
             if (isFirst && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
                 env.Error.WriteLine($"pigeon store list: {Unreadable(unreadable)}");
             if (!json && isFirst)
-                env.Out.WriteLine(documents.Length == 0 ? "no documents" : env.Paint.Dim(DocumentRow.Header));
+                env.Out.WriteLine(documents.Length == 0 ? "no documents" : env.Colors.Dim(DocumentRow.Header));
             foreach (JObject document in documents)
             {
                 if (json)
@@ -93,7 +93,7 @@ internal static partial class StoreCommand
         if (json)
             env.WriteEvent("ready");
         else if (env.OutIsTerminal)
-            env.Out.WriteLine(env.Paint.Dim("watching for changes; press Ctrl+C to stop"));
+            env.Out.WriteLine(env.Colors.Dim("watching for changes; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject change in changes)
         {

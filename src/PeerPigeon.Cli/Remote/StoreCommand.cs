@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Remote;
 /// <summary><c>pigeon store</c>: reads and writes the shared document store through a running peer.</summary>
 internal static partial class StoreCommand
 {
-    private const int MostListed = 100_000_000;
+    private const int MaxListed = 100_000_000;
 
     private static readonly Argument<string> Name = new("NAME")
     {
@@ -50,7 +50,7 @@ internal static partial class StoreCommand
         Description = "Only documents whose names begin with this, ignoring the owner [default: all]", HelpName = "TEXT"
     };
 
-    private static readonly Option<int?> Limit = CliOptions.Number("--limit", 1, MostListed, "documents", "Maximum number of documents to list [default: all]");
+    private static readonly Option<int?> Limit = CliOptions.Number("--limit", 1, MaxListed, "documents", "Maximum number of documents to list [default: all]");
 
     private static readonly Option<int?> Ttl = CliOptions.Number(
         "--ttl", 1, int.MaxValue, "seconds", "Seconds after which the document is deleted, unless it is written again [default: never]");
@@ -139,7 +139,7 @@ internal static partial class StoreCommand
                 ["One stored line, as in pigeon store put; document.readers lists the readers' ids."]));
         }
 
-        foreach (Verb more in CollectionVerbs(env).Concat(UpkeepVerbs(env)))
+        foreach (Verb more in CollectionVerbs(env).Concat(MaintenanceVerbs(env)))
             verb.Subcommands.Add(more);
         verb.Sections = NodeVerb.Help(
             [

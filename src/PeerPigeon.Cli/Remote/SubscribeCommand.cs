@@ -34,7 +34,7 @@ internal static class SubscribeCommand
         if (json)
             env.WriteEvent("ready");
         else if (env.OutIsTerminal)
-            env.Out.WriteLine(env.Paint.Dim($"subscribed to {topic}; press Ctrl+C to stop"));
+            env.Out.WriteLine(env.Colors.Dim($"subscribed to {topic}; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject message in messages)
         {

@@ -16,11 +16,11 @@ internal static class ServerGcProcess
     private const int MinNodes = 1000;
     private const string Collector = "DOTNET_gcServer";
     private const long Allocated = 1L << 30;        // between two collections
-    private const long LeastMemory = 4 * Allocated;
+    private const long MinMemoryBytes = 4 * Allocated;
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Whether this machine has the processors and the memory for it.</summary>
-    public static bool HasRoom => Environment.ProcessorCount > 1 && GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >= LeastMemory;
+    public static bool HasRoom => Environment.ProcessorCount > 1 && GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >= MinMemoryBytes;
 
     /// <summary>Whether to use a child process: the run and the machine are large, and the user has not chosen a collector.</summary>
     public static bool IsFor(SimArguments arguments, CliEnvironment env) =>

@@ -17,7 +17,7 @@ internal static class SimSeeds
         SimArguments arguments, Action<TimeSpan> passed, [EnumeratorCancellation] CancellationToken stop)
     {
         using SemaphoreSlim processors = new(Environment.ProcessorCount);
-        Queue<(ulong Seed, Task<(ScenarioResult Result, string Trace)> Played)> ahead = new();
+        Queue<(ulong Seed, Task<(ScenarioResult Result, string Trace)> Run)> ahead = new();
         for (var i = 0; i < arguments.Seeds || ahead.Count > 0;)
         {
             while (i < arguments.Seeds && ahead.Count < AheadPerProcessor * Environment.ProcessorCount)
@@ -26,15 +26,15 @@ internal static class SimSeeds
                 ahead.Enqueue((seed, Task.Run(() => RunOneAsync(arguments, seed, passed, processors, stop), CancellationToken.None)));
             }
 
-            (ulong first, Task<(ScenarioResult Result, string Trace)> played) = ahead.Dequeue();
+            (ulong first, Task<(ScenarioResult Result, string Trace)> run) = ahead.Dequeue();
             (ScenarioResult Result, string Trace) done;
             try
             {
-                done = await played;
+                done = await run;
             }
             catch (OperationCanceledException)
             {
-                await Task.WhenAll(ahead.Select(left => left.Played)).ContinueWith(static _ => { }, TaskScheduler.Default);
+                await Task.WhenAll(ahead.Select(left => left.Run)).ContinueWith(static _ => { }, TaskScheduler.Default);
                 yield break;
             }
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.Lab.Machines;
 /// <summary>Reads the machines of a lab file.</summary>
 internal static class LabMachineReader
 {
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
 
     /// <param name="root">The <c>lab</c> object.</param>
     /// <param name="names">Resolves names to processes. The machines' names are added to it.</param>
@@ -43,7 +43,7 @@ internal static class LabMachineReader
         ImmutableArray<string> runs = [
             .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.AllPeers ? peers : [one]).Distinct(StringComparer.Ordinal)];
         names.Machine(name, runs, fields);
-        TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, LongestDelay);
+        TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, MaxDelay);
         LabRouter? router = fields.Has("behind") || !routers.IsEmpty ? LabRouterReader.Named(fields, "behind", routers) : null;
         return new(number, name, runs, new(delay, fields.Time("jitter", TimeSpan.Zero, TimeSpan.Zero, delay), fields.Percent("loss")), router);
     }

@@ -39,7 +39,7 @@ internal static class HtmlReport
             Element("div", Class("wide"), new TimelineChart(result).Draw()),
             Legend(result.Plan)),
         Element("section", Element("h2", "Steps"), Steps(result)),
-        Element("section", Element("h2", "Invariants"), Element("ul", Class("promises"), result.Invariants.Select(Invariant))),
+        Element("section", Element("h2", "Invariants"), Element("ul", Class("invariants"), result.Invariants.Select(Invariant))),
         Element("section", Element("h2", "Processes"), Processes(result.Plan)),
         result.Plan.Machines.IsEmpty ? null : Element("section", Element("h2", "Machines"), Machines(result)),
         result.Plan.Routers.IsEmpty ? null : Element("section", Element("h2", "Routers"), Routers(result.Plan)),

@@ -7,7 +7,7 @@ namespace PeerPigeon.Lab.Report;
 /// <summary>Renders a lab result as JUnit XML, with a test case for each step and each invariant.</summary>
 internal static class JUnitReport
 {
-    private const string NotPlayed = "skipped: an earlier step failed";
+    private const string Skipped = "skipped: an earlier step failed";
 
     public static XDocument Of(LabResult result)
     {
@@ -33,7 +33,7 @@ internal static class JUnitReport
     }
 
     private static XElement Case(LabResult result, string name, StepOutcome? outcome) => outcome is null
-        ? Case(result, name, TimeSpan.Zero, Element("skipped", At("message", NotPlayed)))
+        ? Case(result, name, TimeSpan.Zero, Element("skipped", At("message", Skipped)))
         : Case(result, name, outcome.Took, Failure(outcome.Fault is { } fault ? [fault] : []));
 
     private static XElement Case(LabResult result, string name, TimeSpan took, XElement? verdict) =>

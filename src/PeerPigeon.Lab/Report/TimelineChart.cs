@@ -9,7 +9,7 @@ internal sealed class TimelineChart(LabResult result)
 {
     private const int Width = 1000, Left = 132, Right = 14, Top = 30, Row = 22, Bar = 12, Bottom = 24;
     private const int Hues = 6;
-    private const int LeastGap = 16;        // between two step numbers
+    private const int MinGap = 16;        // between two step numbers
     private const double CharacterWidth = 5.2;      // of the label inside a bar
     private static readonly double[] Ticks = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 36_000];
 
@@ -53,7 +53,7 @@ internal sealed class TimelineChart(LabResult result)
             yield return Element(
                 "line", Class(kind), At("x1", x), At("x2", x), At("y1", Top - 8), At("y2", bottom),
                 Element("title", $"{step.Number}: {StepDescriptions.Of(result.Plan.Steps[step.Number - 1])}"));
-            if (x - last < LeastGap && step.Fault is null)
+            if (x - last < MinGap && step.Fault is null)
                 continue;
             last = x;
             yield return Label(kind, x, Top - 12, $"{step.Number}");

@@ -15,7 +15,7 @@ internal static partial class StoreCommand
     private static readonly Argument<string> ExportFile = new("FILE") { Description = "The file to write; an existing file is replaced" };
     private static readonly Argument<FileInfo?> ImportFile = CliOptions.FileArgument("FILE", "A file that pigeon store export wrote");
 
-    private static IEnumerable<Verb> UpkeepVerbs(CliEnvironment env) =>
+    private static IEnumerable<Verb> MaintenanceVerbs(CliEnvironment env) =>
     [
         NodeVerb.Sub(
             "store", "usage", "Show storage use by owner and collection, and whether the peer has caught up.", env, UsageAsync, [], [],
