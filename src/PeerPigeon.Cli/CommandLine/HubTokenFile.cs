@@ -26,7 +26,8 @@ internal static class HubTokenFile
     {
         if (file is null)
             return null;
-        string[] tokens = SecretFile.Read("hub", HubOptionName, file).Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        string[] tokens = SecretFile.Read("hub", HubOptionName, file)
+            .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         string? error = tokens.Length == 0 ? "is empty; write a token into it, for example from `openssl rand -hex 16`"
             : Array.Find(tokens, token => token.Length < HubAdmissionExtensions.MinTokenLength) is { } brief
                 ? $"has a token of {Counted.Of(brief.Length, "character")}; the minimum is {HubAdmissionExtensions.MinTokenLength}; generate one with `openssl rand -hex 16`"

@@ -46,5 +46,6 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
         && logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.PeerUnreachable.Id;
 
     // This warning suggests an option in code. A CLI user has a flag instead, and already sees the current network.
-    private static bool IsLibraryOnlyAdvice(LogEvent logged) => logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;
+    private static bool IsLibraryOnlyAdvice(LogEvent logged) =>
+        logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;
 }

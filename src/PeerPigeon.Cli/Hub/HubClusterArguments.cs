@@ -71,7 +71,9 @@ internal static class HubClusterArguments
         {
             Address = address,
             Members = parsed.GetValue(Members) ?? [],
-            Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery() : parsed.GetValue(Kubernetes) is not null ? CreateKubernetesDiscovery() : null,
+            Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery()
+                : parsed.GetValue(Kubernetes) is not null ? CreateKubernetesDiscovery()
+                : null,
             Service = parsed.GetValue(Dns) ?? parsed.GetValue(Kubernetes) ?? "",
             CertificateFile = certificate?.FullName,
             AuthorityFile = authority?.FullName,

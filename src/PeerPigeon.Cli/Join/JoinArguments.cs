@@ -37,7 +37,7 @@ internal sealed record JoinArguments
 
     public IPEndPoint? Http { get; init; }
 
-    /// <summary>The token that remote callers of the HTTP API need.</summary>
+    /// <summary>The token that callers of the HTTP API need.</summary>
     public string? HttpToken { get; init; }
 
     /// <summary>Whether any client that reaches the API's port may use it to join the network.</summary>

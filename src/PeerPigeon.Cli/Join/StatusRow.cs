@@ -22,7 +22,9 @@ internal static class StatusRow
         if (TextWidth.Of(text) > room)
             text = $"{Printable.Of(status.NetworkName.Value)}  ·  {links}  ·  {hub}";
         string clipped = TextWidth.Clip(text, room);
-        return !status.IsActive ? colors.Fault(clipped) : !status.Connected || status.IsInFallbackMode ? colors.Warning(clipped) : colors.Dim(clipped);
+        return !status.IsActive ? colors.Fault(clipped)
+            : !status.Connected || status.IsInFallbackMode ? colors.Warning(clipped)
+            : colors.Dim(clipped);
     }
 
     private static string Where(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone)

@@ -4,7 +4,6 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
