@@ -83,7 +83,7 @@ public sealed class LabReportTests : IDisposable
         });
 
         XElement body = XDocument.Parse(page[page.IndexOf("<html", StringComparison.Ordinal)..]).Root!.Element("body")!;
-        Assert.Equal(["far: cut off from near, 0.5 s to 1.0 s", "ada, 0.1.0: runs, 0.0 s to 1.0 s"], body.Descendants("rect").Select(bar => bar.Value));
+        Assert.Equal(["far: cut off from near, 0.5 s to 1.0 s", "ada, 0.1.0: running, 0.0 s to 1.0 s"], body.Descendants("rect").Select(bar => bar.Value));
         Assert.Contains("40 ms, 1 % loss", body.Value, StringComparison.Ordinal);
         Assert.Contains("Delay and loss apply in each direction, and are emulated by netem.", body.Value, StringComparison.Ordinal);
     }

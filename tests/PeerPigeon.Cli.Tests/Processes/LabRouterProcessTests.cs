@@ -48,6 +48,6 @@ public sealed class LabRouterProcessTests : IDisposable
         await using PigeonProcess lab = PigeonProcess.Start([("PATH", "/nonexistent")], "lab", Repository.PathOf("hocon/lab/routers.conf"));
 
         Assert.Equal(2, await lab.ExitAsync(TestTimeouts.Start));
-        Assert.Matches("with iproute2 and nftables.*there is no 'nft' in PATH", lab.Errors);
+        Assert.Matches("with iproute2 and nftables.*'nft' was not found in PATH", lab.Errors);
     }
 }
