@@ -32,9 +32,9 @@ internal static class GrantCommand
         verb.Sections =
         [
             ("Examples", ["pigeon grant team-alpha team-beta --by team-beta --reader 1f…c0 --writer 9a…3e --secret-file beta.secret"]),
-            ("What for",
+            ("Using a grant",
             [
-                "A bridge needs two grants for each direction, one by each network, or the network's secret instead.",
+                "A bridge needs two grants for each direction, one from each network, or the network's secret instead.",
                 "The bridge prints its two ids at startup, even if a grant is missing. Start it with --state to keep the same ids.",
                 "The grant goes into peerpigeon.bridge.grants of the bridge's configuration. It cannot be revoked before it expires.",
             ]),
@@ -50,13 +50,13 @@ internal static class GrantCommand
         NetworkName from = parsed.GetValue(From), to = parsed.GetValue(To);
         string by = parsed.GetValue(By)!;
         if (from == to)
-            throw UsageError($"FROM and TO are both '{from}'; a bridge joins two networks");
+            throw Usage.Error("grant", $"FROM and TO are both '{from}'; a bridge joins two networks");
         if (by != from.Value && by != to.Value)
-            throw UsageError($"--by '{CliOptions.Shown(by)}' must be '{from}' or '{to}'");
+            throw Usage.Error("grant", $"--by '{CliOptions.Shown(by)}' must be '{from}' or '{to}'");
         FileInfo file = parsed.GetValue(Secret)!;
         string secret = SecretFile.Read("grant", "--secret-file", file);
         if (secret.Length < BridgeGrant.MinSecretLength)
-            throw UsageError($"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; a bridge secret has {BridgeGrant.MinSecretLength} at least");
+            throw Usage.Error("grant", $"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; the minimum is {BridgeGrant.MinSecretLength}");
 
         BridgeGrant grant = new BridgeGrant(
             NetworkName.Parse(by),
@@ -80,6 +80,4 @@ internal static class GrantCommand
         ("writer", grant.Writer.ToString()),
         ("expires", grant.Expires.ToUnixTimeMilliseconds()),
         ("grant", grant.ToString()));
-
-    private static CliException UsageError(string what) => new(ExitCodes.UsageError, Printable.Of($"pigeon grant: {what} (see pigeon grant --help)"));
 }

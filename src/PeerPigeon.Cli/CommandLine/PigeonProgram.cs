@@ -14,6 +14,7 @@ using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.ShellCompletion;
 using PeerPigeon.Cli.Sim;
+using PeerPigeon.Lab.Clients;
 
 namespace PeerPigeon.Cli.CommandLine;
 
@@ -26,7 +27,7 @@ internal static class PigeonProgram
         ("status", StatusCommand.Create), ("peers", PeersCommand.Create), ("send", SendCommand.Create), ("dm", DirectCommand.Create),
         ("members", MembersCommand.Create), ("pub", PublishCommand.Create), ("sub", SubscribeCommand.Create), ("ask", AskCommand.Create),
         ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
-        ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), ("clients", ClientsCommand.Create),
+        ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), (ClientsVerb.Name, ClientsCommand.Create),
         ("bench", BenchCommand.Create), ("doctor", DoctorCommand.Create),
     ];
 
@@ -96,12 +97,12 @@ internal static class PigeonProgram
                 (
                     "Examples",
                     [
-                        "pigeon demo                                           eleven peers in four networks, chatting",
-                        "pigeon hub                                            a hub on http://127.0.0.1:3000",
-                        "pigeon join ws://127.0.0.1:3000 --network gaming      one peer; type to chat",
+                        "pigeon demo                                           run eleven peers in four networks",
+                        "pigeon hub                                            run a hub on http://127.0.0.1:3000",
+                        "pigeon join ws://127.0.0.1:3000 --network gaming      run a peer; type to chat",
                         "pigeon networks ws://127.0.0.1:3000                   list the hub's networks",
-                        "pigeon dm 3fa1 \"hello\" --node http://127.0.0.1:8080   through a running peer (join … --http 8080)",
-                        "pigeon sim mesh --seeds 10                            ten networks in virtual time",
+                        "pigeon dm 3fa1 \"hello\" --node http://127.0.0.1:8080   send through a running peer (join … --http 8080)",
+                        "pigeon sim mesh --seeds 10                            run ten simulations in virtual time",
                         "pigeon lab hocon/lab/fallback.conf                    run a scenario with real processes",
                         "pigeon bench gossip                                   measure performance on this machine",
                         "pigeon doctor ws://127.0.0.1:3000                     diagnose problems",

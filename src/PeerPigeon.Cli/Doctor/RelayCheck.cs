@@ -12,7 +12,7 @@ internal static class RelayCheck
 {
     private const string Check = "relay";
     private const string CheckAccess =
-        "check that proxies pass WebSockets with their query; if the hub admits clients to some networks only, name yours with --network";
+        "check that proxies forward WebSockets with their query string; if the hub admits clients to some networks only, specify yours with --network";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(12), Poll = TimeSpan.FromMilliseconds(20);
 
@@ -63,7 +63,7 @@ internal static class RelayCheck
 
         public void OnReady()
         {
-            // The packet is sent once the hub has accepted the connection, so that its round trip is measured alone.
+            // The packet is sent once the hub has accepted the connection, so that the round trip excludes the connection setup.
         }
 
         public void OnDatagrams(Memory<byte> datagrams, int segment) => _received.TrySetResult(time.GetTimestamp());

@@ -40,7 +40,7 @@ internal static class HubClusterArguments
         "Number of discovered processes required to form the cluster: more than half of all [default: 2]");
 
     private static readonly Option<FileInfo?> Certificate = CliOptions.File(
-        "--cluster-certificate", "PEM with the certificate of this process and its key, for TLS between the processes; reloaded when it changes");
+        "--cluster-certificate", "PEM file with this process's certificate and private key, for TLS between the processes; reloaded when it changes");
 
     private static readonly Option<FileInfo?> Authority = CliOptions.File(
         "--cluster-ca", "PEM file with one or more certificate authorities that the cluster trusts; reloaded when it changes");
@@ -71,7 +71,9 @@ internal static class HubClusterArguments
         {
             Address = address,
             Members = parsed.GetValue(Members) ?? [],
-            Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery() : parsed.GetValue(Kubernetes) is not null ? OfPod() : null,
+            Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery()
+                : parsed.GetValue(Kubernetes) is not null ? CreateKubernetesDiscovery()
+                : null,
             Service = parsed.GetValue(Dns) ?? parsed.GetValue(Kubernetes) ?? "",
             CertificateFile = certificate?.FullName,
             AuthorityFile = authority?.FullName,
@@ -79,7 +81,7 @@ internal static class HubClusterArguments
         return parsed.GetValue(Quorum) is { } quorum ? all with { Quorum = quorum } : all;
     }
 
-    private static KubernetesDiscovery OfPod()
+    private static KubernetesDiscovery CreateKubernetesDiscovery()
     {
         try
         {

@@ -113,15 +113,15 @@ internal sealed class JoinSession
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
         if (_env.InIsTerminal)
             output.Write(
-                $"a line you type goes to everybody in the network; /help lists the commands{(prompt is null ? "" : ", Tab completes")}");
+                $"type a line to broadcast it; /help lists the commands{(prompt is null ? "" : ", Tab completes")}");
         Transfers transfers = new(_env.Time);
         Func<CancellationToken, Task<InputLine>> readAsync = prompt is null ? new LineReader(_env.In).ReadAsync : prompt.ReadAsync;
-        TextCommands typed = new(_mesh, commands, output.Write, transfers, _env.Paint);
+        TextCommands typed = new(_mesh, commands, output.Write, transfers, _env.Colors);
         _ = FollowAsync(AfterAsync(connecting, () => ReadLinesAsync(readAsync, typed, output, stopping)), quit);
         return new CompositeDisposable(
-            new TextView(_mesh, output.Write, _env.Paint),
+            new TextView(_mesh, output.Write, _env.Colors),
             _arguments.SavePath is { } directory
-                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _env.Paint)
+                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _env.Colors)
                 : new FileRefuser(_mesh, output.Write),
             prompt is null ? null : new JoinFooter(prompt, _mesh, transfers, _env));
     }
@@ -180,14 +180,14 @@ internal sealed class JoinSession
     private async Task FinishAsync(HashSet<Task> running, List<Task> files, LineWriter output, CancellationToken stopping)
     {
         if (files.Count > 0)
-            output.Write($"waiting for {files.Count} {(files.Count == 1 ? "file" : "files")} to arrive; Ctrl+C ends at once");
+            output.Write($"waiting for {Counted.Of(files.Count, "file")} to arrive; Ctrl+C exits immediately");
         await Task.WhenAll(files).WaitAsync(stopping);
         // Keep waiting while sends still complete.
         do
             await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.DrainTimeout, _env.Time, stopping));
         while (running.RemoveWhere(task => task.IsCompleted) > 0 && running.Count > 0);
         if (running.Count > 0)
-            output.Write($"! {running.Count} {(running.Count == 1 ? "line" : "lines")} may not have been sent");
+            output.Write($"! {Counted.Of(running.Count, "line")} may not have been sent");
     }
 
     // The peer keeps running at the end of the input, but stops if reading fails.

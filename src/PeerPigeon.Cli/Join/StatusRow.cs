@@ -8,13 +8,13 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>Formats a peer's status as one row: network, fallback state, links and hub.</summary>
 internal static class StatusRow
 {
-    public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, AnsiColors paint)
+    public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, AnsiColors colors)
     {
         string links = status.ConnectedCount == 1 ? "1 link" : $"{status.ConnectedCount} links";
         string hub = status.Connected ? "hub connected"
             : status.Hub.IsOwnAddress ? "waiting for others"
-            : status.IsActive ? "looking for the hub"
-            : "disconnected, /connect";
+            : status.IsActive ? "connecting to the hub"
+            : "disconnected, use /connect";
         if (!status.UnreachablePeers.IsEmpty)
             links += $", {status.UnreachablePeers.Length} unreachable";
         string self = MemberNames.Label(status.PeerId, status.Name);
@@ -22,7 +22,9 @@ internal static class StatusRow
         if (TextWidth.Of(text) > room)
             text = $"{Printable.Of(status.NetworkName.Value)}  ·  {links}  ·  {hub}";
         string clipped = TextWidth.Clip(text, room);
-        return !status.IsActive ? paint.Fault(clipped) : !status.Connected || status.IsInFallbackMode ? paint.Warning(clipped) : paint.Dim(clipped);
+        return !status.IsActive ? colors.Fault(clipped)
+            : !status.Connected || status.IsInFallbackMode ? colors.Warning(clipped)
+            : colors.Dim(clipped);
     }
 
     private static string Where(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone)
@@ -34,10 +36,10 @@ internal static class StatusRow
         string why = status.Fallback.UnreachableHomePeers > 0 ? "cannot be reached" : "is empty";
         return status.Fallback.State switch
         {
-            FallbackPhase.Thin when status.AllowGlobalFallback => $"{here}, alone{(next.Length > 0 ? $"; to global in {next}" : "")}",
+            FallbackPhase.Thin when status.AllowGlobalFallback => $"{here}, alone{(next.Length > 0 ? $"; fallback in {next}" : "")}",
             FallbackPhase.Thin => $"{here}, alone",
-            FallbackPhase.Fallback => $"in {here}{Since(status, zone)}, because {home} {why}{(next.Length > 0 ? $"; looking again in {next}" : "")}",
-            FallbackPhase.Returning => $"in {here}, going home to {home}{(next.Length > 0 ? $" in {next}" : "")}",
+            FallbackPhase.Fallback => $"in {here}{Since(status, zone)}, because {home} {why}{(next.Length > 0 ? $"; next check in {next}" : "")}",
+            FallbackPhase.Returning => $"in {here}, returning to {home}{(next.Length > 0 ? $" in {next}" : "")}",
             _ => here,
         };
     }

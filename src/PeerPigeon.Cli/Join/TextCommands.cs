@@ -26,9 +26,9 @@ internal sealed class TextCommands
         ("/networks", "list the hub's networks and peer counts"),
         ("/dht put K V", "store a record: JSON or text"),
         ("/dht get K", "read a record"),
-        ("/dht delete K", "delete it"),
+        ("/dht delete K", "delete a record"),
         .. TextDocuments.Usages,
-        ("/help", "this list"),
+        ("/help", "show this list"),
         ("/quit", "finish file transfers, disconnect and exit"),
     ];
 
@@ -36,15 +36,15 @@ internal sealed class TextCommands
     private readonly MeshCommands _commands;
     private readonly Action<string> _show;
     private readonly FileSender _files;
-    private readonly AnsiColors _paint;
+    private readonly AnsiColors _colors;
 
-    public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, AnsiColors paint)
+    public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, AnsiColors colors)
     {
         _mesh = mesh;
         _commands = commands;
         _show = show;
-        _files = new(mesh, transfers, show, paint);
-        _paint = paint;
+        _files = new(mesh, transfers, show, colors);
+        _colors = colors;
     }
 
     /// <summary>The help text, one line per command.</summary>
@@ -76,7 +76,7 @@ internal sealed class TextCommands
         catch (Exception fault)
         {
             (_, string message) = Faults.Describe(fault);
-            _show(_paint.Fault($"! {Printable.Of(message)}"));
+            _show(_colors.Fault($"! {Printable.Of(message)}"));
         }
     }
 
@@ -138,10 +138,10 @@ internal sealed class TextCommands
     {
         (string usage, _) = Usages.FirstOrDefault(known => $"{known.Usage} ".StartsWith($"{name} ", StringComparison.Ordinal));
         if (usage is not null)
-            _show(_paint.Fault($"! use {usage}"));
+            _show(_colors.Fault($"! use {usage}"));
         else
             _show(
-                _paint.Fault($"! no command {CliOptions.Shown(name)}{(NearName.Of(name, Names) is { } near ? $"; did you mean {near}?" : "")} (/help)"));
+                _colors.Fault($"! no command {CliOptions.Shown(name)}{(NearName.Of(name, Names) is { } near ? $"; did you mean {near}?" : "")} (/help)"));
     }
 
     private async Task SendDirectAsync(string rest, CancellationToken stop)
@@ -166,13 +166,13 @@ internal sealed class TextCommands
         {
             case "put" when text.Length > 0:
                 JObject put = await _commands.DhtPutAsync(key, JsonText.Typed(text), DhtPutOptions.Default, stop);
-                _show($"{Printable.Of(key)} kept in {Printable.Of((string)put["networkName"]!)} by {Counted.Of((long)put["owners"]!, "other member")}"
+                _show($"{Printable.Of(key)} stored in {Printable.Of((string)put["networkName"]!)} by {Counted.Of((long)put["owners"]!, "other member")}"
                     + (put["shortfall"] is { } why ? $": {Printable.Of((string)why!)}" : ""));
                 break;
             case "get" when key.Length > 0:
                 JObject? found = await _commands.DhtGetAsync(key, DhtGetOptions.Default, stop);
                 _show(found is null
-                    ? $"nothing under {Printable.Of(key)}"
+                    ? $"no record {Printable.Of(key)}"
                     : $"{Printable.Of(key)} = {Printable.Of(JsonText.Of(found["value"]!))}  (by {((string)found["publisher"]!)[..8]} in {Printable.Of((string)found["networkName"]!)})");
                 break;
             case "delete" when key.Length > 0:
@@ -180,7 +180,7 @@ internal sealed class TextCommands
                 _show($"{Printable.Of(key)} deleted");
                 break;
             default:
-                Refuse("/dht");
+                Refuse(what is "get" or "delete" ? $"/dht {what}" : "/dht");
                 break;
         }
     }
@@ -203,7 +203,7 @@ internal sealed class TextCommands
         if (networks.Count == 0)
             _show("no networks yet");
         foreach (JToken network in networks)
-            _show($"{Printable.Of((string)network["name"]!),-12}  {network["peers"]} at home there, {network["active"]} in it now, {network["fallback"]} away in global");
+            _show($"{Printable.Of((string)network["name"]!),-12}  peers: {network["peers"]}, active: {network["active"]}, in fallback: {network["fallback"]}");
     }
 
     // A full id may name any peer, but a name or a prefix must match exactly one known peer.
@@ -234,7 +234,7 @@ internal sealed class TextCommands
         await _commands.ConnectAsync(hub, stop);
     }
 
-    private string Label(PeerId peer) => _paint.Name(peer, _mesh.NameOf(peer));
+    private string Label(PeerId peer) => _colors.Name(peer, _mesh.NameOf(peer));
 
     private void ShowPeers()
     {
@@ -262,16 +262,16 @@ internal sealed class TextCommands
             MeshMember member = row.Member;
             string seen = member.LastSeen is { } at ? string.Create(CultureInfo.InvariantCulture, $"  seen {at.ToLocalTime():HH:mm:ss}") : "";
             string tags = Printable.Of(string.Concat(row.Tags.Select(tag => $"  {tag}")));
-            string proof = member.Verified ? "" : "  unproven";
+            string proof = member.Verified ? "" : "  unverified";
             string agent = member.Agent is { } name ? $"  {Printable.Of(name)}" : "";
-            _show($"{Label(member.PeerId)}  {(member.IsSuspected ? "may be gone" : "here")}{proof}{agent}  {row.Path}{seen}{tags}");
+            _show($"{Label(member.PeerId)}  {(member.IsSuspected ? "may be offline" : "online")}{proof}{agent}  {row.Path}{seen}{tags}");
         }
     }
 
     private void ShowStatus()
     {
         MeshStatus status = _mesh.GetStatus();
-        string hub = status.Connected ? "connected to" : status.Hub.IsOwnAddress ? "waiting for others at" : status.IsActive ? "trying" : "disconnected from";
+        string hub = status.Connected ? "connected to" : status.Hub.IsOwnAddress ? "waiting for others at" : status.IsActive ? "connecting to" : "disconnected from";
         _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
             + $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links, peers known: {status.DiscoveredCount}");
         if (status.Tags.Count > 0)

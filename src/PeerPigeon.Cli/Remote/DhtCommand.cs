@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
@@ -28,9 +27,9 @@ internal static class DhtCommand
             NodeVerb.Sub(
                 "dht", "put", "Store a value under a key.", env, PutAsync, [Key, Value], [Readers],
                 ["pigeon dht put motd \"be kind\"", "pigeon dht put limits '{\"players\":8}'"],
-                ["One stored line: key, networkName, owners (other members that keep it), shortfall (why none does, if so)."]),
+                ["One stored line: key, networkName, owners (other members that store it), shortfall (the reason, if there are none)."]),
             NodeVerb.Sub(
-                "dht", "get", "Read the value under a key, from whichever member keeps it.", env, GetAsync, [Key], [],
+                "dht", "get", "Read the value of a key.", env, GetAsync, [Key], [],
                 ["pigeon dht get motd", "pigeon dht get limits --json | jq .record.value.players"],
                 ["One record line; its record field has key, value, publisher, timestamp, networkName, verified, expires (both times in ms since 1970)."],
                 (
@@ -51,26 +50,18 @@ internal static class DhtCommand
 
     private static string PathOf(ParseResult parsed) => parsed.GetValue(Key) is { Length: > 0 } key
         ? "api/dht/" + Uri.EscapeDataString(key)
-        : throw new CliException(ExitCodes.UsageError, "pigeon dht: KEY is empty; name one");
+        : throw new CliException(ExitCodes.UsageError, "pigeon dht: KEY is empty; specify a key");
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JToken value;
-        try
-        {
-            value = JsonText.Typed(parsed.GetValue(Value)!);
-        }
-        catch (MeshException refused)
-        {
-            throw new CliException(ExitCodes.UsageError, $"pigeon dht put: {refused.Message} (see pigeon dht put --help)", refused);
-        }
+        JToken value = NodeVerb.Validate("dht put", () => JsonText.Typed(parsed.GetValue(Value)!));
 
         JObject put = await node.PutAsync(
             PathOf(parsed) + (parsed.GetValue(Readers) is { } readers ? $"?readers={Uri.EscapeDataString(readers)}" : ""), value, ("networkName", JTokenType.String), ("owners", JTokenType.Integer));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", put, env);
+            env.WriteEvent("stored", put);
         else
-            env.Out.WriteLine($"kept in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
+            env.Out.WriteLine($"stored in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
     }
 
     private static async Task GetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -78,7 +69,7 @@ internal static class DhtCommand
         JObject found = await node.GetAsync(PathOf(parsed), ("key", JTokenType.String), ("networkName", JTokenType.String));
         JToken value = found["value"] ?? JValue.CreateNull();
         if (parsed.GetValue(NodeUrl.Json))
-            env.Out.Write(EventLine.Of(env.Time, "record", peer: null, ("record", found)) + "\n");
+            env.WriteEvent("record", ("record", found));
         else
             ValueInput.Write(value, env);
     }
@@ -87,12 +78,8 @@ internal static class DhtCommand
     {
         JObject deleted = await node.DeleteAsync(PathOf(parsed), ("networkName", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("deleted", new JObject { ["key"] = parsed.GetValue(Key), ["networkName"] = deleted["networkName"] }, env);
+            env.WriteEvent("deleted", ("key", parsed.GetValue(Key)), ("networkName", deleted["networkName"]));
         else
             env.Out.WriteLine($"deleted in {NodeJson.Text(deleted["networkName"])}");
     }
-
-    private static void WriteJson(string name, JObject fields, CliEnvironment env) =>
-        env.Out.Write(
-            EventLine.Of(env.Time, name, peer: null, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]) + "\n");
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Protocol;
 
@@ -21,7 +22,7 @@ internal static class DirectCommand
         verb.Sections = NodeVerb.Help(
             ["pigeon dm 3fa1 \"are you there?\" --node http://127.0.0.1:8080"],
             (
-                "How it goes",
+                "Delivery",
                 [
                     "The member may be any number of hops away. A native peer must acknowledge within 10 s,",
                     "or the exit code is 1. A PeerPigeon 1.1.3 peer cannot acknowledge: the output says so, and the exit code is 0.",
@@ -36,13 +37,12 @@ internal static class DirectCommand
             bool acknowledged = NodeJson.Flag(sent["acknowledged"]);
             if (parsed.GetValue(NodeUrl.Json))
             {
-                env.Out.Write(EventLine.Of(
-                    env.Time, "sent", peer: null, ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]),
-                    ("acknowledged", acknowledged)) + "\n");
+                env.WriteEvent(
+                    "sent", ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]), ("acknowledged", acknowledged));
             }
             else
             {
-                env.Out.WriteLine($"{env.Paint.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
+                env.Out.WriteLine($"{env.Colors.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
             }
         }));
         return verb;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 
@@ -42,7 +43,7 @@ internal static class MembersCommand
         if (parsed.GetValue(NodeUrl.Json))
         {
             foreach (JObject member in members)
-                NodeVerb.WriteEvent("member-listed", member, env);
+                env.WriteEvent("member-listed", member);
         }
         else if (members.Length == 0)
         {
@@ -51,7 +52,7 @@ internal static class MembersCommand
         else
         {
             string[] lines = TextTable.Lines([["name", "peer", "path", "last seen", "tags"], .. members.Select(member => Row(member, env.Time))]);
-            env.Out.WriteLine(env.Paint.Dim(lines[0]));
+            env.Out.WriteLine(env.Colors.Dim(lines[0]));
             foreach (string line in lines.Skip(1))
                 env.Out.WriteLine(line);
         }
@@ -62,7 +63,7 @@ internal static class MembersCommand
         NodeJson.Text(member["name"]) is { Length: > 0 } name ? name : "-",
         NodeJson.Text(member["peerId"]),
         NodeJson.Text(member["path"]),
-        Age(NodeJson.Number(member["lastSeen"]), time) + (NodeJson.Flag(member["suspected"]) ? ", may be gone" : ""),
+        Age(NodeJson.Number(member["lastSeen"]), time) + (NodeJson.Flag(member["suspected"]) ? ", may be offline" : ""),
         NodeJson.Tags(member["tags"]),
     ];
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -14,7 +15,7 @@ internal static class NodeUrl
 
     public static readonly Option<string?> Option = new("--node")
     {
-        Description = $"The HTTP API of a running peer, for example http://127.0.0.1:8080 [default: {Variable} of the environment]",
+        Description = $"The HTTP API of a running peer, for example http://127.0.0.1:8080 [default: the {Variable} environment variable]",
         HelpName = "URL",
     };
 
@@ -27,7 +28,7 @@ internal static class NodeUrl
             $"{Variable}   the node's URL, if --node is not given",
             $"{TokenVariable}  its token, if the node requires one",
             "NO_COLOR      disable colours",
-            "An answer may take 75 s; a message waits 60 s for a link.",
+            "Requests time out after 75 s, because a message can wait 60 s for a link.",
         ]);
 
     /// <exception cref="CliException">No URL is given, or it is invalid.</exception>
@@ -38,19 +39,17 @@ internal static class NodeUrl
             (given, source) = (env.Variable(Variable), Variable);
         if (string.IsNullOrEmpty(given))
         {
-            throw UsageError(
+            throw Usage.Error(
                 verb, $"no node given; start a peer with pigeon join … --http 8080, then use --node http://127.0.0.1:8080 or set {Variable}");
         }
 
         if (!Uri.TryCreate(given, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https") || url.Host.Length == 0)
-            throw UsageError(
+            throw Usage.Error(
                 verb,
                 $"{source} '{Printable.Address(given)}' is not a URL such as http://127.0.0.1:8080; give scheme, host and port of the peer's --http");
         // Never echo credentials from the URL, here or in any later error.
         return url.UserInfo.Length == 0
             ? new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/")
-            : throw UsageError(verb, $"{source}: the URL of {url.Host} contains a user name and password, which peers do not accept; omit them, and put the peer's token into {TokenVariable}");
+            : throw Usage.Error(verb, $"{source}: the URL of {url.Host} contains a user name and password, which peers do not accept; omit them, and put the peer's token into {TokenVariable}");
     }
-
-    private static CliException UsageError(string verb, string what) => new(ExitCodes.UsageError, $"pigeon {verb}: {what} (see pigeon {verb} --help)");
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Protocol;
@@ -21,6 +22,8 @@ internal static class PeersCommand
                     "peer       its id; pigeon dm accepts a unique prefix",
                     "network    the network of the link",
                     "link       webrtc or direct",
+                    "path       direct or relay",
+                    "rtt        round-trip time",
                     "direction  outgoing: this peer made the offer",
                     "in, out    bytes of frames on this link",
                     "agent      the software that the peer reports; empty for JavaScript peers",
@@ -41,7 +44,7 @@ internal static class PeersCommand
     private static void WriteJson(JObject[] peers, CliEnvironment env)
     {
         foreach (JObject peer in peers)
-            NodeVerb.WriteEvent("peer-listed", peer, env);
+            env.WriteEvent("peer-listed", peer);
     }
 
     private static void WriteTable(JObject[] peers, CliEnvironment env)
@@ -56,13 +59,13 @@ internal static class PeersCommand
         int widestName = peers.Max(peer => TextWidth.Of(Text(peer, "name")));
         string NameCell(string text) => widestName == 0 ? "" : $"  {TextTable.Pad(text, Math.Max("name".Length, widestName))}";
         env.Out.WriteLine(
-            env.Paint.Dim(
+            env.Colors.Dim(
                 $"{"peer",-40}{NameCell("name")}  {"network".PadRight(network)}"
                 + $"  {"status",-10}  {"link",-7}  {"path",-6}  {"rtt",7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
         foreach (JObject peer in peers)
         {
             string id = Text(peer, "peerId");
-            string shown = PeerId.TryParse(id, out PeerId known) ? env.Paint.Name(known) + id[known.ToShortString().Length..] : id;
+            string shown = PeerId.TryParse(id, out PeerId known) ? env.Colors.Name(known) + id[known.ToShortString().Length..] : id;
             string name = Text(peer, "networkName");
             env.Out.WriteLine(
                 $"{shown}{NameCell(Text(peer, "name"))}  {TextTable.Pad(name, network)}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -19,7 +20,7 @@ internal static class PublishCommand
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon pub telemetry.edge-1 '{\"celsius\":21.5}' --node http://127.0.0.1:8080", "uptime | pigeon pub load.edge-1 -"],
-            ("Delivery", ["The current subscribers in the home network receive the message, which may have up to 1 MiB."]),
+            ("Delivery", ["The current subscribers in the home network receive the message, whose size limit is 1 MiB including the topic."]),
             ("With --json", ["One published line: topic."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("pub", parsed, env, async node =>
         {
@@ -27,7 +28,7 @@ internal static class PublishCommand
             JObject message = new() { ["topic"] = topic, ["content"] = await ValueInput.ReadAsync("pub", parsed, env, node.Stopping) };
             JObject published = await node.PostAsync("api/publish", message, ("topic", JTokenType.String));
             if (parsed.GetValue(NodeUrl.Json))
-                NodeVerb.WriteEvent("published", published, env);
+                env.WriteEvent("published", published);
             else
                 env.Out.WriteLine($"published on {topic}");
         }));

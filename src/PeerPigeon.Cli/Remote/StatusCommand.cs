@@ -4,7 +4,6 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -32,9 +31,7 @@ internal static class StatusCommand
         {
             JObject status = await node.GetAsync("api/status", Needed);
             if (parsed.GetValue(NodeUrl.Json))
-                env.Out.Write(
-                    EventLine.Of(env.Time, "status", PeerId.TryParse((string)status["peerId"]!, out PeerId peer) ? peer : null, ("status", status))
-                        + "\n");
+                env.Out.Write(EventLine.Of(env.Time, "status", NodeJson.Peer(status["peerId"]), ("status", status)) + "\n");
             else
                 Write(status, env);
         }));
@@ -45,19 +42,19 @@ internal static class StatusCommand
     {
         JToken fallback = status["fallback"]!, hub = status["hub"] as JObject ?? [];
         string state = NodeJson.Text(fallback["state"]), home = NodeJson.Text(status["originalNetworkName"]);
-        string others = NodeJson.Number(fallback["homePeers"]) is { } count ? $", others at home in {home}: {count}" : "";
+        string others = NodeJson.Number(fallback["homePeers"]) is { } count ? $", other peers in {home}: {count}" : "";
         bool connected = NodeJson.Flag(status["connected"]), allowed = NodeJson.Flag(status["allowGlobalFallback"]);
         if (NodeJson.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
             others += $", and {unreachable} that cannot be reached";
-        string connection = connected ? env.Paint.Good("connected")
+        string connection = connected ? env.Colors.Good("connected")
             : NodeJson.Flag(hub["isOwnAddress"]) ? "waiting for others at"
-            : env.Paint.Warning("not connected");
+            : env.Colors.Warning("not connected");
         (string Name, string Value)[] rows =
         [
             ("peer", NodeJson.Text(status["peerId"])),
             .. NodeJson.Text(status["name"]) is { Length: > 0 } own ? [("name", own)] : Array.Empty<(string, string)>(),
             .. NodeJson.Tags(status["tags"]) is { Length: > 0 } tags ? [("tags", tags)] : Array.Empty<(string, string)>(),
-            ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", away from {home}" : "")),
+            ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", in fallback from {home}" : "")),
             .. status["privacy"] is { } privacy ? [("privacy", NodeJson.Text(privacy))] : Array.Empty<(string, string)>(),
             ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeJson.Number(fallback["nextCheck"]), env.Time.GetUtcNow())}"),
             ("links", string.Create(
@@ -65,11 +62,11 @@ internal static class StatusCommand
                 $"{NodeJson.Number(status["connectedCount"])} open of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
             .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeJson.Text(dtls))] : Array.Empty<(string, string)>(),
             ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
-            .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Paint.Warning(
+            .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Colors.Warning(
                 $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),
         ];
         foreach ((string name, string value) in rows)
-            env.Out.WriteLine($"{env.Paint.Dim($"{name,-9}")} {value}");
+            env.Out.WriteLine($"{env.Colors.Dim($"{name,-9}")} {value}");
     }
 
     private static string Next(long? at, DateTimeOffset now)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -10,7 +11,7 @@ namespace PeerPigeon.Cli.Remote;
 internal static partial class StoreCommand
 {
     private static readonly Argument<string> Collection = new("NAME") { Description = "Collection name; pigeon store usage lists them" };
-    private static readonly Argument<string> Field = new("FIELD") { Description = "The field" };
+    private static readonly Argument<string> Field = new("FIELD") { Description = "Field name" };
 
     private static readonly Argument<string?> OnlyField = new("FIELD")
     {
@@ -28,11 +29,11 @@ internal static partial class StoreCommand
         yield return CollectionVerb(
             "map", "stock", "Read and change a shared map.", env,
             Change("map", "put", "Write a field.", "stock apple 3", HttpMethod.Put, [Field, ValueInput.Text], withValue, "written", "written"),
-            Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "was not there"));
+            Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "not present"));
         yield return CollectionVerb(
             "set", "fruit", "Read and change a shared set.", env,
-            Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "added", "was there already"),
-            Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "was not there"));
+            Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "added", "already present"),
+            Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "not present"));
         yield return CollectionVerb(
             "counter", "visits", "Read and change a shared counter.", env,
             NodeVerb.Sub(
@@ -60,7 +61,7 @@ internal static partial class StoreCommand
         Verb verb = new(kind, description)
         {
             NodeVerb.Sub(
-                parent, "get", "Read it.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
+                parent, "get", $"Print the {kind}.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
                 kind == "map" ? [Collection, OnlyField] : [Collection], [], [$"pigeon {parent} get {example}"],
                 [$"One {kind} line: name, value{(kind == "map" ? "; with FIELD also conflicts" : "")}."]),
         };
@@ -108,7 +109,7 @@ internal static partial class StoreCommand
     {
         JObject answer = await node.WriteAsync(method, path, body, ifVersion: null, ("changed", JTokenType.Boolean));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("changed", env, ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
+            env.WriteEvent("changed", ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
         else
             env.Out.WriteLine(NodeJson.Flag(answer["changed"]) ? words.Changed : words.Unchanged);
     }
@@ -116,11 +117,8 @@ internal static partial class StoreCommand
     private static void Show(string kind, JObject answer, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson(kind, env, answer);
+            env.WriteEvent(kind, answer);
         else
             ValueInput.Write(answer["value"] ?? JValue.CreateNull(), env);
     }
-
-    private static void WriteJson(string name, CliEnvironment env, JObject fields) =>
-        WriteJson(name, env, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
 }

@@ -22,7 +22,7 @@ internal static partial class StoreCommand
             HttpMethod.Put, path, value, parsed.GetValue(IfVersion),
             ("name", JTokenType.String), ("space", JTokenType.String), ("version", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", env, ("document", document));
+            env.WriteEvent("stored", ("document", document));
         else
             env.Out.WriteLine($"{NodeJson.Text(document["name"])} written, {NodeJson.Text(document["space"])}, version {NodeJson.Text(document["version"])}");
     }
@@ -33,11 +33,11 @@ internal static partial class StoreCommand
             PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace))), ("name", JTokenType.String), ("version", JTokenType.String));
         JToken value = document["value"] ?? JValue.CreateNull();
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("document", env, ("document", document));
+            env.WriteEvent("document", ("document", document));
         else
             ValueInput.Write(value, env);
         if (!parsed.GetValue(NodeUrl.Json) && document["conflicts"] is JArray conflicts)
-            env.Error.WriteLine($"pigeon store get: it won over {Counted.Of(conflicts.Count, "concurrent write")}, which --json shows");
+            env.Error.WriteLine($"pigeon store get: this value was chosen over {Counted.Of(conflicts.Count, "concurrent write")}; use --json to see the conflicts");
     }
 
     private static async Task DeleteAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -47,7 +47,7 @@ internal static partial class StoreCommand
             parsed.GetValue(IfVersion), ("deleted", JTokenType.Boolean));
         string name = parsed.GetValue(Name)!;
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("deleted", env, ("name", name), ("deleted", answer["deleted"]));
+            env.WriteEvent("deleted", ("name", name), ("deleted", answer["deleted"]));
         else
             env.Out.WriteLine(NodeJson.Flag(answer["deleted"]) ? $"{Printable.Of(name)} deleted" : $"no document {Printable.Of(name)}");
     }
@@ -69,11 +69,11 @@ internal static partial class StoreCommand
             if (isFirst && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
                 env.Error.WriteLine($"pigeon store list: {Unreadable(unreadable)}");
             if (!json && isFirst)
-                env.Out.WriteLine(documents.Length == 0 ? "no documents" : env.Paint.Dim(DocumentRow.Header));
+                env.Out.WriteLine(documents.Length == 0 ? "no documents" : env.Colors.Dim(DocumentRow.Header));
             foreach (JObject document in documents)
             {
                 if (json)
-                    WriteJson("document-listed", env, ("document", document));
+                    env.WriteEvent("document-listed", ("document", document));
                 else
                     env.Out.WriteLine(DocumentRow.Of(document));
             }
@@ -91,14 +91,14 @@ internal static partial class StoreCommand
             Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), ("current", parsed.GetValue(Current) ? "true" : null)));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
-            WriteJson("ready", env);
+            env.WriteEvent("ready");
         else if (env.OutIsTerminal)
-            env.Out.WriteLine(env.Paint.Dim("watching for changes; press Ctrl+C to stop"));
+            env.Out.WriteLine(env.Colors.Dim("watching for changes; press Ctrl+C to stop"));
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject change in changes)
         {
             if (json)
-                WriteJson("document-changed", env, change);
+                env.WriteEvent("document-changed", change);
             else
                 env.Out.WriteLine(DocumentRow.OfChange(change, env.OutIsTerminal));
             await env.Out.FlushAsync(node.Stopping);
@@ -110,12 +110,12 @@ internal static partial class StoreCommand
         var reader = (await node.FindAsync(parsed.GetValue(Reader)!)).ToString();
         JObject document = await node.WriteAsync(HttpMethod.Post, PathOf(parsed, (change, reader)), null, null, ("name", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", env, ("document", document));
+            env.WriteEvent("stored", ("document", document));
         else
         {
             // The owner stays a reader, whatever is revoked.
             bool reads = (document["readers"] as JArray ?? []).Any(id => NodeJson.Raw(id) == reader);
-            env.Out.WriteLine($"{NodeJson.Text(document["name"])}: {reader} can read it{(reads ? "" : " no more")}");
+            env.Out.WriteLine($"{NodeJson.Text(document["name"])}: {reader} can {(reads ? "" : "no longer ")}read it");
         }
     }
 
@@ -124,9 +124,9 @@ internal static partial class StoreCommand
 
     private static string PathOf(string path, string name, params (string Name, string? Value)[] query) => name switch
     {
-        "" => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME is empty; name a document"),
+        "" => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME is empty; specify a name"),
         // URL parsers treat these as path segments, however they are encoded.
-        "." or ".." => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME cannot be . or .. alone; choose another, or put @OWNER/ before it"),
+        "." or ".." => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME cannot be . or ..; choose another, or put @OWNER/ before it"),
         _ => $"{path}/{Uri.EscapeDataString(name)}{Query(query)}",
     };
 
@@ -134,14 +134,11 @@ internal static partial class StoreCommand
 
     private static (string, string?) CopiesOf(ParseResult parsed) => ("copies", NumberOf(parsed, Copies));
 
-    private static string Unreadable(long count) => $"not listed: {Counted.Of(count, "document")} under a network key that this peer lacks";
+    private static string Unreadable(long count) => $"not listed: {Counted.Of(count, "document")} encrypted with a network key that this peer lacks";
 
     private static string Query(params IEnumerable<(string Name, string? Value)> given) =>
         "?" + string.Join('&', given.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
 
     private static async Task<string?> OwnerAsync(NodeClient node, ParseResult parsed) =>
         parsed.GetValue(Owner) is { } owner ? (await node.FindAsync(owner)).ToString() : null;
-
-    private static void WriteJson(string name, CliEnvironment env, params (string Name, JToken? Value)[] fields) =>
-        env.Out.Write(EventLine.Of(env.Time, name, peer: null, fields) + "\n");
 }

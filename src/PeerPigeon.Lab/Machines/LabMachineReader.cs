@@ -6,7 +6,7 @@ namespace PeerPigeon.Lab.Machines;
 /// <summary>Reads the machines of a lab file.</summary>
 internal static class LabMachineReader
 {
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
 
     /// <param name="root">The <c>lab</c> object.</param>
     /// <param name="names">Resolves names to processes. The machines' names are added to it.</param>
@@ -21,14 +21,14 @@ internal static class LabMachineReader
         if (machines.IsEmpty)
             return routers.IsEmpty ? machines : throw root.Fault("routers", "need machines behind them; describe those in lab.machines");
         if (machines.Length > LabMachines.Max)
-            throw root.Fault("machines", $"are {machines.Length}; there must be at most {LabMachines.Max}");
+            throw root.Fault("machines", $"defines {machines.Length} machines; there must be at most {LabMachines.Max}");
         foreach (string process in processes)
         {
             string[] on = [.. machines.Where(machine => machine.Runs.Contains(process)).Select(machine => machine.Name)];
             if (on.Length != 1)
             {
                 throw root.Fault(
-                    "machines", on.Length == 0 ? $"leave out {process}; let one of them run it" : $"run {process} twice, on {on[0]} and {on[1]}");
+                    "machines", on.Length == 0 ? $"do not run {process}; add it to 'runs' of one machine" : $"run {process} twice, on {on[0]} and {on[1]}");
             }
 
         }
@@ -43,7 +43,7 @@ internal static class LabMachineReader
         ImmutableArray<string> runs = [
             .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.AllPeers ? peers : [one]).Distinct(StringComparer.Ordinal)];
         names.Machine(name, runs, fields);
-        TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, LongestDelay);
+        TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, MaxDelay);
         LabRouter? router = fields.Has("behind") || !routers.IsEmpty ? LabRouterReader.Named(fields, "behind", routers) : null;
         return new(number, name, runs, new(delay, fields.Time("jitter", TimeSpan.Zero, TimeSpan.Zero, delay), fields.Percent("loss")), router);
     }
