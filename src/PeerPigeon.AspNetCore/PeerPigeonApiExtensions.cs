@@ -19,10 +19,11 @@ public static class PeerPigeonApiExtensions
     }
 
     /// <summary>Maps the node API of the host's mesh: <c>/api</c>, <c>/health</c> and <c>/metrics</c>.</summary>
+    /// <remarks>The API consumes incoming streams to report their checksums, so do not also handle <c>StreamReceived</c> on that mesh.</remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="options">The mesh and the access token; if null, the default mesh is served to local callers only.</param>
     /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
-    /// <exception cref="ArgumentException">The token is too short.</exception>
+    /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The token is too short.</exception>
     public static void MapPeerPigeonApi(this IEndpointRouteBuilder endpoints, PeerPigeonApiOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(endpoints);

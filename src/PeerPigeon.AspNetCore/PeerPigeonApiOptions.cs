@@ -8,7 +8,7 @@ public sealed record PeerPigeonApiOptions
     /// <summary>The minimum length of a token, in characters, so that it cannot be guessed.</summary>
     public const int MinTokenLength = 16;
 
-    /// <summary>The name of the mesh, where a host has several; the default one has the empty name.</summary>
+    /// <summary>The name of the mesh, if the host has several; empty for the default mesh.</summary>
     public string Mesh { get; init; } = MeshRegistry.DefaultName;
 
     /// <summary>

@@ -5,7 +5,7 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Options for the newcomer endpoint: which mesh it serves, and which peers may join through it.</summary>
 public sealed record PeerPigeonNewcomerOptions
 {
-    /// <summary>The name of the mesh, where a host has several; the default one has the empty name.</summary>
+    /// <summary>The name of the mesh, if the host has several; empty for the default mesh.</summary>
     public string Mesh { get; init; } = MeshRegistry.DefaultName;
 
     /// <summary>

@@ -95,7 +95,7 @@ internal sealed class HoconCursor(string text)
         for (; Current != '"'; At++)
         {
             if (AtEnd || Current == '\n')
-                throw Fault($"expected a closing quote but found {Found()}; the text opens at {Place(start)} (several lines need three quotes)");
+                throw Fault($"expected a closing quote but found {Found()}; the string opens at {Place(start)} (several lines need three quotes)");
             value.Append(Current == '\\' ? Escape() : Current);
         }
         At++;
@@ -109,7 +109,7 @@ internal sealed class HoconCursor(string text)
         if (end < 0)
         {
             At = text.Length;
-            throw Fault($"expected three closing quotes but found {Found()}; the text opens at {Place(start)}");
+            throw Fault($"expected three closing quotes but found {Found()}; the string opens at {Place(start)}");
         }
         while (end + Quotes.Length < text.Length && text[end + Quotes.Length] == '"')   // more than three: the first ones belong to the text
             end++;

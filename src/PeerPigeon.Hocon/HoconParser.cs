@@ -85,7 +85,7 @@ internal sealed partial class HoconParser
     {
         var start = _text.At;
         if (_text.IsAtInclude)
-            throw _text.Fault("include is not supported; put the files together with WithFallback, or quote \"include\" if it is a key");
+            throw _text.Fault("include is not supported; combine the files with WithFallback, or quote \"include\" if it is a key");
         var path = Path();
         _text.SkipBlankTo('{');      // it may stand on a line of its own
         var appends = _text.IsAt("+=");

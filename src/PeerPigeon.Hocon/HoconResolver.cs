@@ -72,11 +72,11 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
         if (_resolved.TryGetValue(node, out var value))
             return value;
         if (!_waiting.Add((node, "")))
-            throw Fault(node, $"substitution {Format(node)} leads back to itself");
+            throw Fault(node, $"substitution {Format(node)} refers to itself");
         value = Lookup(root, node.Path, 0, node.Owner) ?? FromEnvironment(node.Path);
         _waiting.Remove((node, ""));
         if (value is null && !node.Optional)
-            throw Fault(node, $"substitution {Format(node)} finds nothing in this text or the environment; "
+            throw Fault(node, $"substitution {Format(node)} is not defined in this text or the environment; "
                 + $"define it, or write ${{?{HoconPath.Join(node.Path)}}}");
         return _resolved[node] = value;
     }
@@ -142,7 +142,7 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
             return rest.Aggregate(value, (under, key) => under?.GetChildObject(key));
         var waiting = (node, HoconPath.Join(rest));
         if (!_waiting.Add(waiting))
-            throw Fault(node, $"substitution {Format(node)} leads back to itself");
+            throw Fault(node, $"substitution {Format(node)} refers to itself");
         value = Lookup(root, [.. node.Path, .. rest], 0, node.Owner);
         _waiting.Remove(waiting);
         return value;
@@ -177,9 +177,9 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
     private HoconValue? Bounded(HoconValue? value, HoconNode node)
     {
         if (value?.Depth - 1 > HoconLimits.MaxDepth)
-            throw Fault(node, HoconParser.Limit("after substitution nested deeper than", HoconLimits.MaxDepth, "levels"));
+            throw Fault(node, HoconParser.Limit("after substitution, the value is nested deeper than", HoconLimits.MaxDepth, "levels"));
         if (value?.Length > HoconLimits.MaxExpandedLength)
-            throw Fault(node, HoconParser.Limit("after substitution longer than", HoconLimits.MaxExpandedLength, "characters"));
+            throw Fault(node, HoconParser.Limit("after substitution, the value is longer than", HoconLimits.MaxExpandedLength, "characters"));
         return value;
     }
 

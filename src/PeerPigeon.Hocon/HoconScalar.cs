@@ -28,7 +28,7 @@ internal static class HoconScalar
             : throw new ConfigurationException(Fault(value, where, "a number such as 12 or 0.5"));
 
     public static IReadOnlyList<string> Strings(HoconValue value, string where) =>
-        List(value, where, "texts", (element, at) => element.GetString() ?? throw new ConfigurationException(Fault(element, at, "a text")));
+        List(value, where, "strings", (element, at) => element.GetString() ?? throw new ConfigurationException(Fault(element, at, "a string")));
 
     private static IReadOnlyList<T> List<T>(HoconValue value, string where, string what, Func<HoconValue, string, T> read) =>
         value.IsArray()

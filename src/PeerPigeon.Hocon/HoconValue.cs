@@ -80,7 +80,7 @@ public sealed class HoconValue
     /// <summary>This object as Akka.NET's configuration.</summary>
     /// <exception cref="InvalidOperationException">The value is no object.</exception>
     public Config ToConfig() =>
-        IsObject() ? new(new(AkkaValues.Of(this))) : throw new InvalidOperationException("only an object is a configuration");
+        IsObject() ? new(new(AkkaValues.Of(this))) : throw new InvalidOperationException("only an object can be converted to a configuration");
 
     /// <summary>HOCON text that parses to this value again.</summary>
     public override string ToString() => HoconWriter.Write(this);

@@ -33,8 +33,8 @@ public static class HubClusterServer
         if (tls is null && !IsLoopback(address.Host))
         {
             throw new ConfigurationException(
-                $"{cluster.Address} can be reached by others, who could join this hub: give it a certificate and the authority that signed it, "
-                + "or an address of 127.0.0.1");
+                $"{cluster.Address} is reachable from other machines, so the cluster requires TLS: configure a certificate and its authority, "
+                + "or use 127.0.0.1");
         }
 
         if (cluster.Discovery is not null)

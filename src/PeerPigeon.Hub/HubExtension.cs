@@ -92,7 +92,7 @@ public static class HubHostingExtensions
     }
 
     /// <summary>
-    /// Has the hub answer STUN and relay links that have no direct path, as <c>pigeon hub</c> does. Equal to
+    /// Enables the hub's STUN server and its relay for links without a direct path, as <c>pigeon hub</c> does. Equivalent to
     /// <c>peerpigeon.hub.nat-traversal = on</c>. STUN uses UDP on the addresses and port numbers of the host's web server.
     /// </summary>
     public static AkkaConfigurationBuilder WithHubNatTraversal(this AkkaConfigurationBuilder builder)

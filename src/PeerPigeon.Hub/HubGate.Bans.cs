@@ -12,7 +12,7 @@ public sealed partial class HubGate
 
     /// <summary>Bans an IP address, or the /64 prefix of an IPv6 address, and closes its sessions.</summary>
     /// <param name="address">The address as the hub sees it. Behind a proxy whose forwarded headers are not trusted, that is the proxy's.</param>
-    /// <param name="duration">More than zero and less than 400 days; null: <c>bans.duration</c>.</param>
+    /// <param name="duration">The length of the ban: positive and less than 400 days. Defaults to <c>bans.duration</c>.</param>
     public HubBan Ban(IPAddress address, TimeSpan? duration = null)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -21,7 +21,7 @@ public sealed partial class HubGate
 
     /// <summary>Bans a peer id at all addresses, and closes its session. The client can still reconnect with a new id.</summary>
     /// <param name="peer">The id.</param>
-    /// <param name="duration">More than zero and less than 400 days; null: <c>bans.duration</c>.</param>
+    /// <param name="duration">The length of the ban: positive and less than 400 days. Defaults to <c>bans.duration</c>.</param>
     public HubBan Ban(PeerId peer, TimeSpan? duration = null) => Ban(address: null, peer, duration);
 
     /// <summary>Lifts the ban of an address, and the bans of ids at that address.</summary>

@@ -6,7 +6,7 @@ namespace PeerPigeon.Hub;
 /// <content>The hub's STUN server and relay.</content>
 public sealed partial class HubGate
 {
-    /// <summary>Where the hub answers STUN; empty if it does not, or before its web server has started.</summary>
+    /// <summary>The addresses of the hub's STUN server; empty if STUN is off, or before the web server has started.</summary>
     public IReadOnlyList<IPEndPoint> StunAddresses => [.. _context.Stun?.Addresses ?? []];
 
     /// <summary>Whether the hub relays links that have no direct path.</summary>

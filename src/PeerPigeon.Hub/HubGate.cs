@@ -18,7 +18,7 @@ public sealed partial class HubGate
 
     // A process outside its cluster refuses clients, because they could not find peers at other processes.
     private static readonly ConnectResult NotInCluster = new(
-        null, Refusal.NoCluster, "this process of the hub has not joined the others yet, or was cut off; try another", TimeSpan.FromSeconds(1), ShouldReport: false, Ban: null);
+        null, Refusal.NoCluster, "this hub process has not joined its cluster yet, or has lost contact with it; try another", TimeSpan.FromSeconds(1), ShouldReport: false, Ban: null);
 
     private readonly IActorRef _hub;
     private readonly HubContext _context;

@@ -33,8 +33,8 @@ internal static class HubLog
     /// <remarks>Require a hub token, or set <c>--turn-anonymous</c>.</remarks>
     public static void TurnUnused(ILoggingAdapter log) => log.Log(
         LogLevel.WarningLevel, null,
-        "No client gets the TURN servers, because this hub authenticates nobody; require a token (--token-file), "
-        + "or give them to everybody with --turn-anonymous or peerpigeon.hub.turn.anonymous = on",
+        "No client gets the TURN servers, because this hub does not authenticate clients; require a token (--token-file), "
+        + "or offer them to all clients with --turn-anonymous or peerpigeon.hub.turn.anonymous = on",
         [new EventId(2005, nameof(TurnUnused))]);
 
     /// <summary>The configuration has a setting that the hub does not read.</summary>
@@ -51,23 +51,23 @@ internal static class HubLog
     public static void ProcessesMissing(ILoggingAdapter log, int there, int needed) => log.Log(
         LogLevel.WarningLevel, null,
         "This process accepts no clients yet, because too few processes are in contact to form a cluster: {Count} of {Needed}; "
-        + "check that the other processes run, and can be reached",
+        + "check that the other processes are running and reachable",
         [there, needed, new EventId(2102, nameof(ProcessesMissing))]);
 
     /// <summary>The discovery lookup failed; logged once for each problem.</summary>
     /// <remarks>Check the DNS name, or access to the Kubernetes API.</remarks>
     public static void LookupFailed(ILoggingAdapter log, string where, string reason) => log.Log(
-        LogLevel.WarningLevel, null, "The other processes of this hub cannot be looked up, {Where}: {Reason}; trying again",
+        LogLevel.WarningLevel, null, "Cluster discovery failed ({Where}): {Reason}; trying again",
         [where, reason, new EventId(2103, nameof(LookupFailed))]);
 
     /// <summary>The discovery lookup works again.</summary>
     public static void LookupWorks(ILoggingAdapter log, string where) => log.Log(
-        LogLevel.InfoLevel, null, "The other processes of this hub can be looked up again, {Where}", [where, new EventId(2104, nameof(LookupWorks))]);
+        LogLevel.InfoLevel, null, "Cluster discovery works again ({Where})", [where, new EventId(2104, nameof(LookupWorks))]);
 
     /// <summary>Processes that could not reach each other have formed two clusters, and this one shuts down.</summary>
     /// <remarks>Restart this process, so that it joins the other cluster.</remarks>
     public static void TwoHubs(ILoggingAdapter log) => log.Log(
-        LogLevel.ErrorLevel, null, "Another cluster of this hub is larger or older: this process is shutting down, and joins it after a restart",
+        LogLevel.ErrorLevel, null, "Another cluster of this hub is larger, or equally large with a lower address: this process is shutting down, and joins it after a restart",
         [new EventId(2105, nameof(TwoHubs))]);
 
     /// <summary>The files of the cluster certificate have changed, and were loaded.</summary>
@@ -78,7 +78,7 @@ internal static class HubLog
     /// <summary>The certificate files cannot be used, or the certificate has expired; logged once for each problem.</summary>
     /// <remarks>Replace the certificate files with valid ones.</remarks>
     public static void CertificateNotReloaded(ILoggingAdapter log, string problem) => log.Log(
-        LogLevel.WarningLevel, null, "This process keeps the certificate that it has: {Problem}",
+        LogLevel.WarningLevel, null, "This process keeps its current certificate: {Problem}",
         [problem, new EventId(2107, nameof(CertificateNotReloaded))]);
 
     /// <summary>Akka.Remote can use the cluster certificate, but cannot replace it.</summary>
@@ -89,20 +89,20 @@ internal static class HubLog
         + "issue one with extendedKeyUsage=serverAuth,clientAuth that allows digital signatures",
         [subject, new EventId(2108, nameof(CertificateNotReloadable))]);
 
-    /// <summary>Another process showed a certificate that this one does not accept.</summary>
+    /// <summary>Another process presented a certificate that this one does not accept.</summary>
     /// <remarks>Check that process's certificate and the trusted authorities.</remarks>
     public static void CertificateRefused(ILoggingAdapter log, string remote, string subject, string problem) => log.Log(
         LogLevel.WarningLevel, null, "Refused the certificate of {Remote} ({Subject}): it {Problem}",
         [remote, subject, problem, new EventId(2109, nameof(CertificateRefused))]);
 
-    /// <summary>Processes with the same list of members have formed two hubs, and this one is in the hub that gives way.</summary>
+    /// <summary>Processes with the same list of members have formed two hubs, and this process leaves its hub to join the other.</summary>
     /// <remarks>If this recurs, check the network between the processes.</remarks>
     public static void Rejoining(ILoggingAdapter log, int processes) => log.Log(
         LogLevel.WarningLevel, null,
         "Other listed members run a separate hub that takes precedence over this one (processes: {Count}); closing all sessions to join it",
         [processes, new EventId(2110, nameof(Rejoining))]);
 
-    /// <summary>A hub has an admission, which cannot check the clients of a hub in <c>foreign-hubs</c>.</summary>
+    /// <summary>The hub's token or admission check does not apply to the clients of a hub in <c>foreign-hubs</c>.</summary>
     /// <remarks>Restrict access to that hub, or remove it from <c>foreign-hubs</c>.</remarks>
     public static void AdmissionBypassed(ILoggingAdapter log, Uri hub) => log.Log(
         LogLevel.WarningLevel, null,

@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The state of a hub at one instant: its sessions, networks and federated hubs.</summary>
+/// <summary>The state of a hub at one instant: its sessions, networks and registered hubs.</summary>
 /// <param name="Connections">Accepted sessions.</param>
 /// <param name="Networks">The number of non-empty networks, including unlisted ones.</param>
-/// <param name="Hubs">The sessions that proved to be hubs of the federation.</param>
+/// <param name="Hubs">The sessions that registered as hubs with a <see cref="HubProof"/>.</param>
 /// <param name="Listed">The listed networks, sorted by name.</param>
 public sealed record HubSnapshot(int Connections, int Networks, ImmutableArray<RegisteredHub> Hubs, ImmutableArray<NetworkListing> Listed);
 
@@ -17,10 +17,10 @@ public sealed record HubSnapshot(int Connections, int Networks, ImmutableArray<R
 /// <param name="IsInNetwork">Whether it is in a network, listed or not.</param>
 public sealed record ConnectedPeer(PeerId PeerId, DateTimeOffset ConnectedAt, NetworkName? NetworkName, bool IsInNetwork);
 
-/// <summary>A hub of the federation that is connected to this one.</summary>
+/// <summary>A client that has registered as a hub with a <see cref="HubProof"/>.</summary>
 /// <param name="PeerId">Its id.</param>
 /// <param name="Network">The network that it announced.</param>
 /// <param name="ConnectedAt">When its socket was accepted.</param>
-/// <param name="RegisteredAt">When it proved to be a hub.</param>
+/// <param name="RegisteredAt">When it registered.</param>
 /// <param name="Data">Its announce data, without the proof.</param>
 public sealed record RegisteredHub(PeerId PeerId, NetworkName Network, DateTimeOffset ConnectedAt, DateTimeOffset RegisteredAt, RawJson Data);

@@ -28,10 +28,10 @@ public sealed class HoconMalformedTests
     [InlineData("a = x@y", "line 1, column 6: expected a value but found '@'; quote text with this character")]
     [InlineData("a = akka.tcp://sys", "line 1, column 13: found ':' in unquoted text; quote the value, or write an object as { … }")]
     [InlineData("a =\nb = 1", "line 2, column 3: found '=' in unquoted text")]
-    [InlineData("a = \"open", "line 1, column 10: expected a closing quote but found the end of the text; the text opens at line 1, column 5")]
+    [InlineData("a = \"open", "line 1, column 10: expected a closing quote but found the end of the text; the string opens at line 1, column 5")]
     [InlineData("a = \"open\nb = 1", "line 1, column 10: expected a closing quote but found the end of the line")]
     [InlineData(
-        "a = \"\"\"open\"\"", "line 1, column 14: expected three closing quotes but found the end of the text; the text opens at line 1, column 5")]
+        "a = \"\"\"open\"\"", "line 1, column 14: expected three closing quotes but found the end of the text; the string opens at line 1, column 5")]
     [InlineData("a = \"\\x\"", "line 1, column 7: expected an escape")]
     [InlineData("a = \"\\u12g4\"", "line 1, column 10: expected four hex digits after \\u but found 'g'")]
     [InlineData("a = ${b", "line 1, column 8: expected '}' after the path of a substitution but found the end of the text")]
@@ -39,7 +39,7 @@ public sealed class HoconMalformedTests
     [InlineData("a = $b", "line 1, column 5: expected a value but found '$'")]
     [InlineData("a = \u0001", "line 1, column 5: expected a value but found character U+0001")]
     [InlineData("a = { b = 1 } c", "line 1, column 15: the value begins with an object and continues with another type")]
-    [InlineData("a = 1\ninclude \"other.conf\"", "line 2, column 1: include is not supported; put the files together with WithFallback")]
+    [InlineData("a = 1\ninclude \"other.conf\"", "line 2, column 1: include is not supported; combine the files with WithFallback")]
     [InlineData("include required(file(\"other.conf\"))", "line 1, column 1: include is not supported")]
     public void Text_that_is_not_hocon_is_refused_with_place_and_reason(string hocon, string expected)
     {

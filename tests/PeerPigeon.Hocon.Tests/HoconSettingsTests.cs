@@ -107,8 +107,8 @@ public sealed class HoconSettingsTests
         { "99999999999 d", c => c.GetTimeSpan("p.x"), "p.x is \"99999999999 d\"; expected a duration" },
         { "5 stone", c => c.GetByteSize("p.x"), "p.x is \"5 stone\"; expected a size such as 512, 64KiB or 1MB" },
         { "8 EiB", c => c.GetByteSize("p.x"), "p.x is \"8 EiB\"; expected a size" },
-        { "[{}]", c => c.GetStringList("p.x"), "p.x[0] is an object; expected a text" },
-        { "one", c => c.GetStringList("p.x"), "p.x is \"one\"; expected an array of texts such as [a, b]" },
+        { "[{}]", c => c.GetStringList("p.x"), "p.x[0] is an object; expected a string" },
+        { "one", c => c.GetStringList("p.x"), "p.x is \"one\"; expected an array of strings such as [a, b]" },
     };
 
     [Theory, MemberData(nameof(WrongValues), DisableDiscoveryEnumeration = true)]

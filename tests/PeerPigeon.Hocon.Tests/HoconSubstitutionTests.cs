@@ -53,11 +53,11 @@ public sealed class HoconSubstitutionTests
 
     [Theory]
     [InlineData(
-        "a = 1\nx = ${b.c}", "line 2, column 5: substitution ${b.c} finds nothing in this text or the environment; define it, or write ${?b.c}")]
-    [InlineData("x = ${x}", "line 1, column 5: substitution ${x} finds nothing")]
-    [InlineData("x = ${y}\ny = ${x}", "substitution ${y} leads back to itself")]
+        "a = 1\nx = ${b.c}", "line 2, column 5: substitution ${b.c} is not defined in this text or the environment; define it, or write ${?b.c}")]
+    [InlineData("x = ${x}", "line 1, column 5: substitution ${x} is not defined")]
+    [InlineData("x = ${y}\ny = ${x}", "substitution ${y} refers to itself")]
     [InlineData("x = ${y.z}\ny = ${x.z}", "substitutions depend on each other over more than 400 steps")]
-    [InlineData("x { y = ${x} }", "substitution ${x} leads back to itself")]
+    [InlineData("x { y = ${x} }", "substitution ${x} refers to itself")]
     [InlineData("a = [1]\nx = ${a} text", "line 2, column 10: the value begins with an array and continues with another type")]
     [InlineData("a { b = 1 }\nx = text ${a}", "line 2, column 10: the value begins with text and continues with another type")]
     public void Unresolvable_substitution_is_rejected(string hocon, string expected) =>
@@ -78,7 +78,7 @@ public sealed class HoconSubstitutionTests
             Assert.Equal(61, Settings(hocon).GetValue("a60")!.GetObject()!.Items.Count);
         else
             Assert.Contains(
-                "after substitution longer than 8,388,608 characters", Assert.Throws<HoconParserException>(() => Settings(hocon)).Message,
+                "after substitution, the value is longer than 8,388,608 characters", Assert.Throws<HoconParserException>(() => Settings(hocon)).Message,
                 StringComparison.Ordinal);
     }
 
@@ -105,7 +105,7 @@ public sealed class HoconSubstitutionTests
     [Fact]
     public void Values_that_grow_deeper_step_by_step_are_refused() =>
         Assert.Contains(
-            "after substitution nested deeper than 100 levels",
+            "after substitution, the value is nested deeper than 100 levels",
             Assert.Throws<HoconParserException>(() => Settings(
                 "a0 = 1\n" + string.Join('\n', Enumerable.Range(1, 500).Select(i => $"a{i} = [${{a{i - 1}}}]")))).Message,
             StringComparison.Ordinal);

@@ -135,7 +135,7 @@ internal sealed class MeshCommands : IDisposable
     public void Dispose() => _changes.Dispose();
 
     private static string Named(string key) =>
-        key.Length > 0 ? key : throw new MeshException(MeshErrors.BadKey, "the key is empty; name one, for example scores/today");
+        key.Length > 0 ? key : throw new MeshException(MeshErrors.BadKey, "the key is empty; specify one, for example scores/today");
 
     private async Task<JObject> ChangeAsync(Func<Task> change, CancellationToken stop)
     {

@@ -15,10 +15,10 @@ public static class PeerPigeonHealthChecks
 
     /// <summary>
     /// Adds two checks: <c>peerpigeon-live</c>, tagged <see cref="LiveTag"/>, and <c>peerpigeon-ready</c>, tagged <see cref="ReadyTag"/>, which is
-    /// degraded while records cannot be written to disk.
+    /// degraded while storage is nearly full or writes to disk fail.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
-    /// <param name="mesh">The name of the mesh, where there are several; the default one has the empty name.</param>
+    /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>
     public static IHealthChecksBuilder AddPeerPigeon(this IHealthChecksBuilder builder, string mesh = MeshRegistry.DefaultName)
     {
         ArgumentNullException.ThrowIfNull(builder);

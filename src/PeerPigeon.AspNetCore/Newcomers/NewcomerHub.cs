@@ -17,9 +17,9 @@ internal sealed class NewcomerHub : IHubAdmission
     // Newcomers stay connected, so limit the load on the member. A newcomer that has links no longer needs the connection.
     private const int MaxConnections = 256;
 
-    private static readonly HubVerdict NotConnected = HubVerdict.Forbidden("this peer is in no network at the moment; ask another member");
+    private static readonly HubVerdict NotConnected = HubVerdict.Forbidden("this peer is not connected to a network; try another member");
     private static readonly HubVerdict OwnAddress = HubVerdict.Forbidden(CloseReasons.OwnAddress);
-    private static readonly HubVerdict OtherNetwork = HubVerdict.Forbidden("this peer is not in that network; ask one of its members");
+    private static readonly HubVerdict OtherNetwork = HubVerdict.Forbidden("this peer is not in that network; join through one of its members");
 
     private readonly IPeerPigeonMesh _mesh;
     private readonly ActorSystem _system;

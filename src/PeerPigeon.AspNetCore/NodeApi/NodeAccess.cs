@@ -34,7 +34,7 @@ internal sealed class NodeAccess
             throw new MeshException(MeshErrors.Unauthorized, "the API requires a token; send the header Authorization: Bearer TOKEN");
         throw Foreign(Callers.IsLoopback(request.Host.Host)
             ? "this API accepts only local requests; configure a token to allow remote access"
-            : $"host '{Printable.Brief(request.Host.Value ?? "")}' is not this machine; use 127.0.0.1 or localhost, or give the API a token");
+            : $"host '{Printable.Brief(request.Host.Value ?? "")}' is not this machine; use 127.0.0.1 or localhost, or configure an API token");
     }
 
     /// <summary>Whether the caller passes the access check, and may therefore see details.</summary>
@@ -80,7 +80,7 @@ internal sealed class NodeAccess
         }
 
         if (Callers.IsOfAnotherSite(request, isPage))
-            throw Foreign("a page of another site may not use this peer; open the page from the peer itself");
+            throw Foreign("a page on another site may not use this peer; open the page from the peer itself");
     }
 
     /// <summary>Whether the request has the token, if there is one.</summary>

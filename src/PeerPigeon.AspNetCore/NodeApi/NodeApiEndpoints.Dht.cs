@@ -18,7 +18,7 @@ internal sealed partial class NodeApiEndpoints
         if (await _commands.DhtGetAsync(key, DhtFields.GetOptions(QueryOf(http)), http.RequestAborted) is { } found)
             await Answer(http, found);
         else
-            throw new MeshException(MeshErrors.NotFound, $"nothing under '{Printable.Brief(key)}'");
+            throw new MeshException(MeshErrors.NotFound, $"no record has the key '{Printable.Brief(key)}'");
     }
 
     private async Task DeleteRecordAsync(HttpContext http) => await Answer(

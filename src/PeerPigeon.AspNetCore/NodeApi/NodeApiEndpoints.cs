@@ -54,7 +54,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         }
 
         host.Map(
-            "/api/{**rest}", http => _guard.RunAsync(http, static _ => throw new MeshException(MeshErrors.NotFound, "there is nothing at this path")))
+            "/api/{**rest}", http => _guard.RunAsync(http, static _ => throw new MeshException(MeshErrors.NotFound, "no API route matches this path")))
             .WithDisplayName("node API").ExcludeFromDescription();
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
             http.Response.StatusCode = StatusCodes.Status204NoContent;
         else
             await Problems.WriteProblemAsync(
-                http, MeshErrors.NotFound, $"{http.Request.Path} takes {allowed} alone", StatusCodes.Status405MethodNotAllowed);
+                http, MeshErrors.NotFound, $"{http.Request.Path} supports only {allowed}", StatusCodes.Status405MethodNotAllowed);
     }
 
     private static Task Answer(HttpContext http, JToken body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body);

@@ -46,7 +46,7 @@ internal static class PathText
         {
             throw new MeshException(
                 MeshErrors.BadKey,
-                $"the {what} '{Printable.Brief(text)}' in the path is not UTF-8 with %XX for its bytes; encode it as encodeURIComponent does");
+                $"the {what} '{Printable.Brief(text)}' in the path is not percent-encoded UTF-8; encode it as encodeURIComponent does");
         }
     }
 }

@@ -49,6 +49,6 @@ internal sealed record VersionHeaders(string[] Match, string[] NoneMatch)
             ? [.. tags.Select(tag => tag.Tag.ToString())]
             : throw new MeshException(
                 MeshErrors.BadCommand,
-                $"header {name} is '{Printable.Brief(header.ToString())}'; it must be \"VERSION\" in double quotes, as ETag has it, or *");
+                $"header {name} is '{Printable.Brief(header.ToString())}'; it must be \"VERSION\" in double quotes, as in the ETag header, or *");
     }
 }

@@ -12,7 +12,7 @@ internal sealed record StatusBody(
     [property: Description("The URL of the current or configured hub.")] string? SignalingUrl,
     [property: Description("The active network: home, or global while in fallback.")] string NetworkName,
     [property: Description("The home network.")] string OriginalNetworkName,
-    [property: Description("Whether the active network is the global one in place of home.")] bool IsInFallbackMode,
+    [property: Description("Whether the peer has fallen back to the global network.")] bool IsInFallbackMode,
     [property: Description("Whether the peer may fall back.")] bool AllowGlobalFallback,
     [property: Description("Open links.")] int ConnectedCount,
     [property: Description("Open links plus links being opened.")] int TotalPeerCount,
@@ -25,9 +25,9 @@ internal sealed record StatusBody(
     [property: Description("Whether distance is the XOR of peer ids.")] bool XorRouting,
     [property: Description("This peer's name; null if it has none.")] string? Name,
     [property: Description("This peer's tags.")] Dictionary<string, string> Tags,
-    [property: Description("Whether the home network has a key, without which nobody can join it.")] bool IsPrivate,
-    [property: Description("Who can join the home network and read, as text.")] string Privacy,
-    [property: Description("The DTLS that encrypts WebRTC links: openssl or managed; null without such links.")] string? Dtls,
+    [property: Description("Whether the home network requires a key to join.")] bool IsPrivate,
+    [property: Description("Who can join the home network and read its messages, as text.")] string Privacy,
+    [property: Description("The DTLS implementation for WebRTC links: openssl or managed; null if WebRTC is not used.")] string? Dtls,
     [property: Description("The fallback state.")] FallbackBody Fallback,
     [property: Description("The state of the hub connection.")] HubBody Hub,
     [property: Description("Known peers to which the last attempt to link failed.")] UnreachablePeerBody[] UnreachablePeers);
@@ -43,7 +43,7 @@ internal sealed record UnreachablePeerBody(
 internal sealed record FallbackBody(
     [property: Description("home, thin, fallback or returning.")] string State,
     [property: Description("Other peers in the home network; null if unknown.")] int? HomePeers,
-    [property: Description("Peers of home that homePeers leaves out, because no link to them opened.")] int UnreachableHomePeers,
+    [property: Description("Peers in the home network that are excluded from homePeers, because no link to them opened.")] int UnreachableHomePeers,
     [property: Description("When the state began, ms since the Unix epoch; null before the peer connected.")] long? Since,
     [property: Description("When a timer next checks the state, ms since the Unix epoch; null if no timer is set.")] long? NextCheck);
 
@@ -51,8 +51,8 @@ internal sealed record FallbackBody(
 internal sealed record HubBody(
     [property: Description("Whether the connection is open.")] bool Connected,
     [property: Description("The URL of the current or configured hub.")] string? Url,
-    [property: Description("Peers of the home network as the hub counts them, this one included; null where it does not count.")] int? HomeCount,
-    [property: Description("Whether the address tried last is this peer's own, where it waits for others.")] bool IsOwnAddress);
+    [property: Description("The hub's count of peers in the home network, including this one; null if the hub sends no counts.")] int? HomeCount,
+    [property: Description("Whether the address tried last is this peer's own, so that it is waiting for newcomers.")] bool IsOwnAddress);
 
 [Description("A peer that this one is linked with.")]
 internal sealed record PeerBody(
@@ -96,7 +96,7 @@ internal sealed record NetworkBody(
     [property: Description("Peers in it now.")] int Active,
     [property: Description("Its peers that have fallen back to global.")] int Fallback);
 
-[Description("A message for everybody in the active network, or for one peer.")]
+[Description("A broadcast to the active network, or a direct message to one peer.")]
 internal sealed record MessageRequest(
     [property: Description("The addressee's name or id. Omit it to broadcast.")] string? To,
     [property: Description("Non-blank text for a broadcast, or any JSON value for a direct message.")] JsonNode Content,
@@ -111,7 +111,7 @@ internal sealed record SentBody(
 internal sealed record SentDirectBody(
     [property: Description("Its id.")] string MessageId,
     [property: Description("The network in which it was sent.")] string NetworkName,
-    [property: Description("Whether the addressee confirmed it; false: a peer of 1.1.3, which cannot.")] bool Acknowledged);
+    [property: Description("Whether the addressee acknowledged it. A 1.1.3 peer cannot acknowledge.")] bool Acknowledged);
 
 [Description("A record of the DHT.")]
 internal sealed record RecordBody(
@@ -133,7 +133,7 @@ internal sealed record RecordKeptBody(
 internal sealed record DocumentBody(
     [property: Description("Its full name, including its owner, if it has one.")] string Name,
     [property: Description("Its value, any JSON.")] JsonNode? Value,
-    [property: Description("Who reads and writes it: private, public, shared or frozen.")] string Space,
+    [property: Description("The access mode: private, public, shared or frozen.")] string Space,
     [property: Description("The id of the peer that wrote this version.")] string Writer,
     [property: Description("The write time, ms since the Unix epoch, by the writer's clock.")] long Timestamp,
     [property: Description("Identifies this version on every member.")] string Version,
@@ -141,7 +141,7 @@ internal sealed record DocumentBody(
     [property: Description("Whether the writer's key signed it.")] bool Verified,
     [property: Description("For a private document: ids of the peers that can read it; omitted otherwise.")] string[]? Readers,
     [property: Description("Up to 8 earlier versions, newest first; omitted if there are none.")] PastVersionBody[]? History,
-    [property: Description("Metadata written by a 1.1.3 browser tab; omitted otherwise.")] JsonNode? Metadata,
+    [property: Description("Metadata written by a 1.1.3 peer; omitted otherwise.")] JsonNode? Metadata,
     [property: Description("Concurrent versions that lose to this one, until the next write; omitted if there are none.")] DocumentBody[]? Conflicts,
     [property: Description("When its time to live ends, ms since the Unix epoch; omitted if it has none.")] long? Expires,
     [property: Description("True if created before its writer caught up, so any existing version wins; omitted otherwise.")] bool? Provisional);
@@ -154,7 +154,7 @@ internal sealed record PastVersionBody(
 [Description("A listed document, without its value.")]
 internal sealed record DocumentInfoBody(
     [property: Description("Its full name, including its owner, if it has one.")] string Name,
-    [property: Description("Who reads and writes it: private, public, shared or frozen.")] string Space,
+    [property: Description("The access mode: private, public, shared or frozen.")] string Space,
     [property: Description("The id of the peer that wrote this version.")] string Writer,
     [property: Description("The write time, ms since the Unix epoch, by the writer's clock.")] long Timestamp,
     [property: Description("Identifies this version on every member.")] string Version,
@@ -176,7 +176,7 @@ internal sealed record DocumentDeletedBody([property: Description("Whether there
 [Description("The new home network.")]
 internal sealed record NetworkRequest([property: Description("1 to 64 characters, no ':' and no control characters.")] string NetworkName);
 
-[Description("Whether the peer may go to the global network.")]
+[Description("Whether the peer may fall back to the global network.")]
 internal sealed record FallbackRequest([property: Description("Whether fallback is allowed.")] bool Allow);
 
 [Description("The hub to connect to.")]
@@ -185,17 +185,17 @@ internal sealed record ConnectRequest([property: Description("A ws, wss, http or
 [Description("The result of the liveness check.")]
 internal sealed record LiveBody(
     [property: Description("live or wedged.")] string Status,
-    [property: Description("The actor that did not respond; omitted for unauthorized callers.")] string? Detail);
+    [property: Description("live, starting, or what did not respond; omitted for unauthorized callers.")] string? Detail);
 
 [Description("The result of the readiness check.")]
 internal sealed record ReadyBody(
     [property: Description("ready or waiting. The other fields are omitted for unauthorized callers.")] string Status,
-    [property: Description("ready, grace (lost a moment ago), syncing (documents have not caught up), waiting or disconnected.")] string? Detail,
+    [property: Description("ready, grace (contact was lost recently), syncing (documents have not caught up), waiting or disconnected.")] string? Detail,
     [property: Description("Whether the hub connection is open.")] bool? Hub,
     [property: Description("Open links.")] int? Links,
-    [property: Description("Whether records can be written to disk.")] StorageBody? Storage);
+    [property: Description("Whether records and documents can be written to disk.")] StorageBody? Storage);
 
-[Description("The records on disk.")]
+[Description("The state of the record and document stores.")]
 internal sealed record StorageBody(
     [property: Description("ok, nearly-full or failing.")] string Status,
     [property: Description("What is nearly full, or why the last write failed.")] string? Detail);
@@ -203,7 +203,7 @@ internal sealed record StorageBody(
 [Description("An error (RFC 9457).")]
 internal sealed record ProblemBody(
     [property: Description("Always about:blank.")] string Type,
-    [property: Description("The status in words.")] string Title,
+    [property: Description("The HTTP reason phrase.")] string Title,
     [property: Description("The HTTP status.")] int Status,
     [property: Description("What went wrong and how to fix it.")] string Detail,
-    [property: Description("One of a fixed list; the same code in JSON Lines and over HTTP.")] string Code);
+    [property: Description("The machine-readable error code. JSON Lines uses the same codes.")] string Code);

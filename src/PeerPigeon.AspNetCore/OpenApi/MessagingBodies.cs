@@ -30,7 +30,7 @@ internal sealed record ReplyBody(
     [Description("Its reply, any JSON value; absent after an error.")]
     public JsonNode? Content { get; init; }
 
-    [Description("When asking all: why this member gave no reply; otherwise absent.")]
+    [Description("For /api/ask/all: why this member gave no reply; otherwise absent.")]
     public ReplyErrorBody? Error { get; init; }
 }
 

@@ -41,7 +41,7 @@ internal sealed record OwnerBlockedBody([property: Description("Documents that w
 [Description("The result of a re-encryption.")]
 internal sealed record ReencryptedBody(
     [property: Description("Documents and items that were encrypted with the newest key.")] int Rewritten,
-    [property: Description("Those that still need an earlier key.")] StaleEntryBody[] Left);
+    [property: Description("Documents and items that still need an earlier key.")] StaleEntryBody[] Left);
 
 [Description("A document or an item that is encrypted with an earlier network key.")]
 internal sealed record StaleEntryBody(

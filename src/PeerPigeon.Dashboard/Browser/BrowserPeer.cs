@@ -85,7 +85,7 @@ internal sealed class BrowserPeer(DashboardState state, string prefix)
             string? found = about.RootElement.TryGetProperty("version", out JsonElement version) ? version.GetString() : null;
             return found == Version
                 ? null
-                : $"The npm package peerpigeon in {state.Options.PeerPackageDirectory} is version {found}; this page is made for {Version}.";
+                : $"The npm package peerpigeon in {state.Options.PeerPackageDirectory} is version {found}; this page requires {Version}.";
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException)
         {

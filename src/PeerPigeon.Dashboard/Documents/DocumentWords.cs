@@ -15,10 +15,10 @@ internal static class DocumentWords
     /// <summary>Describes who can read and write a document that this peer creates in a space.</summary>
     public static string Meaning(DocumentSpace space) => space switch
     {
-        DocumentSpace.Private => "only this peer reads and writes it",
-        DocumentSpace.Public => "everybody reads it, this peer writes it",
-        DocumentSpace.Shared => "everybody reads and writes it",
-        _ => "everybody reads it, nobody changes it",
+        DocumentSpace.Private => "only this peer can read and write",
+        DocumentSpace.Public => "members can read, this peer can write",
+        DocumentSpace.Shared => "members can read and write",
+        _ => "members can read, written only once",
     };
 
     /// <summary>A value as indented JSON. Control and text direction characters are escaped, which does not change the value.</summary>

@@ -57,7 +57,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
     {
         ChatLine line = new(feed.NextNumber(), time.GetUtcNow(), mesh.PeerId, to, MeshFeed.Clip(text), mesh.NetworkName)
         {
-            IsOwn = true, Delivery = ChatDelivery.Sending, Note = "on its way"
+            IsOwn = true, Delivery = ChatDelivery.Sending, Note = "sending"
         };
         feed.Put(line);
         MeshException? fault = null;
@@ -70,7 +70,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
                 {
                     Network = sent.NetworkName,
                     Delivery = sent.Acknowledged ? ChatDelivery.Acknowledged : ChatDelivery.Taken,
-                    Note = sent.Acknowledged ? "acknowledged" : "handed over; this peer cannot acknowledge",
+                    Note = sent.Acknowledged ? "acknowledged" : "sent; a legacy peer cannot acknowledge",
                 };
             }
             else

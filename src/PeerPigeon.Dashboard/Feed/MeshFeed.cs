@@ -106,7 +106,7 @@ internal sealed class MeshFeed : IDisposable
     internal static string Clip(string text) => text.Length <= MaxText ? text
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"{text.AsSpan(0, MaxText - (char.IsHighSurrogate(text[MaxText - 1]) ? 1 : 0))}… ({text.Length:N0} characters in all)");
+            $"{text.AsSpan(0, MaxText - (char.IsHighSurrogate(text[MaxText - 1]) ? 1 : 0))}… ({text.Length:N0} characters in total)");
 
     private static string TextOf(JToken content) =>
         Clip(content.Type == JTokenType.String ? (string)content! : JsonText.Of(content));
@@ -203,7 +203,7 @@ internal sealed class MeshFeed : IDisposable
     private void OnMemberJoined(object? sender, MemberJoined joined) =>
         Note(
             LogKind.Member,
-            $"{Mesh.LabelOf(joined.Member.PeerId)} is in {joined.Member.NetworkName}{(joined.Member.Verified ? "" : ", unproven")}");
+            $"{Mesh.LabelOf(joined.Member.PeerId)} is in {joined.Member.NetworkName}{(joined.Member.Verified ? "" : ", unverified")}");
 
     private void OnMemberLeft(object? sender, MemberLeft left)
     {

@@ -8,7 +8,7 @@ namespace PeerPigeon.Dashboard;
 /// <summary>Options for the dashboard: the mesh that it shows, its access token and its limits.</summary>
 public sealed class DashboardOptions
 {
-    /// <summary>The quick networks of PeerPigeon: global, gaming, work, family and test.</summary>
+    /// <summary>The networks that have a button by default: global, gaming, work, family and test.</summary>
     public static IReadOnlyList<string> DefaultQuickNetworks { get; } = ["global", "gaming", "work", "family", "test"];
 
     /// <summary>
@@ -16,7 +16,7 @@ public sealed class DashboardOptions
     /// </summary>
     public IPeerPigeonMesh? Mesh { get; set; }
 
-    /// <summary>Other peers of this process, by name; the tab Mesh draws their links too. Default none.</summary>
+    /// <summary>Other peers in this process, by name. The Mesh tab also draws their links. Empty by default.</summary>
     public IReadOnlyDictionary<string, IPeerPigeonMesh> Neighbourhood { get; set; } = new Dictionary<string, IPeerPigeonMesh>(StringComparer.Ordinal);
 
     /// <summary>
@@ -31,7 +31,7 @@ public sealed class DashboardOptions
     /// </summary>
     public string PeerPackageDirectory { get; set; } = WorkingDirectory.Find() ?? AppContext.BaseDirectory;
 
-    /// <summary>The hub to which the page <c>/peer</c> connects. Null: the one that the mesh uses, else this host.</summary>
+    /// <summary>The hub to which the page <c>/peer</c> connects. Defaults to the mesh's hub, or to this host if the mesh has none.</summary>
     public Uri? PeerHub { get; set; }
 
     /// <summary>
@@ -41,7 +41,7 @@ public sealed class DashboardOptions
 
     /// <summary>
     /// Whether to keep the last few hundred events and messages in memory while no page is open, for pages opened later. Default true. If false, the
-    /// dashboard costs nothing while no page is open, and a page starts empty.
+    /// dashboard costs nothing while no page is open, and records nothing during that time.
     /// </summary>
     public bool KeepsHistory { get; set; } = true;
 
@@ -64,7 +64,7 @@ public sealed class DashboardOptions
 
         if (Token is { Length: < 16 })
             throw new ValidationException(
-                $"the dashboard's Token has {Token.Length} characters and must have at least 16; make one with: openssl rand -hex 16");
+                $"the dashboard's Token has {Token.Length} characters and must have at least 16; generate one with: openssl rand -hex 16");
         if (MaxPages is < 1 or > 1_000)
             throw new ValidationException($"the dashboard's MaxPages ({MaxPages}) must be from 1 to 1,000");
     }

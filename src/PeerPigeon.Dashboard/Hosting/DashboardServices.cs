@@ -14,7 +14,7 @@ public static class DashboardServices
     /// only this call, because <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps the page at <see cref="HubEndpointExtensions.PagePath"/>.
     /// </summary>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets the options; null: the host's mesh, for browsers on this machine.</param>
+    /// <param name="configure">Sets the options. If null, the host's mesh is shown to browsers on this machine.</param>
     public static IServiceCollection AddPeerPigeonDashboard(this IServiceCollection services, Action<DashboardOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -148,7 +148,7 @@ internal sealed class HubFeed : IDisposable
         }
         catch (AskTimeoutException)
         {
-            Volatile.Write(ref _fault, "The hub does not answer; what you see is its last state.");
+            Volatile.Write(ref _fault, "The hub is not responding. This is its last known state.");
         }
         finally
         {

@@ -17,7 +17,7 @@ internal sealed class HubListener : ReceiveActor
         Receive<SessionClosed>(
             e => feed.Note(Line(e, LogKind.Member, $"{e.PeerId.ToShortString()} left: {(e.Reason.Length > 0 ? e.Reason : "no reason given")}")));
         Receive<ClientRejected>(
-            e => feed.Note(Line(e, LogKind.Error, $"{e.PeerId?.ToShortString() ?? "somebody"} refused: {HubCounters.NameOf(e.Reason)}")));
+            e => feed.Note(Line(e, LogKind.Error, $"{e.PeerId?.ToShortString() ?? "unidentified client"} refused: {HubCounters.NameOf(e.Reason)}")));
         Receive<ClientBanned>(e => feed.Note(Line(e, LogKind.Error, $"{e.Ban.PeerId?.ToShortString() ?? e.Ban.Address} banned temporarily")));
     }
 

@@ -29,15 +29,15 @@ internal sealed class DashboardGate(DashboardOptions options)
         if (!NamesHost(http.Request))
         {
             await GatePages.WriteAsync(
-                http, StatusCodes.Status400BadRequest, "No such host",
-                $"The header Host is {Clip(http.Request.Headers.Host.ToString())}, which is not a valid host.");
+                http, StatusCodes.Status400BadRequest, "Invalid host",
+                $"The Host header is {Clip(http.Request.Headers.Host.ToString())}, which is not a valid host.");
             return;
         }
 
         if (ForeignOrigin(http.Request) is { } origin)
         {
-            await GatePages.WriteAsync(http, StatusCodes.Status403Forbidden, "Not from there",
-                $"A page of {Clip(origin)} may not use this dashboard. Open it in a tab of its own.");
+            await GatePages.WriteAsync(http, StatusCodes.Status403Forbidden, "Cross-site request refused",
+                $"A page from {Clip(origin)} may not use this dashboard. Open it in its own tab.");
             return;
         }
 
@@ -57,7 +57,7 @@ internal sealed class DashboardGate(DashboardOptions options)
         if (options.Token is null)
         {
             await GatePages.WriteAsync(http, StatusCodes.Status403Forbidden, "Local access only",
-                "This dashboard answers browsers on its own machine, at 127.0.0.1 or localhost. To open it to others, give it a token (DashboardOptions.Token).");
+                "This dashboard serves only browsers on the same machine, at 127.0.0.1 or localhost. For remote access, set a token (--http-token-file or DashboardOptions.Token).");
         }
         else
             await GatePages.AskAsync(http, wrong: false);

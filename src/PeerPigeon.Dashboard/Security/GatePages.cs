@@ -11,7 +11,7 @@ internal static class GatePages
         WriteHtmlAsync(http, status, title, $"<p>{Safe(text)}</p>");
 
     public static Task AskAsync(HttpContext http, bool wrong) => WriteHtmlAsync(
-        http, StatusCodes.Status401Unauthorized, "Token, please",
+        http, StatusCodes.Status401Unauthorized, "Token required",
         $"""
         <p>This dashboard requires a token. Ask its operator for it.</p>
         <form method="post" action="token">

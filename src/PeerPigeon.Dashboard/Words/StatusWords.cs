@@ -11,7 +11,7 @@ internal static class StatusWords
     /// <summary>One or two sentences: where the peer is, since when, why, and what comes next.</summary>
     /// <param name="status">The state.</param>
     /// <param name="now">The time.</param>
-    /// <param name="zone">The viewer's time zone.</param>
+    /// <param name="zone">The time zone for display.</param>
     public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone)
     {
         string home = status.OriginalNetworkName.Value, active = status.NetworkName.Value;
@@ -24,13 +24,13 @@ internal static class StatusWords
             : $"{home} is empty";
         return status.Fallback.State switch
         {
-            FallbackPhase.Fallback when status.IsInFallbackMode => $"In {active}{since}, because {why}; {(next.Length > 0 ? $"looking again {next}" : $"coming home as soon as {home} has peers")}.",
-            FallbackPhase.Fallback => $"On the way to global, because {why}.",
-            FallbackPhase.Returning => $"In {active}; {home} has peers again{(next.Length > 0 ? $", going home {next}" : ", going home")}.",
+            FallbackPhase.Fallback when status.IsInFallbackMode => $"In {active}{since}, because {why}; {(next.Length > 0 ? $"checking again {next}" : $"returning as soon as {home} has peers")}.",
+            FallbackPhase.Fallback => $"Falling back to global, because {why}.",
+            FallbackPhase.Returning => $"In {active}; {home} has peers again{(next.Length > 0 ? $", returning {next}" : ", returning")}.",
             FallbackPhase.Thin when status.Fallback.UnreachableHomePeers > 0 => $"Without a link{since}: {why}.",
             FallbackPhase.Thin when !status.AllowGlobalFallback => $"Alone in {home}{since}. Fallback is off, so this peer waits here.",
-            FallbackPhase.Thin when !status.Hub.Connected => $"Alone in {home}{since}. The hub cannot be reached, so nobody knows who else is there.",
-            FallbackPhase.Thin => $"Alone in {home}{since}{(next.Length > 0 ? $"; goes to global {next}, unless somebody comes" : "")}.",
+            FallbackPhase.Thin when !status.Hub.Connected => $"Alone in {home}{since}. The hub cannot be reached, so other peers cannot be discovered.",
+            FallbackPhase.Thin => $"Alone in {home}{since}{(next.Length > 0 ? $"; falling back to global {next}, unless a peer joins" : "")}.",
             _ => $"At home in {home}{since}{(status.ConnectedCount == 0 ? ", looking for peers" : "")}.",
         };
     }
@@ -49,9 +49,9 @@ internal static class StatusWords
 
     /// <summary>What the choice about the global fallback means for this peer.</summary>
     public static string Promise(MeshStatus status) => status.OriginalNetworkName.Value is var home && status.OriginalNetworkName.IsGlobal
-        ? "Home is global itself: there is nothing to fall back to."
-        : status.AllowGlobalFallback ? $"When {home} has no other peers, this one goes to global and comes back by itself."
-        : $"Off: when {home} has no other peers, this one waits there for them.";
+        ? "The home network is global, so fallback does not apply."
+        : status.AllowGlobalFallback ? $"When {home} has no other peers, this peer falls back to global and returns automatically."
+        : $"Off: when {home} has no other peers, this peer waits there.";
 
     /// <summary>The hub connection in words.</summary>
     public static string Hub(MeshStatus status) =>

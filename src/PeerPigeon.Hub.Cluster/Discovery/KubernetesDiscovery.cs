@@ -68,7 +68,7 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
         if (answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
         {
             throw new HttpRequestException(
-                $"{_access.Server} answered {(int)answer.StatusCode}: give the service account of this pod the right to list pods in namespace '{podNamespace}'");
+                $"{_access.Server} answered {(int)answer.StatusCode}: grant this pod's service account permission to list pods in namespace '{podNamespace}'");
         }
 
         if (!answer.IsSuccessStatusCode)

@@ -229,5 +229,5 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
 
     private static RawJson ReadJson(ref WireReader wire) => RawJson.TryParse(wire.ReadBytes(), Checked, out RawJson json, out Rejection rejection)
         ? json
-        : throw new SerializationException($"what a peer announced is refused: {rejection}");
+        : throw new SerializationException($"a peer's announce data is invalid: {rejection}");
 }

@@ -28,5 +28,5 @@ public sealed class NoSerializer : Serializer
         throw new SerializationException($"{obj?.GetType()} has no serializer, and must not be sent to another process of the hub");
 
     /// <inheritdoc />
-    public override object FromBinary(byte[] bytes, Type type) => throw new SerializationException("a message has no serializer that a hub takes");
+    public override object FromBinary(byte[] bytes, Type type) => throw new SerializationException("the message uses a serializer that the hub does not accept");
 }

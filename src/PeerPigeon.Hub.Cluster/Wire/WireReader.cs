@@ -33,7 +33,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 
     public NetworkName ReadNetwork() => NetworkName.TryParse(ReadText(), out NetworkName name, out string? error)
         ? name
-        : throw new SerializationException($"a network name is refused: {error}");
+        : throw new SerializationException($"a network name is invalid: {error}");
 
     public ReadOnlyMemory<byte> ReadBytes() => Take(ReadLength()).ToArray();
 

@@ -15,7 +15,7 @@ public sealed class HubVerdict
 
     /// <summary>The admission check timed out or threw.</summary>
     internal static HubVerdict None { get; } =
-        new(StatusCodes.Status503ServiceUnavailable, "the hub cannot find out whether you may use it; try again later");
+        new(StatusCodes.Status503ServiceUnavailable, "the hub's admission check failed or timed out; try again later");
 
     /// <summary>Whether the client is admitted.</summary>
     public bool IsAdmitted => Status == StatusCodes.Status200OK;

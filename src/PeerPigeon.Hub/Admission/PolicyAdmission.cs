@@ -23,18 +23,18 @@ internal sealed class PolicyAdmission(IServiceProvider services, string policy, 
     public async ValueTask<HubVerdict> AdmitAsync(HttpContext http, HubVisitor visitor, CancellationToken stop)
     {
         AuthorizationPolicy wanted = await _policies.GetPolicyAsync(policy) ?? throw new InvalidOperationException(
-            $"the authorization policy '{policy}' of the hub is not known; add it with AddAuthorizationBuilder().AddPolicy(\"{policy}\", …)");
+            $"the authorization policy '{policy}' of the hub is not registered; add it with AddAuthorizationBuilder().AddPolicy(\"{policy}\", …)");
         AuthenticateResult caller = await _evaluator.AuthenticateAsync(wanted, http);
         PolicyAuthorizationResult result = await _evaluator.AuthorizeAsync(wanted, caller, http, visitor);
         if (result.Succeeded)
             return caller.Properties?.ExpiresUtc is { } end ? HubVerdict.AdmittedUntil(end) : HubVerdict.Admitted;
         if (result.Forbidden)
-            return HubVerdict.Forbidden(Reason(result.AuthorizationFailure) ?? $"the hub's policy '{policy}' does not let you in");
+            return HubVerdict.Forbidden(Reason(result.AuthorizationFailure) ?? $"the hub's policy '{policy}' denies access");
 
         // The handlers set WWW-Authenticate, and some add an error description to it.
         foreach (string? scheme in wanted.AuthenticationSchemes.DefaultIfEmpty())
             await http.ChallengeAsync(scheme);
-        return HubVerdict.Unknown(Described(http.Response.Headers.WWWAuthenticate.ToString()) ?? "this hub wants to know who you are; send a token");
+        return HubVerdict.Unknown(Described(http.Response.Headers.WWWAuthenticate.ToString()) ?? "this hub requires authentication; send a token");
     }
 
     public async ValueTask<HubVerdict> AdmitToNetworkAsync(HubVisitor visitor, NetworkName network, CancellationToken stop)
@@ -46,7 +46,7 @@ internal sealed class PolicyAdmission(IServiceProvider services, string policy, 
             .AuthorizeAsync(visitor.User, new HubNetworkVisit(visitor, network), networkPolicy);
         return result.Succeeded
             ? HubVerdict.Admitted
-            : HubVerdict.Forbidden(Reason(result.Failure) ?? $"the hub's policy '{networkPolicy}' does not let you into this network");
+            : HubVerdict.Forbidden(Reason(result.Failure) ?? $"the hub's policy '{networkPolicy}' denies access to this network");
     }
 
     private static string? Reason(AuthorizationFailure? failure) =>

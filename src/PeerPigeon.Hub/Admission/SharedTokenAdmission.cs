@@ -11,10 +11,10 @@ internal sealed class SharedTokenAdmission : IHubAdmission
     private const string Scheme = "Bearer ";
 
     private static readonly HubVerdict NoToken = HubVerdict.Unknown(
-        "this hub wants its token; give it with --hub-token-file FILE or MeshOptions.HubToken, as the header Authorization: Bearer TOKEN, "
+        "this hub requires a token; pass it with --hub-token-file FILE or MeshOptions.HubToken, as the header Authorization: Bearer TOKEN, "
         + $"or in a browser as {QueryToken.Parameter}=TOKEN in the hub's URL");
 
-    private static readonly HubVerdict WrongToken = HubVerdict.Unknown("this is not a token of this hub; ask whoever runs it for the present one");
+    private static readonly HubVerdict WrongToken = HubVerdict.Unknown("the token is not valid for this hub; ask its operator for the current one");
 
     private readonly ImmutableArray<byte[]> _hashes;
 
@@ -45,7 +45,7 @@ internal sealed class SharedTokenAdmission : IHubAdmission
 
     private static string Checked(string token) => token.Length < HubAdmissionExtensions.MinTokenLength
         ? throw new ArgumentException(
-            $"a token of {token.Length} characters can be guessed; it must have at least {HubAdmissionExtensions.MinTokenLength}", nameof(token))
+            $"a token of {token.Length} characters is too short; it must have at least {HubAdmissionExtensions.MinTokenLength}", nameof(token))
         : token.All(static c => c is > ' ' and < '\x7f') ? token
         : throw new ArgumentException("a token with white space or non-ASCII characters cannot be sent in a header; use letters and digits", nameof(token));
 

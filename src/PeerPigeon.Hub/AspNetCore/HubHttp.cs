@@ -223,14 +223,14 @@ internal static class HubMetrics
     {
         StringBuilder text = new();
         WriteMetric(text, "sessions", "gauge", "Accepted sessions.", snapshot.Connections);
-        WriteMetric(text, "networks", "gauge", "Networks with anybody in them.", snapshot.Networks);
-        WriteMetric(text, "relayed_total", "counter", "Signals and goodbyes given to another session.", hub.Counters.Relayed);
+        WriteMetric(text, "networks", "gauge", "Networks with at least one peer.", snapshot.Networks);
+        WriteMetric(text, "relayed_total", "counter", "Signals and goodbyes forwarded to another session.", hub.Counters.Relayed);
         WriteMetric(text, "introduced_total", "counter", "Introductions sent.", hub.Counters.Introduced);
         WriteMetric(text, "taken_over_total", "counter", "Sessions replaced by a second socket with the same id.", hub.Counters.TakenOver);
-        WriteMetric(text, "counts_pushed_total", "counter", "Messages network-counts sent.", hub.Counters.CountsPushed);
-        WriteMetric(text, "counts_coalesced_total", "counter", "Changes of counts that waited for counts-interval.", hub.Counters.CountsCoalesced);
-        WriteMetric(text, "contacts_forgotten_total", "counter", "Times that introductions.contacts was hit.", hub.Counters.ContactsForgotten);
-        WriteMetric(text, "unlisted_forgotten_total", "counter", "Times that limits.unlisted-names was hit.", hub.Counters.UnlistedForgotten);
+        WriteMetric(text, "counts_pushed_total", "counter", "network-counts messages sent.", hub.Counters.CountsPushed);
+        WriteMetric(text, "counts_coalesced_total", "counter", "Count updates delayed by counts-interval.", hub.Counters.CountsCoalesced);
+        WriteMetric(text, "contacts_forgotten_total", "counter", "Contacts evicted by introductions.contacts.", hub.Counters.ContactsForgotten);
+        WriteMetric(text, "unlisted_forgotten_total", "counter", "Names evicted by limits.unlisted-names.", hub.Counters.UnlistedForgotten);
         TraversalCounters traversal = hub.Counters.Traversal;
         WriteMetric(text, "stun_responses_total", "counter", "STUN requests answered.", traversal.StunResponses);
         WriteMetric(text, "relay_connections", "gauge", "Open relay connections.", traversal.RelayConnections);
@@ -239,7 +239,7 @@ internal static class HubMetrics
         WriteHeader(text, "relay_dropped_total", "counter", "Relay frames dropped, by reason.");
         foreach ((RelayDrop reason, string name) in TraversalCounters.DropReasons)
             text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_relay_dropped_total{{reason=\"{name}\"}} {traversal.Dropped(reason)}\n");
-        WriteHeader(text, "refused_total", "counter", "What was refused, by reason.");
+        WriteHeader(text, "refused_total", "counter", "Refusals, by reason.");
         foreach ((string reason, long count) in hub.Counters.Refused)
             text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_refused_total{{reason=\"{reason}\"}} {count}\n");
         return text.ToString();

@@ -16,10 +16,10 @@ namespace PeerPigeon.Hub;
 /// <summary>Options for starting a <see cref="HubServer"/>.</summary>
 public sealed record HubServerOptions
 {
-    /// <summary>Where to listen, http or https; port 0 picks a free one.</summary>
+    /// <summary>The HTTP or HTTPS URLs to listen on. Port 0 picks a free port.</summary>
     public IReadOnlyList<string> Urls { get; init; } = ["http://127.0.0.1:3000"];
 
-    /// <summary>Configuration; what it leaves out comes from the hub's <c>reference.conf</c>.</summary>
+    /// <summary>The configuration. Defaults come from the hub's <c>reference.conf</c>.</summary>
     public Config Config { get; init; } = ConfigurationFactory.Empty;
 
     /// <summary>Registers additional services, such as those that <see cref="Endpoints"/> needs.</summary>
@@ -98,7 +98,7 @@ public sealed class HubServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes every session with 1000 "Server shutting down" and stops, within five seconds.</summary>
+    /// <summary>Closes every session with 1000 "Server shutting down" and stops within five seconds. Leaving a cluster takes longer.</summary>
     public Task StopAsync() => _stopped.Value;
 
     /// <inheritdoc />

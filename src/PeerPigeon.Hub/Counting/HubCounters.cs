@@ -39,10 +39,10 @@ public sealed class HubCounters
     /// <summary>Changes of a network's counts that were delayed by <c>counts-interval</c> and sent together with later ones.</summary>
     public long CountsCoalesced => Volatile.Read(ref _countsCoalesced);
 
-    /// <summary>Times that <c>introductions.contacts</c> was hit.</summary>
+    /// <summary>Contacts evicted because <c>introductions.contacts</c> was reached.</summary>
     public long ContactsForgotten => Volatile.Read(ref _contactsForgotten);
 
-    /// <summary>Times that <c>limits.unlisted-names</c> was hit.</summary>
+    /// <summary>Unlisted names evicted because <c>limits.unlisted-names</c> was reached.</summary>
     public long UnlistedForgotten => Volatile.Read(ref _unlistedForgotten);
 
     internal TraversalCounters Traversal { get; } = new();

@@ -18,13 +18,13 @@ public static class HubMeters
     static HubMeters()
     {
         Meter.CreateObservableUpDownCounter("peerpigeon.hub.sessions", () => Sum(hub => hub.Sessions), "{session}", "Accepted sessions");
-        Counter("peerpigeon.hub.relayed", "{message}", "Signals and goodbyes given to another session", hub => hub.Relayed);
+        Counter("peerpigeon.hub.relayed", "{message}", "Signals and goodbyes forwarded to another session", hub => hub.Relayed);
         Counter("peerpigeon.hub.introduced", "{message}", "Introductions sent", hub => hub.Introduced);
         Counter("peerpigeon.hub.taken_over", "{session}", "Sessions replaced by a second socket with the same id", hub => hub.TakenOver);
         Counter("peerpigeon.hub.counts_pushed", "{message}", "network-counts messages sent", hub => hub.CountsPushed);
         Counter("peerpigeon.hub.counts_coalesced", "{change}", "Count updates delayed by counts-interval", hub => hub.CountsCoalesced);
-        Counter("peerpigeon.hub.contacts_forgotten", "{contact}", "Times that introductions.contacts was hit", hub => hub.ContactsForgotten);
-        Counter("peerpigeon.hub.unlisted_forgotten", "{network}", "Times that limits.unlisted-names was hit", hub => hub.UnlistedForgotten);
+        Counter("peerpigeon.hub.contacts_forgotten", "{contact}", "Contacts evicted by introductions.contacts", hub => hub.ContactsForgotten);
+        Counter("peerpigeon.hub.unlisted_forgotten", "{network}", "Names evicted by limits.unlisted-names", hub => hub.UnlistedForgotten);
         Counter("peerpigeon.hub.stun_responses", "{response}", "STUN requests answered", hub => hub.Traversal.StunResponses);
         Meter.CreateObservableUpDownCounter(
             "peerpigeon.hub.relay.connections", () => Sum(hub => hub.Traversal.RelayConnections), "{connection}", "Open relay connections");

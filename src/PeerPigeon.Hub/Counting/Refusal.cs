@@ -44,7 +44,7 @@ public enum Refusal
     /// <summary>Limit <c>message-time</c>.</summary>
     MessageTime,
 
-    /// <summary>No byte in answer to <c>keep-alive-misses</c> pings.</summary>
+    /// <summary>The client did not respond to <c>keep-alive-misses</c> pings.</summary>
     Unresponsive,
 
     /// <summary>A <c>fromPeerId</c> that is not the session's own id.</summary>
@@ -53,13 +53,13 @@ public enum Refusal
     /// <summary>An announce or a goodbye for an id other than the session's.</summary>
     ForgedId,
 
-    /// <summary>A network that the session has never announced.</summary>
+    /// <summary>A message for a network that the session has never announced.</summary>
     ForgedNetwork,
 
-    /// <summary>A claim to be a hub without proof, or the reserved network.</summary>
+    /// <summary>A claim to be a hub or an announce of the network reserved for hubs, without a valid <see cref="HubProof"/>.</summary>
     UnprovenHub,
 
-    /// <summary>A network that the session announced and has left.</summary>
+    /// <summary>A message for a network that the session has left.</summary>
     LeftNetwork,
 
     /// <summary>A signal from a session that has not announced.</summary>
@@ -80,7 +80,7 @@ public enum Refusal
     /// <summary>A signal to an id that is not in the sender's network.</summary>
     UnknownTarget,
 
-    /// <summary>A type that the hub does not route.</summary>
+    /// <summary>A message type that the hub does not route.</summary>
     Unroutable,
 
     /// <summary>A <c>peer-discovered</c> message from a session that is not a hub.</summary>
@@ -116,7 +116,7 @@ public enum Refusal
     /// <summary>An address or id that is banned.</summary>
     Banned,
 
-    /// <summary>A connection to a process that has not joined the others of its hub, or was cut off from them.</summary>
+    /// <summary>A connection to a process that has not joined its cluster, or has lost contact with it.</summary>
     NoCluster,
 
     /// <summary>A relay connection to a hub that does not relay.</summary>

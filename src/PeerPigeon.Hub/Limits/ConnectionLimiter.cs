@@ -120,7 +120,7 @@ internal sealed class ConnectionLimiter(HubSettings settings)
                 refused = refused with { Ban = TryBan(caller.Address, now) };
         }
         else if (caller.Connections >= caller.Limits.ConnectionsPerAddress)
-            refused = Refuse(Refusal.ConnectionsPerAddress, $"your address has {caller.Connections} connections, and may have no more (connections-per-address)");
+            refused = Refuse(Refusal.ConnectionsPerAddress, $"your address has {caller.Connections} connections, which is the limit (connections-per-address)");
         else if (peer is { } id && !MayConnect((caller.Address, id), now))
             refused = Refuse(Refusal.ConnectsPerId, $"this id connects more than {_limits.ConnectsPerId} times a second (connects-per-id)");
         else

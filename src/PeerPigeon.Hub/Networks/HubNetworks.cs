@@ -25,7 +25,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     /// <summary>The listed networks, sorted by name.</summary>
     public ImmutableArray<NetworkListing> Listed => _listed ??= _census.List(_unlisted.Contains);
 
-    /// <summary>The placements of the federation's hubs, sorted by id.</summary>
+    /// <summary>The placements of the registered hubs, sorted by id.</summary>
     public IEnumerable<Placement> Hubs => _hubs.Select(peer => _placements[peer]);
 
     public bool IsInAny(PeerId peer) => _placements.ContainsKey(peer);
@@ -42,7 +42,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         if (!HasRoom(active))
         {
             session.Actor.Tell(new SessionProtocol.EntryRefused(
-                Refusal.Networks, $"the hub knows {Count} networks, limit networks allows {_maxNetworks}; join an existing one"));
+                Refusal.Networks, $"the hub has {Count} networks, and limits.networks allows {_maxNetworks}; join an existing one"));
             return false;
         }
 
@@ -52,7 +52,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         {
             session.Actor.Tell(new SessionProtocol.EntryRefused(
                 Refusal.MembersPerNetwork,
-                $"the network has {_census.ActiveIn(active)} members, limit members-per-network allows {settings.Limits.MembersPerNetwork}; come back later"));
+                $"the network has {_census.ActiveIn(active)} members, and limits.members-per-network allows {settings.Limits.MembersPerNetwork}; try again later"));
             return false;
         }
 

@@ -33,9 +33,9 @@ internal sealed class RelayLimiter(RelaySettings settings, bool limitsOwnMachine
         lock (_gate)
         {
             Source? source = isLimited ? _sources.GetValueOrDefault(address!) ?? new(settings) : null;
-            refusal = _connections >= settings.Connections ? $"the relay has {_connections} connections and takes no more (relay.connections)"
+            refusal = _connections >= settings.Connections ? $"the relay has {_connections} connections, which is the limit (relay.connections)"
                 : source?.Connections >= settings.ConnectionsPerAddress
-                    ? $"your address has {source.Connections} relay connections and may have no more (relay.connections-per-address)"
+                    ? $"your address has {source.Connections} relay connections, which is the limit (relay.connections-per-address)"
                     : "";
             if (refusal.Length > 0)
                 return null;

@@ -27,17 +27,17 @@ internal static class AnnounceRules
                 Refusal.AnnounceBytes,
                 $"announce data of {message.Data.Utf8.Length} bytes exceeds announce-bytes {limits.AnnounceBytes}; shorten it");
         else if (NamesAnother(message.Data, self))
-            refused = Refuse(Refusal.ForgedId, $"announce of another id than this session's {self}; a session speaks for itself alone");
+            refused = Refuse(Refusal.ForgedId, $"the peerId of the announce is not this session's id {self}; use that id, or omit it");
         else if (!TryRead(message.Data, out AnnounceData? data, out Rejection rejection))
             refused = Refuse(Refusal.InvalidMessage, $"announce data: {rejection.Detail}");
         else if ((data is { IsHub: true } || network == NetworkName.HubMesh || data?.HomeNetwork == NetworkName.HubMesh)
             && !HubProof.Holds(data?.HubProof, settings.Secret, epoch, self))
             refused = Refuse(
-                Refusal.UnprovenHub, $"isHub and the network '{NetworkName.HubMesh}' need hubProof over this hub's epoch; leave them out");
+                Refusal.UnprovenHub, $"isHub and the network '{NetworkName.HubMesh}' require a valid hubProof for this hub's epoch; omit them");
         else if (announced.Count >= limits.NetworksPerSession && !announced.Contains(network))
             refused = Refuse(
                 Refusal.NetworksPerSession,
-                $"this session has announced {announced.Count} networks, networks-per-session allows {limits.NetworksPerSession}; reconnect");
+                $"this session has announced {announced.Count} networks, and networks-per-session allows {limits.NetworksPerSession}; reconnect");
         else
         {
             bool isHub = data is { IsHub: true } || network == NetworkName.HubMesh;
@@ -55,7 +55,7 @@ internal static class AnnounceRules
                 announcement = null;
                 refused = Refuse(
                     Refusal.AnnounceBytes,
-                    $"others would be told of it in {frameLength} bytes, which exceeds message-bytes {limits.MessageBytes}; shorten the data");
+                    $"its peer-discovered message would have {frameLength} bytes, which exceeds message-bytes {limits.MessageBytes}; shorten the data");
             }
         }
 

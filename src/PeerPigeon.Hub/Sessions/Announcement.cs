@@ -6,7 +6,7 @@ namespace PeerPigeon.Hub;
 /// <param name="Network">The network to enter.</param>
 /// <param name="Home">Its home network; null if it named none.</param>
 /// <param name="Unlisted">Whether both names must be kept out of listings.</param>
-/// <param name="IsHub">Whether it proved to be a hub of this federation.</param>
+/// <param name="IsHub">Whether it registered as a hub with a valid <see cref="HubProof"/>.</param>
 /// <param name="IsNative">It named its agent or a capability, which 1.1.3 does not.</param>
 /// <param name="WantsCounts">It declared the capability to read the counts of its home.</param>
 /// <param name="Public">The data of <c>peer-discovered</c>.</param>

@@ -30,11 +30,11 @@ internal static class FrameRules
     /// <param name="self">The session's id.</param>
     /// <param name="network">The network that it is in; null before it announced and after its goodbye.</param>
     /// <param name="announced">Every name that it has announced.</param>
-    /// <param name="isHub">It has proved to be a hub of our federation.</param>
+    /// <param name="isHub">Whether the session has sent a valid <see cref="HubProof"/>.</param>
     public static FrameVerdict Evaluate(SignalMessage message, PeerId self, NetworkName? network, IReadOnlyList<NetworkName> announced, bool isHub)
     {
         if (message.FromSystem || (message.From is { } from && from != self))
-            return Refuse(Refusal.ForgedSender, $"fromPeerId is not this session's id {self}; leave it out, the hub fills it in");
+            return Refuse(Refusal.ForgedSender, $"fromPeerId is not this session's id {self}; omit it, and the hub sets it");
 
         return message.Kind switch
         {
@@ -63,7 +63,7 @@ internal static class FrameRules
     {
         if (message.Data.TryGetMember("peerId", out RawJson id) && id.Kind != RawJsonKind.Null
             && !(id.TryGetString(out string? text) && PeerId.TryParse(text, out PeerId named) && named == self))
-            return Refuse(Refusal.ForgedId, $"goodbye for another id than this session's {self}; a session speaks for itself alone");
+            return Refuse(Refusal.ForgedId, $"the peerId of the goodbye is not this session's id {self}; use that id, or omit it");
         if (network is not { } own)
             return new(FrameAction.Ignore);      // legacy peers send goodbye up to three times
         return message.Network is { } given && given != own ? RefuseOtherNetwork(given, announced) : new(FrameAction.Goodbye);

@@ -6,7 +6,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Computes and verifies the <c>hubProof</c> field of announce data, with which a hub proves that it belongs to the same federation.
+/// Computes and verifies the <c>hubProof</c> field of announce data, with which a client registers as a hub and is listed at <c>/hubs</c>.
+/// This hub only verifies proofs: it never sends one, and shares no clients with a registered hub.
 /// </summary>
 public static class HubProof
 {

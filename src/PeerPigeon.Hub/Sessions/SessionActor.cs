@@ -273,7 +273,7 @@ internal sealed class SessionActor : UntypedActor
         if (KeyCheck.Verify(_context.Verifier, message.Data, _nonce, _session.Peer))
             _hub.Tell(new HubProtocol.Proved(_session));
         else
-            Refuse(Refusal.BadProof, $"the proof does not show the key behind id {_session.Peer}; wait, or use another id");
+            Refuse(Refusal.BadProof, $"the proof is not signed with the key of id {_session.Peer}; wait, or use another id");
         _nonce = null;      // one attempt: checking a signature costs as much as a thousand relays
         return true;
     }

@@ -11,7 +11,7 @@ public sealed record HubSettings
     /// <summary>The hub's name in <c>connected</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The federation's secret; empty: nobody may claim to be a hub.</summary>
+    /// <summary>The key that verifies a <see cref="HubProof"/>. If empty, no client can register as a hub.</summary>
     public required string Secret { get; init; }
 
     /// <summary>How often a silent session is pinged.</summary>
@@ -72,7 +72,7 @@ public sealed record HubSettings
     /// <summary>The default settings.</summary>
     public static HubSettings Default { get; } = From(ConfigurationFactory.Empty);
 
-    /// <summary>Reads the section from a whole configuration; what it leaves out comes from <c>reference.conf</c>.</summary>
+    /// <summary>Reads the section from a whole configuration; defaults come from <c>reference.conf</c>.</summary>
     /// <exception cref="ConfigurationException">A value, or the relation of two, is out of bounds; the message names it.</exception>
     public static HubSettings From(Config root)
     {
@@ -118,7 +118,7 @@ public sealed record HubSettings
         Uri.TryCreate(text, UriKind.Absolute, out Uri? hub) && hub.Scheme is "ws" or "wss" or "http" or "https"
             ? hub
             : throw new ConfigurationException(
-                $"peerpigeon.hub.foreign-hubs holds '{text}', which is not a URL of a hub; write ws://HOST:PORT, or wss, http or https");
+                $"peerpigeon.hub.foreign-hubs contains '{text}', which is not a hub URL; write ws://HOST:PORT, or wss, http or https");
 
     private void Check()
     {

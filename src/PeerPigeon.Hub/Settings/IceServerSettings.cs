@@ -23,7 +23,7 @@ internal sealed class IceServerSettings
         ServesAnonymous = hub.GetBoolean("turn.anonymous");
         _servers = [.. hub.GetStringList("ice-servers").Select(Parse)];
         if (_servers.Length > IceServersData.MaxServers)
-            throw new ConfigurationException($"peerpigeon.hub.ice-servers has {_servers.Length} entries; peers take at most {IceServersData.MaxServers}");
+            throw new ConfigurationException($"peerpigeon.hub.ice-servers has {_servers.Length} entries; peers accept at most {IceServersData.MaxServers}");
         if (_secret.Length > 0 && !_servers.Any(entry => entry.UsesSecret))
             throw Unused("turn.secret (--turn-secret-file) is set, but ice-servers has no TURN server without credentials of its own");
         if (ServesAnonymous && !HasTurn)

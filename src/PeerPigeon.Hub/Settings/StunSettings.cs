@@ -33,5 +33,5 @@ internal sealed record StunSettings(ImmutableArray<IPEndPoint> Listen, string? P
     private static IPEndPoint ListenAddress(string text) =>
         IPEndPoint.TryParse(text, out IPEndPoint? address) && text.EndsWith($":{address.Port}", StringComparison.Ordinal)
             ? address
-            : throw new ConfigurationException($"peerpigeon.hub.stun.listen holds '{text}', which is not IP:PORT; write 0.0.0.0:3478 or [::]:3478");
+            : throw new ConfigurationException($"peerpigeon.hub.stun.listen contains '{text}', which is not IP:PORT; write 0.0.0.0:3478 or [::]:3478");
 }

@@ -67,7 +67,7 @@ public sealed class BrowserPeerTests(Chromium chromium)
         await ConnectAndSendAsync("never sent");
         await look.Button("Disconnect").ClickAsync();
         await ConnectAndSendAsync("held");
-        await Assertions.Expect(marks).ToHaveTextAsync(["not sent: no peer came", "waiting for a peer"]);
+        await Assertions.Expect(marks).ToHaveTextAsync(["not sent: no peer connected", "waiting for a peer"]);
         await stage.Mesh.ConnectAsync();
 
         await BrowserPage.ContainsTextAsync(marks.Last, "sent to 1 neighbour", within: 60_000);

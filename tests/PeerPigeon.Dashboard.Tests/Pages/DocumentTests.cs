@@ -35,7 +35,7 @@ public sealed class DocumentTests(Chromium chromium)
         await BrowserPage.ContainsTextAsync(open, "shared");
         await BrowserPage.ContainsTextAsync(open, "signature verified");
         await Assertions.Expect(look.Page.Locator("#document")).ToBeFocusedAsync();
-        await BrowserPage.ContainsTextAsync(look.Test("pending"), "1 change of this peer waits");
+        await BrowserPage.ContainsTextAsync(look.Test("pending"), "1 local change is waiting");
 
         await value.FillAsync("{\"litres\": 3}");
         await look.UseAsync(look.Button("Save"));
@@ -49,7 +49,7 @@ public sealed class DocumentTests(Chromium chromium)
         Assert.NotNull(await stage.Mesh.Storage.GetAsync("list/milk"));
         await look.UseAsync(look.Button("Delete document"));
         await look.UseAsync(look.Button("Delete it"));
-        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "There is no document yet.");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "No documents yet.");
         Assert.Null(await stage.Mesh.Storage.GetAsync("list/milk"));
         Assert.Empty(look.Errors);
     }
@@ -86,14 +86,14 @@ public sealed class DocumentTests(Chromium chromium)
         Assert.Equal("theirs", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
         await Assertions.Expect(value).ToHaveValueAsync("\"mine\"");
 
-        await look.Button("Save mine over it").ClickAsync();
+        await look.Button("Overwrite with my changes").ClickAsync();
         await Assertions.Expect(now).ToHaveCountAsync(0, new() { Timeout = BrowserPage.PageTimeout });
         Assert.Equal("mine", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
 
         await value.FillAsync("\"not so good\"");
         await Until.HoldsAsync(async () => (string?)(await friend.Mesh.Storage.GetAsync("plan"))!.Value == "mine", "change");
         await friend.Mesh.Storage.StoreAsync("plan", "better", Shared);
-        await look.Button("Take this one, discard mine").ClickAsync();
+        await look.Button("Use the newer value").ClickAsync();
         await Assertions.Expect(value).ToHaveValueAsync("\"better\"");
         await Assertions.Expect(now).ToHaveCountAsync(0, new() { Timeout = BrowserPage.PageTimeout });
         Assert.Empty(look.Errors);
@@ -219,7 +219,7 @@ public sealed class DocumentTests(Chromium chromium)
 
         await look.Page.GetByLabel("Space").SelectOptionAsync("Private");
         await Assertions.Expect(documents).ToHaveCountAsync(1);
-        await BrowserPage.ContainsTextAsync(documents, "for others");
+        await BrowserPage.ContainsTextAsync(documents, "no read access");
         await documents.ClickAsync();
         await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "is private");
 
@@ -262,7 +262,7 @@ public sealed class DocumentTests(Chromium chromium)
         await Until.HoldsAsync(async () => await ReadAsync() == "not yet", "change");
 
         await look.Button($"Revoke access for {friend.Mesh.PeerId.ToShortString()}").ClickAsync();
-        await BrowserPage.ContainsTextAsync(readers, "Nobody.");
+        await BrowserPage.ContainsTextAsync(readers, "None.");
         await Until.HoldsAsync(async () => await ReadAsync() is null, "revocation");
 
         async Task<string?> ReadAsync()
@@ -296,7 +296,7 @@ public sealed class DocumentTests(Chromium chromium)
         await stage.Mesh.Storage.StoreAsync("of gaming", 1, Shared);
         await using BrowserPage look = await OpenAsync(stage, "of gaming");
         await stage.State.Control!.SwitchAsync("work");
-        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "There is no document yet.");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "No documents yet.");
         await Assertions.Expect(look.Page.Locator("#document")).ToHaveCountAsync(0);
         await stage.Mesh.Storage.StoreAsync("of work", 1, Shared);
         await ChooseAsync(look, "of work");

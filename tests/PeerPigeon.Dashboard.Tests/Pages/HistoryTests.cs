@@ -41,7 +41,7 @@ public sealed class HistoryTests(Chromium chromium)
         JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
-        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "Nothing happened yet");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "No events yet");
         await friend.DisposeAsync();
         await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "ended");
         await Assertions.Expect(look.Page.Locator(".log")).Not.ToContainTextAsync("opened");

@@ -37,7 +37,7 @@ public sealed class LongNameTests(Chromium chromium)
                 await look.Page.Locator(".chip").Last.ClickAsync();
                 await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
                 wide.AddRange(await TooWideAsync("dialog", look.Page));
-                await look.Button("Stay").ClickAsync();
+                await look.Button("Cancel").ClickAsync();
             }
 
             if (address.EndsWith("data", StringComparison.Ordinal))

@@ -57,7 +57,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
 
         await look.UseAsync(look.Button("work"), "Space");
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Switch to work?");
-        await look.UseAsync(look.Button("Stay"));
+        await look.UseAsync(look.Button("Cancel"));
         await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeHiddenAsync();
         Assert.Equal("gaming", stage.Mesh.OriginalNetworkName.Value);
 
@@ -71,7 +71,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
         }
 
         await BrowserPage.ContainsTextAsync(
-            look.Page.GetByRole(AriaRole.Region, new() { Name = "Time line" }).Or(look.Page.Locator("[aria-labelledby=changes]")).First, "work");
+            look.Page.GetByRole(AriaRole.Region, new() { Name = "Timeline" }).Or(look.Page.Locator("[aria-labelledby=changes]")).First, "work");
         Assert.Empty(look.Errors);
     }
 

@@ -41,7 +41,7 @@ public sealed class ReconnectTests(Chromium chromium)
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using CuttableProxy wire = CuttableProxy.To(stage.Url);
         await using BrowserPage look = await (await chromium.OpenAsync(wire.Url, width)).AliveAsync();
-        ILocator connected = look.Page.Locator("header").GetByText("Hub connected"), gone = look.Page.Locator("header").GetByText("Peer does not answer");
+        ILocator connected = look.Page.Locator("header").GetByText("Hub connected"), gone = look.Page.Locator("header").GetByText("Peer not responding");
         await Assertions.Expect(connected).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(gone).ToBeHiddenAsync();
 

@@ -88,7 +88,7 @@ public sealed class TabTests(Chromium chromium)
         await Assertions.Expect(chat.Locator("article")).ToHaveCountAsync(1);
 
         await look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true }).SelectOptionAsync("other");
-        await look.Page.GetByRole(AriaRole.Textbox, new() { Name = "Its id" }).FillAsync("nobody");
+        await look.Page.GetByRole(AriaRole.Textbox, new() { Name = "Peer id" }).FillAsync("nobody");
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("to whom?");
         await look.UseAsync(look.Button("Send"));
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "is not a peer id");
@@ -109,7 +109,7 @@ public sealed class TabTests(Chromium chromium)
         await to.SelectOptionAsync(chosen);
 
         await leaving.DisposeAsync();
-        await BrowserPage.ContainsTextAsync(to.Locator("option:checked"), ", gone");
+        await BrowserPage.ContainsTextAsync(to.Locator("option:checked"), ", offline");
 
         await Assertions.Expect(to).ToHaveValueAsync(chosen);
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("private");
@@ -173,13 +173,13 @@ public sealed class TabTests(Chromium chromium)
 
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("scores/today");
         await look.UseAsync(look.Button("Look up"));
-        await BrowserPage.ContainsTextAsync(answer, "Nothing under 'scores/today'");
+        await BrowserPage.ContainsTextAsync(answer, "No record has the key 'scores/today'");
         await look.UseAsync(look.Button("Subscribe"));
         await BrowserPage.ContainsTextAsync(watched, "scores/today");
 
         await look.Page.GetByLabel("Value, JSON or plain text").FillAsync("{\"ada\": 3}");
         await look.UseAsync(look.Button("Put"));
-        await BrowserPage.ContainsTextAsync(answer, "1 other member hold");
+        await BrowserPage.ContainsTextAsync(answer, "stored on 1 other member");
         await BrowserPage.ContainsTextAsync(watched, "{\"ada\":3}");
         await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=shards]"), "1 record");
 

@@ -28,7 +28,7 @@ public sealed class TypedTests(Chromium chromium)
         await field.PressAsync("Enter");
         Assert.Equal(pasted, await heard.Task.WaitAsync(WaitTimeout));
         await Assertions.Expect(field).ToHaveValueAsync("");
-        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "characters in all");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "characters in total");
 
         // One message is larger than a frame by itself, and the other only with its envelope.
         foreach ((int length, string said) in ((int, string)[])[
@@ -71,7 +71,7 @@ public sealed class TypedTests(Chromium chromium)
         await look.Button("Put").ClickAsync();
         await BrowserPage.ContainsTextAsync(answer, "looks like JSON but is invalid");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
-        await look.Button("Mend it").ClickAsync();
+        await look.Button("Edit value").ClickAsync();
         await Assertions.Expect(value).ToBeFocusedAsync();
         Assert.Null(await stage.Mesh.Dht.GetAsync("scores"));
 

@@ -12,13 +12,13 @@ public sealed class StatusWordsTests
 
     [Theory]
     [InlineData(FallbackPhase.Home, "gaming", true, null, "At home in gaming since 12:03.")]
-    [InlineData(FallbackPhase.Thin, "gaming", true, 8, "Alone in gaming since 12:03; goes to global in 8 s, unless somebody comes.")]
+    [InlineData(FallbackPhase.Thin, "gaming", true, 8, "Alone in gaming since 12:03; falling back to global in 8 s, unless a peer joins.")]
     [InlineData(FallbackPhase.Thin, "gaming", false, null, "Alone in gaming since 12:03. Fallback is off, so this peer waits here.")]
-    [InlineData(FallbackPhase.Fallback, "global", true, 8, "In global since 12:03, because gaming is empty; looking again in 8 s.")]
+    [InlineData(FallbackPhase.Fallback, "global", true, 8, "In global since 12:03, because gaming is empty; checking again in 8 s.")]
     [InlineData(
-        FallbackPhase.Fallback, "global", true, null, "In global since 12:03, because gaming is empty; coming home as soon as gaming has peers.")]
-    [InlineData(FallbackPhase.Fallback, "gaming", true, null, "On the way to global, because gaming is empty.")]
-    [InlineData(FallbackPhase.Returning, "global", true, 4, "In global; gaming has peers again, going home in 4 s.")]
+        FallbackPhase.Fallback, "global", true, null, "In global since 12:03, because gaming is empty; returning as soon as gaming has peers.")]
+    [InlineData(FallbackPhase.Fallback, "gaming", true, null, "Falling back to global, because gaming is empty.")]
+    [InlineData(FallbackPhase.Returning, "global", true, 4, "In global; gaming has peers again, returning in 4 s.")]
     public void Each_phase_is_a_sentence(FallbackPhase phase, string active, bool allowed, int? next, string sentence)
     {
         MeshStatus status = new()
@@ -40,7 +40,7 @@ public sealed class StatusWordsTests
 
     [Theory]
     [InlineData(FallbackPhase.Thin, "Without a link: gaming has 2 peers that cannot be reached.")]
-    [InlineData(FallbackPhase.Fallback, "On the way to global, because gaming has 2 peers that cannot be reached.")]
+    [InlineData(FallbackPhase.Fallback, "Falling back to global, because gaming has 2 peers that cannot be reached.")]
     public void A_home_with_unreachable_peers_is_not_called_empty(FallbackPhase phase, string sentence)
     {
         MeshStatus status = new()
@@ -62,9 +62,9 @@ public sealed class StatusWordsTests
         Assert.Equal(words, StatusWords.Moment(Now.AddMinutes(minutes), Now, TimeZoneInfo.Utc));
 
     [Theory]
-    [InlineData("gaming", true, "When gaming has no other peers, this one goes to global and comes back by itself.")]
-    [InlineData("gaming", false, "Off: when gaming has no other peers, this one waits there for them.")]
-    [InlineData("global", true, "Home is global itself: there is nothing to fall back to.")]
+    [InlineData("gaming", true, "When gaming has no other peers, this peer falls back to global and returns automatically.")]
+    [InlineData("gaming", false, "Off: when gaming has no other peers, this peer waits there.")]
+    [InlineData("global", true, "The home network is global, so fallback does not apply.")]
     public void Fallback_is_promised_only_where_it_can_happen(string home, bool allowed, string sentence) => Assert.Equal(
         sentence,
         StatusWords.Promise(new()

@@ -30,7 +30,7 @@ public sealed class LookupTests
         api.Metadata["continue"] = "more";
         Assert.Contains("choose labels that only the hub's pods have", await RefusalAsync(api), StringComparison.Ordinal);
         api.AllowsLists = false;
-        Assert.Contains("the right to list pods in namespace 'mesh'", await RefusalAsync(api), StringComparison.Ordinal);
+        Assert.Contains("permission to list pods in namespace 'mesh'", await RefusalAsync(api), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class CertificateTests : IDisposable
         using CertificateFolder files = new(_authority.Sign("process"), _authority);
         await using HubServer running = await StartAsync(files.Secure(At(ports[0])));
 
-        Task<string> warned = NextLogAsync(running.System, "keeps the certificate that it has");
+        Task<string> warned = NextLogAsync(running.System, "keeps its current certificate");
         files.WriteCertificate(_next.Sign("renewed"));
         Assert.Contains("not a trusted authority", await warned, StringComparison.Ordinal);
         Task reloaded = NextLogAsync(running.System, "CN=renewed, valid until");

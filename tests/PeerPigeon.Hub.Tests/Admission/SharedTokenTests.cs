@@ -10,8 +10,8 @@ public sealed class SharedTokenTests
     private const string Token = "correct-horse-battery+staple/==";
 
     [Theory]
-    [InlineData(null, "this hub wants its token")]
-    [InlineData("wrong-horse-battery+staple/==", "not a token of this hub")]
+    [InlineData(null, "this hub requires a token")]
+    [InlineData("wrong-horse-battery+staple/==", "not valid for this hub")]
     public async Task Without_the_token_the_answer_is_401_and_says_what_is_missing(string? token, string reason)
     {
         await using HubServer hub = await StartAsync();
@@ -73,7 +73,7 @@ public sealed class SharedTokenTests
     }
 
     [Theory]
-    [InlineData("short", "5 characters can be guessed; it must have at least 16")]
+    [InlineData("short", "5 characters is too short; it must have at least 16")]
     [InlineData("a token with blanks in it", "cannot be sent in a header")]
     public void Invalid_token_is_refused_when_the_host_is_built(string token, string told) => Assert.Contains(
         told,

@@ -63,7 +63,7 @@ public sealed class LegacyHubFederationSpecs : IDisposable
     {
         var error = Assert.Throws<ConfigurationException>(
             () => HubSettings.From(HoconConfig.Parse($"peerpigeon.hub.foreign-hubs = [\"{address}\"]")));
-        Assert.Contains($"'{address}', which is not a URL of a hub; write ws://HOST:PORT", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"'{address}', which is not a hub URL; write ws://HOST:PORT", error.Message, StringComparison.Ordinal);
     }
 
     private void Discover(string peer, string network)

@@ -124,7 +124,7 @@ async function disconnect() {
   const leaving = mesh;
   mesh = null;
   leaving.disconnect();
-  for (const { article } of held.splice(0)) mark(article, 'not sent: no peer came', true);
+  for (const { article } of held.splice(0)) mark(article, 'not sent: no peer connected', true);
   refresh();
 }
 
@@ -165,7 +165,7 @@ element('say').addEventListener('submit', event => {
   if (!text.trim() || !mesh) return;
   const bytes = new TextEncoder().encode(JSON.stringify(text)).length;
   if (bytes > maxMessage) {
-    element('note').textContent = `Not sent: a message of ${bytes} bytes exceeds the ${maxMessage} that a frame may have; split it.`;
+    element('note').textContent = `Not sent: a message of ${bytes} bytes exceeds the limit of ${maxMessage}; split it.`;
     return;
   }
 
@@ -183,7 +183,7 @@ if (document.body.dataset.private) {
 } else if (missing) {
   fail(missing);
 } else if (!hub) {
-  fail('This peer has no hub yet, so there is nobody to introduce this browser.');
+  fail('This peer has no hub yet, and a browser needs one to join.');
 } else {
   try {
     useOwnStunServers();
