@@ -13,7 +13,7 @@ internal sealed class ServerSentEvents
     /// <summary>Streams open at once, 32; one more is answered with <c>busy</c>. Each costs a connection and its queue.</summary>
     public const int MaxStreams = 32;
 
-    private const string MediaType = "text/event-stream";
+    public const string MediaType = "text/event-stream";
 
     // A browser's delay before it reconnects, in milliseconds.
     private const int RetryMilliseconds = 2000;

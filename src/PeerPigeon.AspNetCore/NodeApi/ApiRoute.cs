@@ -7,24 +7,30 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>One route of the HTTP API: its handler and its OpenAPI metadata.</summary>
 /// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The pattern of its path.</param>
-/// <param name="Summary">What it does, in a few words; also its name in the OpenAPI document.</param>
-/// <param name="Serve">Answers it.</param>
+/// <param name="Summary">The summary for the OpenAPI document.</param>
+/// <param name="Serve">The handler.</param>
 internal sealed record ApiRoute(string Method, string Path, string Summary, RequestDelegate Serve)
 {
     /// <summary>The longer description for the OpenAPI document.</summary>
     public string Description { get; init; } = "";
 
-    /// <summary>The shape of the body; null: none.</summary>
+    /// <summary>The schema of the request body; null if there is none.</summary>
     public Type? Body { get; init; }
 
-    /// <summary>Answers: status, shape, media type. Problems are described by <see cref="Problems"/>.</summary>
+    /// <summary>The responses, apart from the errors in <see cref="Problems"/>.</summary>
     public IReadOnlyList<(int Status, Type? Shape, string Media)> Answers { get; init; } = [];
 
-    /// <summary>The statuses of its problem documents, beside those that all requests have.</summary>
+    /// <summary>The statuses of its problem documents. Those of the access check and the body limit are added.</summary>
     public IReadOnlyList<int> Problems { get; init; } = [];
 
     /// <summary>Parameters of the query: name, type (string, boolean, integer), meaning.</summary>
     public IReadOnlyList<(string Name, string Type, string Meaning)> Query { get; init; } = [];
+
+    /// <summary>The name of the query parameter that must be present, if any.</summary>
+    public string? RequiredQuery { get; init; }
+
+    /// <summary>The request headers that it reads.</summary>
+    public IReadOnlyList<(string Name, string Meaning)> Headers { get; init; } = [];
 
     /// <summary>Whether the route needs no authorization, because it reveals nothing private.</summary>
     public bool IsOpen { get; init; }
@@ -46,7 +52,7 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
             .WithMetadata(guarded.Method);
         foreach ((int status, Type? shape, string media) in Answers)
             endpoint.WithMetadata(new ProducesResponseTypeMetadata(status, shape ?? typeof(void), [media]));
-        foreach (int status in Problems)
+        foreach (int status in Problems.Union(IsOpen ? [] : [401, 403]).Union(Body is null ? [] : [413]))
             endpoint.WithMetadata(new ProducesResponseTypeMetadata(status, typeof(ProblemBody), ["application/problem+json"]));
         ApiDescriptions.Describe(endpoint, this);
     }

@@ -23,18 +23,19 @@ internal sealed partial class NodeApiEndpoints
         {
             Description = "The body is the value, any JSON.",
             Body = typeof(JsonNode),
-            Query = [("field", "string", "The field."), .. Copies],
+            Query = [("field", "string", "Required. The field to write."), .. Copies],
+            RequiredQuery = "field",
             Answers = [(200, typeof(CollectionChangedBody), Json)],
-            Problems = [400, 413, 504, 507],
+            Problems = [400, 409, 413, 504, 507],
         },
         .. RoutesOf("sets", "set", http => _commands.Storage.Set(NameIn(http, "sets")), set => new JArray(set)),
         new("POST", "/api/sets/{**name}", "Add an element to a set, or remove it", ChangeSetAsync)
         {
             Description = "The body is the element, any JSON.",
             Body = typeof(JsonNode),
-            Query = [("remove", "boolean", "Remove it."), .. Copies],
+            Query = [("remove", "boolean", "Remove the element instead of adding it."), .. Copies],
             Answers = [(200, typeof(CollectionChangedBody), Json)],
-            Problems = [400, 413, 504, 507],
+            Problems = [400, 409, 413, 504, 507],
         },
         .. RoutesOf("counters", "counter", http => _commands.Storage.Counter(NameIn(http, "counters")), count => count),
         new("POST", "/api/counters/{**name}", "Add to a counter", CountAsync)
@@ -53,7 +54,7 @@ internal sealed partial class NodeApiEndpoints
             await Answer(http, new JObject { ["dropped"] = await _commands.Storage.BlockOwnerAsync(OwnerIn(http), http.RequestAborted) }))
         {
             Answers = [(200, typeof(OwnerBlockedBody), Json)],
-            Problems = [400, 507],
+            Problems = [400, 409, 507],
         },
         new("DELETE", "/api/store/blocked/{owner}", "Unblock an owner", async http =>
         {
@@ -62,7 +63,7 @@ internal sealed partial class NodeApiEndpoints
         })
         {
             Answers = [(200, typeof(OwnerBlockedBody), Json)],
-            Problems = [400, 507],
+            Problems = [400, 409, 507],
         },
         new("POST", "/api/store/reencrypt", "Re-encrypt writable documents with the newest network key", async http =>
             await Answer(http, MeshJson.Of(await _commands.Storage.ReencryptAsync(http.RequestAborted))))
@@ -96,10 +97,10 @@ internal sealed partial class NodeApiEndpoints
         })
         {
             IsStreaming = IsWatch,
-            Description = "With `watch` the response is text/event-stream: one event with the value now, and one after each change.",
+            Description = "With `watch` the response is text/event-stream: one event with the current value, and one after each change.",
             Query = [("watch", "boolean", "Stream changes."), .. FieldOf(what, "Read only this field, and its conflicts.")],
             Answers = [(200, typeof(CollectionBody), Json)],
-            Problems = [400, 404, 409, 507],
+            Problems = [400, 404, 409, 503, 507],
         },
         new("DELETE", $"/api/{path}/{{**name}}", $"Clear a {what}", async http => await AnswerChangedAsync(http, await WithCopiesAsync(http, async () =>
         {
@@ -114,7 +115,7 @@ internal sealed partial class NodeApiEndpoints
             Description = "Concurrent additions by other members are kept.",
             Query = [.. FieldOf(what, "Remove only this field."), .. Copies],
             Answers = [(200, typeof(CollectionChangedBody), Json)],
-            Problems = [400, 504, 507],
+            Problems = [400, 409, 504, 507],
         },
     ];
 

@@ -21,6 +21,7 @@ internal sealed partial class NodeApiEndpoints
             Description = "Each event is a `message` as in `join --json`, with `topic`, `from`, `fromName`, `content` and `missed`, the number of "
                 + "messages skipped before it. The subscription ends with the connection, and counts towards the limit of event streams.",
             Query = [("topic", "string", "Required. A topic, or a pattern in which * matches one token and a final > matches one or more.")],
+            RequiredQuery = "topic",
             Answers = [(200, null, "text/event-stream")],
             Problems = [400, 409, 503],
         },

@@ -12,6 +12,22 @@ internal sealed partial class NodeApiEndpoints
 
     private static readonly (string, string, string) DocumentOwner = ("owner", "string", "The name or id of the document's owner.");
 
+    private static readonly (string, string, string) SpaceFilter =
+        ("space", "string", "Look only in this space: private, public, shared or frozen. Use shared if this peer owns a document of that name.");
+
+    private static readonly (string, string, string)[] RecordSelectors =
+    [
+        ("owner", "string", "For an owned record, the name or id of its owner."),
+        ("frozen", "boolean", "Select that owner's frozen record."),
+        HomeOnly,
+    ];
+
+    private static readonly (string, string)[] Preconditions =
+    [
+        ("If-Match", "Proceed only if the document has one of these ETags, or with * if it exists."),
+        ("If-None-Match", "Proceed only if the document has none of these ETags, or with * if it does not exist."),
+    ];
+
     private IEnumerable<ApiRoute> Routes() =>
     [
         new("GET", "/api/status", "Get the peer's status", http => Answer(http, _commands.Status())) { Answers = [(200, typeof(StatusBody), Json)] },
@@ -29,8 +45,8 @@ internal sealed partial class NodeApiEndpoints
         },
         new("POST", "/api/messages", "Send a broadcast or a direct message", SendAsync)
         {
-            Description = "A broadcast returns 202 once it is queued. A direct message returns 200 when acknowledged, 202 for a 1.1.3 peer "
-                + "(which cannot acknowledge), 504 not_acknowledged after 10 s, or 404 unknown_peer.",
+            Description = "A broadcast returns 202 once a link has accepted it. A direct message returns 200 when acknowledged, "
+                + "202 for a 1.1.3 peer (which cannot acknowledge), 504 not_acknowledged after 10 s, or 404 unknown_peer.",
             Body = typeof(MessageRequest),
             Answers = [(200, typeof(SentDirectBody), Json), (202, typeof(SentBody), Json)],
             Problems = [400, 404, 409, 413, 503, 504],
@@ -53,15 +69,13 @@ internal sealed partial class NodeApiEndpoints
         },
         new("GET", "/api/dht/{**key}", "Read a record", GetRecordAsync)
         {
-            Query = [
-                ("owner", "string", "For an owned record, the name or id of its owner."),
-                ("frozen", "boolean", "Read that owner's frozen record."), HomeOnly],
+            Query = RecordSelectors,
             Answers = [(200, typeof(RecordBody), Json)],
             Problems = [400, 404, 409, 503],
         },
         new("DELETE", "/api/dht/{**key}", "Delete a record", DeleteRecordAsync)
         {
-            Query = [("owner", "string", "For an owned record, the name or id of its owner."), HomeOnly],
+            Query = RecordSelectors,
             Answers = [(200, typeof(RecordKeptBody), Json)],
             Problems = [400, 403, 409, 503],
         },
@@ -69,10 +83,8 @@ internal sealed partial class NodeApiEndpoints
         {
             IsStreaming = IsWatch,
             Description = "The list is paged and sorted by name. With `watch` the response is text/event-stream, with one event for each change, "
-                + "which has `name`, "
-                + "`document` (null if deleted or not readable by this peer) and `isDeleted`. "
-                + "Rapid changes to one document are coalesced. "
-                + "The stream counts towards the limit of event streams.",
+                + "which has `name`, `document` (null if deleted or not readable by this peer) and `isDeleted`. "
+                + "Rapid changes to one document are coalesced. The stream counts towards the limit of event streams.",
             Query =
             [
                 ("prefix", "string", "Filter by the start of the name, excluding its owner."),
@@ -84,13 +96,14 @@ internal sealed partial class NodeApiEndpoints
                 ("current", "boolean", "With `watch`, send the existing documents first."),
             ],
             Answers = [(200, typeof(DocumentsBody), Json)],
-            Problems = [400, 503],
+            Problems = [400, 409, 503, 507],
         },
         new("GET", "/api/storage/{**name}", "Read a document", GetDocumentAsync)
         {
             Description = "A name without an owner means this peer's document if it exists, and otherwise the shared one. "
                 + "The ETag is the version. If-None-Match returns 304 while it is unchanged.",
-            Query = [DocumentOwner],
+            Query = [DocumentOwner, SpaceFilter],
+            Headers = Preconditions,
             Answers = [(200, typeof(DocumentBody), Json), (304, null, Json)],
             Problems = [400, 404, 409, 412, 503, 507],
         },
@@ -98,6 +111,7 @@ internal sealed partial class NodeApiEndpoints
         {
             Description = "The body is the value, any JSON. With If-Match it is written only over that version, with If-None-Match: * "
                 + "only if no document exists. Otherwise the response is 412 conflict.",
+            Headers = Preconditions,
             Body = typeof(System.Text.Json.Nodes.JsonNode),
             Query =
             [
@@ -118,14 +132,15 @@ internal sealed partial class NodeApiEndpoints
                 .. Copies,
             ],
             Answers = [(200, typeof(DocumentBody), Json)],
-            Problems = [400, 403, 404, 409, 413, 504, 507],
+            Problems = [400, 403, 404, 409, 413, 503, 504, 507],
         },
         new("DELETE", "/api/storage/{**name}", "Delete a document", DeleteDocumentAsync)
         {
             Description = "With If-Match, only that version is deleted.",
-            Query = [DocumentOwner, .. Copies],
+            Query = [DocumentOwner, SpaceFilter, .. Copies],
+            Headers = Preconditions,
             Answers = [(200, typeof(DocumentDeletedBody), Json)],
-            Problems = [400, 403, 412, 504, 507],
+            Problems = [400, 403, 409, 412, 504, 507],
         },
         .. CollectionRoutes(),
         new("PUT", "/api/network", "Choose the home network", async http =>
@@ -149,7 +164,7 @@ internal sealed partial class NodeApiEndpoints
             Body = typeof(ConnectRequest),
             IsBodyOptional = true,
             Answers = [(200, typeof(StatusBody), Json)],
-            Problems = [400, 409],
+            Problems = [400, 409, 503],
         },
         new("POST", "/api/disconnect", "Leave the network", async http => await Answer(http, await _commands.DisconnectAsync(http.RequestAborted)))
         {
@@ -166,19 +181,21 @@ internal sealed partial class NodeApiEndpoints
                 + "text/event-stream, a stream that ends after the error `busy`, so that a browser reconnects. "
                 + $"A client that falls {EventStream.MaxWaiting} events or {EventStream.MaxWaitingBytes >> 20} MiB behind is disconnected.",
             Query = [("lastEventId", "string", "Replaces the Last-Event-ID header for a new EventSource. The header takes precedence.")],
+            Headers = [("Last-Event-ID", "Resume after the event with this id.")],
             Answers = [(200, null, "text/event-stream")],
             Problems = [503],
         },
         new("GET", "/health/live", "Check that the peer's actors respond", _health.LiveAsync)
         {
             IsOpen = true,
-            Description = $"503 when one of them has not answered within {MeshHealth.LiveTimeout.TotalSeconds:0} s.",
+            Description = $"503 when an actor or event handler has not responded within {MeshHealth.LiveTimeout.TotalSeconds:0} s.",
             Answers = [(200, typeof(LiveBody), Json), (503, typeof(LiveBody), Json)],
         },
         new("GET", "/health/ready", "Check that a hub or a peer is reachable", _health.ReadyAsync)
         {
             IsOpen = true,
-            Description = $"503 before the first connection, and after {MeshHealth.Grace.TotalSeconds:0} s without one. A full disk shows in `storage` and does not affect readiness.",
+            Description = $"503 before the first connection, after {MeshHealth.Grace.TotalSeconds:0} s without one, after a disconnect, "
+                + "and while documents are syncing. A full disk shows in `storage` and does not affect readiness.",
             Answers = [(200, typeof(ReadyBody), Json), (503, typeof(ReadyBody), Json)],
         },
         new("GET", "/metrics", "Get metrics in Prometheus text format", MetricsAsync) { Answers = [(200, typeof(string), "text/plain")] },

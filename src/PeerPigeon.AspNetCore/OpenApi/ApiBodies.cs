@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace PeerPigeon.AspNetCore;
 
-// The shapes of requests and answers, for the OpenAPI document; what is written comes from MeshJson.
+// The request and response schemas of the OpenAPI document. MeshJson writes the actual responses. A field without a default is required.
 
 [Description("The peer's status: a superset of getStatus() in PeerPigeon 1.1.3.")]
 internal sealed record StatusBody(
@@ -98,14 +98,17 @@ internal sealed record NetworkBody(
 
 [Description("A broadcast to the active network, or a direct message to one peer.")]
 internal sealed record MessageRequest(
-    [property: Description("The addressee's name or id. Omit it to broadcast.")] string? To,
     [property: Description("Non-blank text for a broadcast, or any JSON value for a direct message.")] JsonNode Content,
-    [property: Description("Fail with 409 not_encrypted instead of sending in clear text.")] bool RequireEncryption = false);
+    [property: Description("The addressee's name or id. Omit it to broadcast.")] string? To = null,
+    [property: Description("Fail with 409 not_encrypted instead of sending in clear text.")] bool RequireEncryption = false,
+    [property: Description("Let the unauthenticated encryption of a 1.1.3 neighbour satisfy `requireEncryption`.")] bool AllowLegacyEncryption = false,
+    [property: Description("Encrypt a broadcast for this 1.1.3 group. The peer must already have its key.")] string? Group = null);
 
 [Description("A message that was accepted for sending.")]
 internal sealed record SentBody(
     [property: Description("Its id.")] string MessageId,
-    [property: Description("The network in which it was sent.")] string NetworkName);
+    [property: Description("The network in which it was sent.")] string NetworkName,
+    [property: Description("False for a direct message to a 1.1.3 peer; omitted for a broadcast.")] bool? Acknowledged = null);
 
 [Description("A direct message that was acknowledged, or passed to a 1.1.3 peer.")]
 internal sealed record SentDirectBody(
@@ -127,7 +130,8 @@ internal sealed record RecordBody(
 internal sealed record RecordKeptBody(
     [property: Description("Its key.")] string Key,
     [property: Description("Its network.")] string NetworkName,
-    [property: Description("Other members that hold it.")] int Owners);
+    [property: Description("Other members that hold it.")] int Owners,
+    [property: Description("Why no other member holds it, if `owners` is 0; omitted otherwise.")] string? Shortfall = null);
 
 [Description("A document of the home network.")]
 internal sealed record DocumentBody(
@@ -139,12 +143,12 @@ internal sealed record DocumentBody(
     [property: Description("Identifies this version on every member.")] string Version,
     [property: Description("Its network.")] string NetworkName,
     [property: Description("Whether the writer's key signed it.")] bool Verified,
-    [property: Description("For a private document: ids of the peers that can read it; omitted otherwise.")] string[]? Readers,
-    [property: Description("Up to 8 earlier versions, newest first; omitted if there are none.")] PastVersionBody[]? History,
-    [property: Description("Metadata written by a 1.1.3 peer; omitted otherwise.")] JsonNode? Metadata,
-    [property: Description("Concurrent versions that lose to this one, until the next write; omitted if there are none.")] DocumentBody[]? Conflicts,
-    [property: Description("When its time to live ends, ms since the Unix epoch; omitted if it has none.")] long? Expires,
-    [property: Description("True if created before its writer caught up, so any existing version wins; omitted otherwise.")] bool? Provisional);
+    [property: Description("For a private document: ids of the peers that can read it; omitted otherwise.")] string[]? Readers = null,
+    [property: Description("Up to 8 earlier versions, newest first; omitted if there are none.")] PastVersionBody[]? History = null,
+    [property: Description("Metadata written by a 1.1.3 peer; omitted otherwise.")] JsonNode? Metadata = null,
+    [property: Description("Concurrent versions that lose to this one, until the next write; omitted if there are none.")] DocumentBody[]? Conflicts = null,
+    [property: Description("When its time to live ends, ms since the Unix epoch; omitted if it has none.")] long? Expires = null,
+    [property: Description("True if created before its writer caught up, so any existing version wins; omitted otherwise.")] bool? Provisional = null);
 
 [Description("An earlier version of a document, as reported by later writers.")]
 internal sealed record PastVersionBody(
@@ -180,20 +184,20 @@ internal sealed record NetworkRequest([property: Description("1 to 64 characters
 internal sealed record FallbackRequest([property: Description("Whether fallback is allowed.")] bool Allow);
 
 [Description("The hub to connect to.")]
-internal sealed record ConnectRequest([property: Description("A ws, wss, http or https URL. Default: the previous hub.")] string? Url);
+internal sealed record ConnectRequest([property: Description("A ws, wss, http or https URL. Default: the previous hub.")] string? Url = null);
 
 [Description("The result of the liveness check.")]
 internal sealed record LiveBody(
     [property: Description("live or wedged.")] string Status,
-    [property: Description("live, starting, or what did not respond; omitted for unauthorized callers.")] string? Detail);
+    [property: Description("live, starting, or what did not respond; omitted for unauthorized callers.")] string? Detail = null);
 
 [Description("The result of the readiness check.")]
 internal sealed record ReadyBody(
     [property: Description("ready or waiting. The other fields are omitted for unauthorized callers.")] string Status,
-    [property: Description("ready, grace (contact was lost recently), syncing (documents have not caught up), waiting or disconnected.")] string? Detail,
-    [property: Description("Whether the hub connection is open.")] bool? Hub,
-    [property: Description("Open links.")] int? Links,
-    [property: Description("Whether records and documents can be written to disk.")] StorageBody? Storage);
+    [property: Description("ready, grace (contact was lost recently), syncing (documents have not caught up), waiting or disconnected.")] string? Detail = null,
+    [property: Description("Whether the hub connection is open.")] bool? Hub = null,
+    [property: Description("Open links.")] int? Links = null,
+    [property: Description("Whether records and documents can be written to disk.")] StorageBody? Storage = null);
 
 [Description("The state of the record and document stores.")]
 internal sealed record StorageBody(

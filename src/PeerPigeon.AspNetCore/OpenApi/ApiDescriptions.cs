@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,6 +10,8 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Adds the details that ASP.NET Core's OpenAPI generator cannot infer: document info, request bodies and parameters.</summary>
 internal static class ApiDescriptions
 {
+    private const string TokenScheme = "peerToken";
+
     /// <summary>Generates the document <c>v1</c>.</summary>
     public static IServiceCollection AddNodeApiDescription(this IServiceCollection services) => services
         .ConfigureHttpJsonOptions(static json => json.SerializerOptions.NumberHandling = System.Text.Json.Serialization.JsonNumberHandling.Strict)
@@ -22,56 +25,75 @@ internal static class ApiDescriptions
                     + $"A body holds at most {NodeApiEndpoints.MaxBodyBytes} bytes, or for a document {DocumentEntry.MaxDocumentBytes}. Unknown fields are ignored. "
                     + "If the peer has a token, send `Authorization: Bearer TOKEN`; otherwise only local callers are served. Cross-site requests are refused.",
             };
+            document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer" });
+            // The empty requirement makes the token optional.
+            document.Security ??= [new(), new() { [new(TokenScheme, document)] = [] }];
             return Task.CompletedTask;
         }));
 
-    /// <summary>Adds the parameters of a route to its operation.</summary>
+    /// <summary>Completes the operation of a route.</summary>
     public static void Describe(IEndpointConventionBuilder endpoint, ApiRoute route) =>
         endpoint.AddOpenApiOperationTransformer(async (operation, context, stop) =>
     {
         // Not endpoint metadata, because routing would then refuse curl's default content type.
         if (route.Body is { } body)
-        {
-            operation.RequestBody = new OpenApiRequestBody
-            {
-                Required = !route.IsBodyOptional,
-                Content = new Dictionary<string, OpenApiMediaType>
-                {
-                    ["application/json"] = new() { Schema = await context.GetOrCreateSchemaAsync(body, null, stop) }
-                },
-            };
-        }
-
+            operation.RequestBody = BodyOf(route, await context.GetOrCreateSchemaAsync(body, null, stop));
         operation.OperationId = route.Method.ToLowerInvariant() + string.Concat(
             route.Path.Split('/', '{', '}', '*')
                 .Where(part => part.Length > 0 && part != "api")
                 .Select(part => char.ToUpperInvariant(part[0]) + part[1..]));
-        operation.Parameters ??= [];
-        if (route.Path.Split("{**") is [_, var rest] && rest.TrimEnd('}') is var text
-            && !operation.Parameters.Any(parameter => parameter.Name == text))
+        operation.Parameters = [.. (operation.Parameters ?? []).UnionBy(ParametersOf(route), parameter => (parameter.Name, parameter.In))];
+        if (operation.Responses?.GetValueOrDefault("200") is OpenApiResponse success)
+            DescribeSuccess(success, route);
+    });
+
+    private static OpenApiRequestBody BodyOf(ApiRoute route, OpenApiSchema schema)
+    {
+        // The generator drops the description of a field that takes any JSON.
+        if (route.Body!.GetProperty("Content")?.GetCustomAttribute<DescriptionAttribute>() is { } content)
+            schema.Properties?["content"] = new OpenApiSchema { Description = content.Description };
+        return new()
         {
-            operation.Parameters.Add(new OpenApiParameter
-            {
-                Name = text,
-                In = ParameterLocation.Path,
-                Required = true,
-                Description = $"The {text}, percent-encoded: 1 to {DhtKey.MaxNameLength} characters, no control characters.",
-                Schema = new OpenApiSchema { Type = JsonSchemaType.String, MinLength = 1, MaxLength = DhtKey.MaxNameLength },
-            });
+            Required = !route.IsBodyOptional,
+            Content = new Dictionary<string, OpenApiMediaType> { ["application/json"] = new() { Schema = schema } },
+        };
+    }
+
+    private static IEnumerable<IOpenApiParameter> ParametersOf(ApiRoute route)
+    {
+        if (route.Path.Split('{', '}') is [_, ['*', '*', .. var key], _])
+        {
+            yield return Parameter(
+                key, ParameterLocation.Path, $"The {key}, percent-encoded: 1 to {DhtKey.MaxNameLength} characters, no control characters.",
+                new() { Type = JsonSchemaType.String, MinLength = 1, MaxLength = DhtKey.MaxNameLength });
         }
 
+        if (route.Path.EndsWith("{owner}", StringComparison.Ordinal))
+            yield return Parameter("owner", ParameterLocation.Path, "The name or id of the owner.", new() { Type = JsonSchemaType.String });
         foreach ((string name, string type, string meaning) in route.Query)
+            yield return Parameter(name, ParameterLocation.Query, meaning, new() { Type = Enum.Parse<JsonSchemaType>(type, ignoreCase: true) });
+        foreach ((string name, string meaning) in route.Headers)
+            yield return Parameter(name, ParameterLocation.Header, meaning, new() { Type = JsonSchemaType.String });
+
+        OpenApiParameter Parameter(string name, ParameterLocation location, string description, OpenApiSchema schema) => new()
         {
-            operation.Parameters.Add(new OpenApiParameter
-            {
-                Name = name,
-                In = ParameterLocation.Query,
-                Description = meaning,
-                Schema = new OpenApiSchema
-                {
-                    Type = type switch { "boolean" => JsonSchemaType.Boolean, "integer" => JsonSchemaType.Integer, _ => JsonSchemaType.String },
-                },
-            });
+            Name = name,
+            In = location,
+            Required = location == ParameterLocation.Path || name == route.RequiredQuery,
+            Description = description,
+            Schema = schema,
+        };
+    }
+
+    private static void DescribeSuccess(OpenApiResponse response, ApiRoute route)
+    {
+        // The generator keeps one response per status, and omits a media type that has no schema.
+        if (route.Answers[0].Media == ServerSentEvents.MediaType || route.Query.Any(parameter => parameter.Name == "watch"))
+            (response.Content ??= new Dictionary<string, OpenApiMediaType>())[ServerSentEvents.MediaType] = new();
+        if (route.Answers[0].Shape == typeof(DocumentBody))
+        {
+            (response.Headers ??= new Dictionary<string, IOpenApiHeader>())["ETag"] =
+                new OpenApiHeader { Description = "The document's version, in quotes.", Schema = new OpenApiSchema { Type = JsonSchemaType.String } };
         }
-    });
+    }
 }

@@ -3,13 +3,13 @@ using System.Text.Json.Nodes;
 
 namespace PeerPigeon.AspNetCore;
 
-// The shapes of answers about maps, sets, counters and the store, for the OpenAPI document.
+// The response schemas of maps, sets, counters and the store, for the OpenAPI document.
 
 [Description("A map, a set or a counter.")]
 internal sealed record CollectionBody(
     [property: Description("Its name.")] string Name,
     [property: Description("An object for a map, an array for a set or a number for a counter; with `field`, its value.")] JsonNode? Value,
-    [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] JsonNode?[]? Conflicts);
+    [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] JsonNode?[]? Conflicts = null);
 
 [Description("The result of a change of a map, a set or a counter.")]
 internal sealed record CollectionChangedBody(

@@ -1,7 +1,9 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore.Tests.Fakes;
+using PeerPigeon.Cli.Tests.Docs;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
@@ -33,14 +35,14 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/dht/{key}", "put", "200 400 403 409 413 503 507")]
     [InlineData("/api/dht/{key}", "get", "200 400 404 409 503")]
     [InlineData("/api/dht/{key}", "delete", "200 400 403 409 503")]
-    [InlineData("/api/storage", "get", "200 400 503")]
+    [InlineData("/api/storage", "get", "200 400 409 503 507")]
     [InlineData("/api/storage/{name}", "get", "200 304 400 404 409 412 503 507")]
     [InlineData("/api/storage/{name}", "put", "200 400 403 409 412 413 504 507")]
-    [InlineData("/api/storage/{name}", "post", "200 400 403 404 409 413 504 507")]
-    [InlineData("/api/storage/{name}", "delete", "200 400 403 412 504 507")]
-    [InlineData("/api/network", "put", "200 400 409")]
-    [InlineData("/api/fallback", "put", "200 400")]
-    [InlineData("/api/connect", "post", "200 400 409")]
+    [InlineData("/api/storage/{name}", "post", "200 400 403 404 409 413 503 504 507")]
+    [InlineData("/api/storage/{name}", "delete", "200 400 403 409 412 504 507")]
+    [InlineData("/api/network", "put", "200 400 409 413")]
+    [InlineData("/api/fallback", "put", "200 400 413")]
+    [InlineData("/api/connect", "post", "200 400 409 413 503")]
     [InlineData("/api/disconnect", "post", "200")]
     [InlineData("/api/events", "get", "200 503")]
     public void Every_request_is_described_with_its_answers(string path, string method, string statuses)
@@ -49,7 +51,7 @@ public sealed class OpenApiTests : IAsyncLifetime
 
         Assert.True(operation is not null, $"no {method} {path} in {_document["paths"]}");
         Assert.NotEmpty((string)operation["summary"]!);
-        Assert.Equal(statuses, string.Join(' ', ((JObject)operation["responses"]!).Properties().Select(answer => answer.Name).Order()));
+        Assert.Equal(statuses.Split(' ').Union(["401", "403"]).Order(), ((JObject)operation["responses"]!).Properties().Select(r => r.Name).Order());
     }
 
     [Fact]
@@ -67,7 +69,7 @@ public sealed class OpenApiTests : IAsyncLifetime
         JToken paths = _document["paths"]!;
 
         Assert.Equal(
-            ["name", "space", "ttl", "copies", "timeout"],
+            ["name", "space", "ttl", "copies", "timeout", "If-Match", "If-None-Match"],
             paths["/api/storage/{name}"]!["put"]!["parameters"]!.Select(parameter => (string?)parameter["name"]));
         Assert.Equal(
             ["prefix", "owner", "space", "after", "limit", "watch", "current"],
@@ -83,6 +85,61 @@ public sealed class OpenApiTests : IAsyncLifetime
         Assert.All(((JObject)_document["paths"]!).Properties(), path => Assert.DoesNotContain("rest", path.Name, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Every_field_that_a_handler_reads_is_documented()
+    {
+        IEnumerable<string> bodyFields = _document.SelectTokens("$..requestBody..properties").SelectMany(NamesOf);
+
+        // ifVersion belongs to JSON Lines. HTTP uses If-Match.
+        Assert.Equal(["ifVersion"], FieldsReadInSource().Except(bodyFields).Except(ParametersOf(_document)));
+    }
+
+    // These routes share their option parsers, so one can accept a parameter that only another documents.
+    [Theory]
+    [InlineData("/api/dht/{key}")]
+    [InlineData("/api/storage")]
+    [InlineData("/api/storage/{name}")]
+    [InlineData("/api/maps/{name}")]
+    public async Task Undocumented_query_parameters_are_not_read(string path)
+    {
+        await using TwoPeers peers = await TwoPeers.StartAsync();
+        string url = path.Split('{') is [var prefix, _] ? $"{prefix}a" : path;
+        foreach (JProperty operation in _document["paths"]![path]!.Children<JProperty>())
+        {
+            string invalid = string.Join('&', FieldsReadInSource().Except(ParametersOf(operation.Value)).Select(name => $"{name}=invalid"));
+
+            Assert.Equal(await ErrorOfAsync(operation.Name, url), await ErrorOfAsync(operation.Name, $"{url}?{invalid}"));
+        }
+
+        async Task<string?> ErrorOfAsync(string method, string target)
+        {
+            using HttpRequestMessage request = new(HttpMethod.Parse(method), target) { Content = new StringContent("1") };
+            using HttpResponseMessage response = await peers.Host.Http.SendAsync(request);
+            return (string?)ApiHost.Parse(await response.Content.ReadAsStringAsync())["detail"];
+        }
+    }
+
+    [Theory]
+    [InlineData("paths['/api/messages'].post.requestBody..schema.required[*]", "content")]
+    [InlineData("paths['/api/subscribe'].get.parameters[?(@.required)].name", "topic")]
+    [InlineData("paths['/api/maps/{name}'].put.parameters[?(@.required)].name", "name field")]
+    [InlineData("paths['/api/store/blocked/{owner}'].put.parameters[?(@.required)].name", "owner")]
+    [InlineData("components.schemas.ReadyBody.required[*]", "status")]
+    [InlineData("components.schemas.RecordKeptBody.required[*]", "key networkName owners")]
+    [InlineData("components.schemas.DocumentBody.required[*]", "name value space writer timestamp version networkName verified")]
+    public void Only_mandatory_fields_are_required(string path, string names) =>
+        Assert.Equal(names, string.Join(' ', _document.SelectTokens(path)));
+
+    [Theory]
+    [InlineData("paths['/api/events'].get.responses.200.content", "text/event-stream")]
+    [InlineData("paths['/api/storage'].get.responses.200.content", "application/json text/event-stream")]
+    [InlineData("paths['/api/storage/{name}'].get.responses.200.headers", "ETag")]
+    [InlineData("paths['/api/messages'].post.requestBody..properties.content", "description")]
+    [InlineData("components.securitySchemes", "peerToken")]
+    [InlineData("security[1]", "peerToken")]
+    public void Details_that_the_generator_omits_are_added(string path, string names) =>
+        Assert.Equal(names, string.Join(' ', _document.SelectTokens(path).SelectMany(NamesOf)));
+
     // The documented schemas match the actual responses.
     [Fact]
     public void Schemas_have_the_same_fields_as_the_responses()
@@ -96,9 +153,9 @@ public sealed class OpenApiTests : IAsyncLifetime
         Same<MembersBody>(MeshJson.Of(new MeshMembers(global, [], 1), []));
         Same<MemberBody>(MeshJson.Of(new MeshMember(other, global, [], "ours/1", IsSuspected: false, Verified: true), "direct"));
         Same<NetworkBody>(MeshJson.Of(new NetworkListing(global, 1, 2, 3)));
-        Same<SentBody>(MeshJson.Of(new SentMessage("m", global)));
+        Same<SentBody>(MeshJson.Of(new SentDirectMessage("m", global, Acknowledged: false)));
         Same<SentDirectBody>(MeshJson.Of(new SentDirectMessage("m", global, Acknowledged: true)));
-        Same<RecordKeptBody>(MeshJson.Of(new DhtPutResult("k", global, 3)));
+        Same<RecordKeptBody>(MeshJson.Of(new DhtPutResult("k", global, 0) { Shortfall = "no other member" }));
         Same<DocumentBody>(MeshJson.Of(
             new Document("d", new JValue(1), DocumentSpace.Private, other, 1, "v", global, Verified: true)
             {
@@ -108,6 +165,18 @@ public sealed class OpenApiTests : IAsyncLifetime
         Same<DocumentInfoBody>(MeshJson.Of(new DocumentInfo("d", DocumentSpace.Shared, other, 1, "v", 1, IsReadable: true)));
         Same<RecordBody>(MeshJson.Of(new DhtValue("k", new JValue(1), other, 1, global, Verified: true, 2)));
     }
+
+    private static IEnumerable<string> NamesOf(JToken fields) => fields.Children<JProperty>().Select(field => field.Name);
+
+    private static IEnumerable<string> ParametersOf(JToken scope) => scope.SelectTokens("..parameters[*].name").Select(name => (string)name!);
+
+    // The names passed to the accessors of CommandFields.
+    private static IEnumerable<string> FieldsReadInSource() =>
+        Directory.EnumerateFiles(Path.Combine(Repository.Root, "src", "PeerPigeon.AspNetCore"), "*.cs", SearchOption.AllDirectories)
+            .SelectMany(file => Regex.Matches(
+                File.ReadAllText(file), @"(?<=\.(?:Optional\w+|Text|Flag|Number|Value|Peer)\("")\w+", RegexOptions.None, TimeSpan.FromMinutes(1)))
+            .Select(match => match.Value)
+            .Distinct();
 
     private static void Same<T>(JObject written) => Assert.Equal(
         written.Properties().Select(property => property.Name).Order(),
