@@ -203,7 +203,7 @@ internal sealed class MeshFeed : IDisposable
     private void OnMemberJoined(object? sender, MemberJoined joined) =>
         Note(
             LogKind.Member,
-            $"{Mesh.LabelOf(joined.Member.PeerId)} is in {joined.Member.NetworkName}{(joined.Member.Verified ? "" : ", unverified")}");
+            $"{Mesh.LabelOf(joined.Member.PeerId)} is in {joined.Member.NetworkName}{(joined.Member.Verified ? "" : ", unproven")}");
 
     private void OnMemberLeft(object? sender, MemberLeft left)
     {
