@@ -161,8 +161,7 @@ public sealed partial class HubGate
 
     /// <summary>Gets a snapshot of the hub's current state.</summary>
     /// <exception cref="AskTimeoutException">The hub has stopped, or did not answer in five seconds.</exception>
-    public Task<HubSnapshot> GetSnapshotAsync() =>
-        _hub.AskWithin<HubSnapshot>(_time, HubProtocol.GetSnapshot.Instance, TimeSpan.FromSeconds(5), _ended);
+    public Task<HubSnapshot> GetSnapshotAsync() => QueryAsync<HubSnapshot>(HubProtocol.GetSnapshot.Instance);
 
     /// <summary>Gets the listed networks, sorted by name. In a cluster, this includes those of all processes.</summary>
     /// <exception cref="AskTimeoutException">The hub has stopped, or did not answer in five seconds.</exception>
@@ -171,8 +170,7 @@ public sealed partial class HubGate
         if (_context.Cluster is not { } cluster)
             return (await GetSnapshotAsync()).Listed;
         Task<IReadOnlyList<HubSyncMessages.Networks>> others = cluster.AskOthersAsync();
-        HubSyncMessages.Networks own = await _hub.AskWithin<HubSyncMessages.Networks>(
-            _time, HubSyncMessages.GetNetworks.Instance, TimeSpan.FromSeconds(5), _ended);
+        HubSyncMessages.Networks own = await QueryAsync<HubSyncMessages.Networks>(HubSyncMessages.GetNetworks.Instance);
         return NetworkCensus.Sum([own, .. await others]);
     }
 
@@ -182,7 +180,7 @@ public sealed partial class HubGate
     public async Task<IReadOnlyList<ConnectedPeer>> GetPeersAsync(int most)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(most);
-        return await _hub.AskWithin<ImmutableArray<ConnectedPeer>>(_time, new HubProtocol.GetPeers(most), TimeSpan.FromSeconds(5), _ended);
+        return await QueryAsync<ImmutableArray<ConnectedPeer>>(new HubProtocol.GetPeers(most));
     }
 
     /// <summary>
@@ -203,6 +201,8 @@ public sealed partial class HubGate
             return _stopped;
         }
     }
+
+    private Task<T> QueryAsync<T>(object query) => _hub.AskWithin<T>(_time, query, TimeSpan.FromSeconds(5), _ended);
 
     private async Task StopOnceAsync()
     {

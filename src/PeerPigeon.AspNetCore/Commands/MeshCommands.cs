@@ -8,9 +8,6 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>The commands on one peer, shared by the console, JSON Lines and the HTTP API so that all three give the same results.</summary>
 internal sealed class MeshCommands : IDisposable
 {
-    // How long to wait for a changed setting to appear in the status before returning the status anyway.
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
-
     private readonly IPeerPigeonMesh _mesh;
     private readonly TimeProvider _time;
 
@@ -126,11 +123,12 @@ internal sealed class MeshCommands : IDisposable
     {
         if (name.Length == 0)
             throw new MeshException(MeshErrors.BadNetworkName, "the network name is empty; the shared network is called global");
-        return ChangeAsync(() => SettleAsync(() => _mesh.SetNetworkName(name), status => status.OriginalNetworkName.Value == name, stop), stop);
+        return ChangeAsync(
+            () => _mesh.SettleAsync(() => _mesh.SetNetworkName(name), status => status.OriginalNetworkName.Value == name, _time, stop), stop);
     }
 
     public Task<JObject> SetFallbackAsync(bool allow, CancellationToken stop) => ChangeAsync(
-        () => SettleAsync(() => _mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, stop), stop);
+        () => _mesh.SettleAsync(() => _mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, _time, stop), stop);
 
     public void Dispose() => _changes.Dispose();
 
@@ -148,29 +146,6 @@ internal sealed class MeshCommands : IDisposable
         finally
         {
             _changes.Release();
-        }
-    }
-
-    // A mesh applies settings asynchronously, so wait until its status shows the change.
-    private async Task SettleAsync(Action set, Func<MeshStatus, bool> shows, CancellationToken stop)
-    {
-        TaskCompletionSource settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        void OnChange(object? sender, MeshStatusChanged change)
-        {
-            if (shows(change.Status))
-                settled.TrySetResult();
-        }
-
-        _mesh.StatusChanged += OnChange;
-        try
-        {
-            set();
-            if (!shows(_mesh.GetStatus()))
-                await Task.WhenAny(settled.Task, Task.Delay(Settling, _time, stop));
-        }
-        finally
-        {
-            _mesh.StatusChanged -= OnChange;
         }
     }
 }

@@ -16,19 +16,14 @@ internal sealed class EventStream(EventHistory history, ServerSentEvents streams
     /// <summary>Bytes of events that may wait for one slow client, 8 MiB; it is cut off beyond that, too.</summary>
     public const long MaxWaitingBytes = 8 << 20;
 
-    private long _cutOff;
-
-    /// <summary>Clients that read too slowly and were cut off.</summary>
-    public long CutOff => Interlocked.Read(ref _cutOff);
-
     public Task ServeAsync(HttpContext http) => streams.ServeAsync(http, async stop =>
     {
         Channel<NumberedLine> waiting = Channel.CreateBounded<NumberedLine>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true });
         var backlog = new Backlog();
         void Take(NumberedLine line)
         {
-            if ((!backlog.TryAdd(line) || !waiting.Writer.TryWrite(line)) && waiting.Writer.TryComplete())
-                Interlocked.Increment(ref _cutOff);
+            if (!backlog.TryAdd(line) || !waiting.Writer.TryWrite(line))
+                waiting.Writer.TryComplete();
         }
 
         // A new EventSource cannot set the header, so it uses the query. After an automatic reconnect the header has the later id.

@@ -67,6 +67,29 @@ internal sealed class ServerSentEvents
         }
     }
 
+    /// <summary>Serves a subscription, which lasts as long as the connection.</summary>
+    /// <param name="http">The request.</param>
+    /// <param name="subscribe">Starts the subscription.</param>
+    /// <param name="format">Formats one item as JSON.</param>
+    /// <param name="capacity">The number of items queued for the client. Further ones wait in the subscription.</param>
+    public Task ServeAsync<T>(HttpContext http, Func<CancellationToken, IAsyncEnumerable<T>> subscribe, Func<T, string> format, int capacity) =>
+        ServeAsync(http, async stop =>
+        {
+            var lines = Channel.CreateBounded<NumberedLine>(capacity);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            // Subscribe before the response starts, so that bad input gets an error status and the client misses nothing after the headers.
+            Task reading = ReadAsync(subscribe(ended.Token), format, lines.Writer, ended.Token);
+            try
+            {
+                await WriteAsync(http, [], lines.Reader, static _ => { }, stop);
+            }
+            finally
+            {
+                await ended.CancelAsync();
+                await reading;
+            }
+        });
+
     /// <summary>Writes events as they arrive, and periodic keep-alive comments.</summary>
     /// <param name="http">The request.</param>
     /// <param name="first">The events to send first.</param>
@@ -107,6 +130,24 @@ internal sealed class ServerSentEvents
             }
 
             await http.Response.Body.FlushAsync(stop);
+        }
+    }
+
+    private static async Task ReadAsync<T>(
+        IAsyncEnumerable<T> items, Func<T, string> format, ChannelWriter<NumberedLine> lines, CancellationToken stop)
+    {
+        try
+        {
+            await foreach (T item in items)
+                await lines.WriteAsync(new(Id: "", format(item)), stop);
+        }
+        catch (Exception ended) when (ended is OperationCanceledException or MeshException)
+        {
+            // The client has disconnected, or the subscription has failed. In that case the client reconnects and gets the error.
+        }
+        finally
+        {
+            lines.TryComplete();
         }
     }
 

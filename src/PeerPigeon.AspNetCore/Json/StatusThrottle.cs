@@ -26,7 +26,7 @@ internal sealed class StatusThrottle : IDisposable
         _time = time;
         _read = read;
         _show = show;
-        _timer = time.CreateTimer(_ => Due(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => Flush(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The value may have changed.</summary>
@@ -53,24 +53,14 @@ internal sealed class StatusThrottle : IDisposable
     {
         lock (_gate)
         {
-            if (_waiting)
-                Show();
-            _waiting = false;
-        }
-    }
-
-    public void Dispose() => _timer.Dispose();
-
-    private void Due()
-    {
-        lock (_gate)
-        {
             if (!_waiting)
                 return;
             _waiting = false;
             Show();
         }
     }
+
+    public void Dispose() => _timer.Dispose();
 
     private void Show()
     {

@@ -93,7 +93,7 @@ internal sealed partial class NodeApiEndpoints
             else if (await shared.GetAsync(http.RequestAborted) is var value && !fields.OptionalFlag("watch"))
                 await Answer(http, ValueOf(shared.Name, toJson(value)));
             else
-                await _documents.ServeAsync(http, shared.WatchAsync, changed => ValueOf(shared.Name, toJson(changed)));
+                await _streams.ServeAsync(http, shared.WatchAsync, changed => JsonText.Of(ValueOf(shared.Name, toJson(changed))), MaxQueuedChanges);
         })
         {
             IsStreaming = IsWatch,

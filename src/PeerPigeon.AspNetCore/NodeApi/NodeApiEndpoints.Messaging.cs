@@ -15,7 +15,7 @@ internal sealed partial class NodeApiEndpoints
             Answers = [(202, typeof(PublishedBody), Json)],
             Problems = [400, 409, 413, 503],
         },
-        new("GET", "/api/subscribe", "Subscribe to a topic, as Server-Sent Events", http => _topics.ServeAsync(http, QueryOf(http).Text("topic")))
+        new("GET", "/api/subscribe", "Subscribe to a topic, as Server-Sent Events", http => SubscribeAsync(http, QueryOf(http).Text("topic")))
         {
             IsStreaming = static _ => true,
             Description = "Each event is a `message` as in `join --json`, with `topic`, `from`, `fromName`, `content` and `missed`, the number of "
@@ -47,6 +47,13 @@ internal sealed partial class NodeApiEndpoints
             Problems = [400, 404, 409, 413, 503, 507],
         },
     ];
+
+    // Messages wait in the subscription, which counts those that a slow client misses.
+    private Task SubscribeAsync(HttpContext http, string topic) => _streams.ServeAsync(
+        http,
+        stop => _commands.Messaging.SubscribeAsync(topic, acceptsDurable: false, stop),
+        message => _eventLines.Of("message", MeshJson.FieldsOf(message)),
+        capacity: 1);
 
     private static RequestDelegate Command(Func<CommandFields, CancellationToken, Task<JObject>> run, int status = StatusCodes.Status200OK) =>
         async http => await Problems.WriteJsonAsync(http, status, await run(await BodyAsync(http), http.RequestAborted));

@@ -7,6 +7,9 @@ namespace PeerPigeon.AspNetCore;
 // Documents: the name is the rest of the path, the value the body, the version the ETag, other options the query.
 internal sealed partial class NodeApiEndpoints
 {
+    // Changes queued for one watcher. Beyond that its subscription keeps only the latest change of each document.
+    private const int MaxQueuedChanges = 16;
+
     // Any value but "false" counts as a stream here. An invalid value is refused later.
     private static bool IsWatch(HttpRequest request) => request.Query.ContainsKey("watch") && request.Query["watch"] != "false";
 
@@ -14,10 +17,16 @@ internal sealed partial class NodeApiEndpoints
     {
         CommandFields fields = QueryOf(http, skipsEmpty: true);
         if (fields.OptionalFlag("watch"))
-            await _documents.ServeAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
+            await WatchDocumentsAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
         else
             await Answer(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
     }
+
+    private Task WatchDocumentsAsync(HttpContext http, string prefix, bool withCurrent) => _streams.ServeAsync(
+        http,
+        stop => withCurrent ? _commands.Storage.WatchAsync(prefix, stop) : _commands.Storage.SubscribeAsync(prefix, stop),
+        change => JsonText.Of(MeshJson.Of(change)),
+        MaxQueuedChanges);
 
     private async Task GetDocumentAsync(HttpContext http)
     {

@@ -15,8 +15,8 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private readonly MeshCommands _commands;
     private readonly EventHistory _history;
     private readonly EventStream _events;
-    private readonly DocumentStream _documents;
-    private readonly TopicStream _topics;
+    private readonly ServerSentEvents _streams;
+    private readonly MeshEventLines _eventLines;
     private readonly RequestGuard _guard;
     private readonly HealthEndpoints _health;
     private readonly MetricReader _metrics = new();
@@ -32,10 +32,9 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     {
         _commands = commands;
         _history = new(events, commands.Status, time);
-        ServerSentEvents streams = new(time, _history.Fault);
-        _events = new(_history, streams);
-        _documents = new(commands, streams);
-        _topics = new(commands.Messaging, events, streams);
+        _streams = new(time, _history.Fault);
+        _events = new(_history, _streams);
+        _eventLines = events;
         NodeAccess access = new((options ?? new()).Checked().Token);
         _guard = new(access);
         _health = new(MeshHealth.Of(mesh, time), access);

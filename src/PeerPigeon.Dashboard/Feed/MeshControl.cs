@@ -11,7 +11,6 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
     /// <summary>How long members have to confirm a broadcast.</summary>
     public static readonly TimeSpan Confirming = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
     private readonly SemaphoreSlim _changes = new(1, 1);
 
     /// <summary>Leaves the network, names another one home, and connects again where the mesh was connected.</summary>
@@ -25,8 +24,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
             await mesh.DisconnectAsync();
         try
         {
-            mesh.SetNetworkName(name);
-            await UntilAsync(status => status.OriginalNetworkName.Value == wanted.Value);
+            await mesh.SettleAsync(() => mesh.SetNetworkName(name), status => status.OriginalNetworkName.Value == wanted.Value, time);
         }
         finally
         {
@@ -35,18 +33,12 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
         }
     });
 
-    public Task<string?> ConnectAsync(string? hub) => ChangeAsync(() => mesh.ConnectAsync(
-        string.IsNullOrWhiteSpace(hub) ? null
-        : HubUrl.TryParse(hub, out Uri? url, out string? error) ? url
-        : throw new MeshException(MeshErrors.BadCommand, error)));
+    public Task<string?> ConnectAsync() => ChangeAsync(() => mesh.ConnectAsync());
 
     public Task<string?> DisconnectAsync() => ChangeAsync(() => mesh.DisconnectAsync());
 
-    public Task<string?> AllowFallbackAsync(bool allow) => ChangeAsync(() =>
-    {
-        mesh.SetAllowGlobalFallback(allow);
-        return UntilAsync(status => status.AllowGlobalFallback == allow);
-    });
+    public Task<string?> AllowFallbackAsync(bool allow) =>
+        ChangeAsync(() => mesh.SettleAsync(() => mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, time));
 
     /// <summary>Sends a chat message, and updates its delivery state in the feed.</summary>
     /// <param name="feed">The feed that shows the message.</param>
@@ -112,28 +104,6 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
         finally
         {
             _changes.Release();
-        }
-    }
-
-    // A mesh applies settings asynchronously, so wait until its status shows the change.
-    private async Task UntilAsync(Func<MeshStatus, bool> shows)
-    {
-        TaskCompletionSource settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        void OnChange(object? sender, MeshStatusChanged change)
-        {
-            if (shows(change.Status))
-                settled.TrySetResult();
-        }
-
-        mesh.StatusChanged += OnChange;
-        try
-        {
-            if (!shows(mesh.GetStatus()))
-                await Task.WhenAny(settled.Task, Task.Delay(Settling, time));
-        }
-        finally
-        {
-            mesh.StatusChanged -= OnChange;
         }
     }
 }

@@ -14,7 +14,6 @@ internal sealed class DashboardState : IDisposable
     private readonly Lock _gate = new();
     private HubFeed? _hub;
     private int _pages;
-    private long _refused;
 
     /// <param name="options">The dashboard's options.</param>
     /// <param name="mesh">The peer; null: none.</param>
@@ -52,16 +51,12 @@ internal sealed class DashboardState : IDisposable
     /// <summary>Pages open now.</summary>
     public int Pages => Volatile.Read(ref _pages);
 
-    /// <summary>Pages refused because of <see cref="DashboardOptions.MaxPages"/>.</summary>
-    public long Refused => Interlocked.Read(ref _refused);
-
     /// <summary>Reserves a slot for a page; false if the limit is reached.</summary>
     public bool TryOpenPage()
     {
         if (Interlocked.Increment(ref _pages) <= Options.MaxPages)
             return true;
         Interlocked.Decrement(ref _pages);
-        Interlocked.Increment(ref _refused);
         return false;
     }
 

@@ -131,7 +131,7 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
         {
             Known before = known.GetValueOrDefault(peer.PeerId, new(peer.NetworkName.Value));
             bool script = before.Member is null && peer.Agent is null;
-            known[peer.PeerId] = before with { Link = own ? peer : before.Link, IsLegacy = script && before.Member is null };
+            known[peer.PeerId] = before with { Link = own ? peer : before.Link, IsLegacy = script };
             (PeerId, PeerId) ends = mesh.PeerId.CompareTo(peer.PeerId) < 0 ? (mesh.PeerId, peer.PeerId) : (peer.PeerId, mesh.PeerId);
             links[ends] = (peer.NetworkName.Value, script);
         }

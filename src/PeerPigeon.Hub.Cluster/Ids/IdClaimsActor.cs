@@ -156,11 +156,14 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     private void Reregister(int registry)
     {
         foreach (HubSession session in _held.In(registry))
-        {
-            Claim(session, isSettled: false);
-            _unconfirmed[session.Peer] = Now + ResendAfter;
-            ScheduleCheck();
-        }
+            ClaimUntilConfirmed(session, isSettled: false);
+    }
+
+    private void ClaimUntilConfirmed(HubSession session, bool isSettled)
+    {
+        Claim(session, isSettled);
+        _unconfirmed[session.Peer] = Now + ResendAfter;
+        ScheduleCheck();
     }
 
     private void Claim(HubSession session, bool isSettled) => _registries.Tell(
@@ -339,9 +342,7 @@ internal sealed class IdClaimsActor : UntypedActor, IWithTimers
     {
         _claims.Remove(number);
         Hold(session);
-        Claim(session, isSettled: true);
-        _unconfirmed[session.Peer] = Now + ResendAfter;
-        ScheduleCheck();
+        ClaimUntilConfirmed(session, isSettled: true);
         _hub.Tell(new HubProtocol.Granted(session));
     }
 }

@@ -103,7 +103,7 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
     public async Task MetricsAsync(HttpContext http)
     {
         HubGate hub = gate();
-        if (await TrySnapshotAsync(hub, http) is { } snapshot)
+        if (await TryAsync(hub, static hub => hub.GetSnapshotAsync(), http) is { } snapshot)
             await WriteTextAsync(http, "text/plain; version=0.0.4", HubMetrics.Write(hub, snapshot));
     }
 
@@ -131,8 +131,6 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
     }
 
     // Returns null, after writing a 503 response, if the hub actor does not respond.
-    private static Task<HubSnapshot?> TrySnapshotAsync(HubGate hub, HttpContext http) => TryAsync(hub, static hub => hub.GetSnapshotAsync(), http);
-
     private static async Task<T?> TryAsync<T>(HubGate hub, Func<HubGate, Task<T>> ask, HttpContext http)
         where T : class
     {

@@ -26,7 +26,7 @@ internal static class AnnounceRules
             refused = Refuse(
                 Refusal.AnnounceBytes,
                 $"announce data of {message.Data.Utf8.Length} bytes exceeds announce-bytes {limits.AnnounceBytes}; shorten it");
-        else if (NamesAnother(message.Data, self))
+        else if (HasOtherPeerId(message.Data, self))
             refused = Refuse(Refusal.ForgedId, $"the peerId of the announce is not this session's id {self}; use that id, or omit it");
         else if (!TryRead(message.Data, out AnnounceData? data, out Rejection rejection))
             refused = Refuse(Refusal.InvalidMessage, $"announce data: {rejection.Detail}");
@@ -70,7 +70,8 @@ internal static class AnnounceRules
         return raw.Kind is RawJsonKind.Absent or RawJsonKind.Null || AnnounceData.TryRead(raw, out data, out rejection);
     }
 
-    private static bool NamesAnother(RawJson data, PeerId self) =>
+    /// <summary>Whether the data has a <c>peerId</c> other than the session's own.</summary>
+    public static bool HasOtherPeerId(RawJson data, PeerId self) =>
         data.TryGetMember("peerId", out RawJson id)
             && id.Kind != RawJsonKind.Null && !(id.TryGetString(out string? text) && PeerId.TryParse(text, out PeerId named) && named == self);
 

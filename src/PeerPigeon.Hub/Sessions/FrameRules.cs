@@ -61,8 +61,7 @@ internal static class FrameRules
 
     private static FrameVerdict EvaluateGoodbye(SignalMessage message, PeerId self, NetworkName? network, IReadOnlyList<NetworkName> announced)
     {
-        if (message.Data.TryGetMember("peerId", out RawJson id) && id.Kind != RawJsonKind.Null
-            && !(id.TryGetString(out string? text) && PeerId.TryParse(text, out PeerId named) && named == self))
+        if (AnnounceRules.HasOtherPeerId(message.Data, self))
             return Refuse(Refusal.ForgedId, $"the peerId of the goodbye is not this session's id {self}; use that id, or omit it");
         if (network is not { } own)
             return new(FrameAction.Ignore);      // legacy peers send goodbye up to three times

@@ -33,7 +33,7 @@ public sealed class CostTests(Chromium chromium)
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await using BrowserPage other = await chromium.OpenAsync(stage.Url);
         await BrowserPage.ContainsTextAsync(other.Page.Locator("main"), "Too many open pages");
-        Assert.Equal(1, stage.State.Refused);
+        Assert.Equal(stage.State.Options.MaxPages, stage.State.Pages);
     }
 
     // All that listen to any event of the mesh.

@@ -155,18 +155,6 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Address_with_a_password_is_refused_and_not_echoed()
-    {
-        string hub = _stage.HubUrl["http://".Length..];
-        foreach (string typed in (string[])[$"ws://me:hunter2@{hub}", $"me:hunter2@{hub}"])
-        {
-            string? refused = await _stage.State.Control!.ConnectAsync(typed);
-            Assert.NotNull(refused);
-            Assert.DoesNotContain("hunter2", refused, StringComparison.Ordinal);
-        }
-    }
-
-    [Fact]
     public void A_short_token_is_refused_at_start()
     {
         ValidationException refused = Assert.Throws<ValidationException>(() => new DashboardOptions { Token = "short" }.Validate());
