@@ -120,7 +120,7 @@ internal sealed partial class NodeApiEndpoints
                 .. Copies,
             ],
             Answers = [(200, typeof(DocumentBody), Json)],
-            Problems = [400, 403, 409, 412, 413, 504, 507],
+            Problems = [400, 403, 409, 412, 413, 503, 504, 507],
         },
         new("POST", "/api/storage/{**name}", "Grant or revoke access to a private document", ChangeReadersAsync)
         {

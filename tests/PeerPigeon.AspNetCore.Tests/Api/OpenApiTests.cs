@@ -37,7 +37,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/dht/{key}", "delete", "200 400 403 409 503")]
     [InlineData("/api/storage", "get", "200 400 409 503 507")]
     [InlineData("/api/storage/{name}", "get", "200 304 400 404 409 412 503 507")]
-    [InlineData("/api/storage/{name}", "put", "200 400 403 409 412 413 504 507")]
+    [InlineData("/api/storage/{name}", "put", "200 400 403 409 412 413 503 504 507")]
     [InlineData("/api/storage/{name}", "post", "200 400 403 404 409 413 503 504 507")]
     [InlineData("/api/storage/{name}", "delete", "200 400 403 409 412 504 507")]
     [InlineData("/api/network", "put", "200 400 409 413")]
@@ -172,7 +172,7 @@ public sealed class OpenApiTests : IAsyncLifetime
 
     // The names passed to the accessors of CommandFields.
     private static IEnumerable<string> FieldsReadInSource() =>
-        Directory.EnumerateFiles(Path.Combine(Repository.Root, "src", "PeerPigeon.AspNetCore"), "*.cs", SearchOption.AllDirectories)
+        Repository.SourcesOf("src/PeerPigeon.AspNetCore")
             .SelectMany(file => Regex.Matches(
                 File.ReadAllText(file), @"(?<=\.(?:Optional\w+|Text|Flag|Number|Value|Peer)\("")\w+", RegexOptions.None, TimeSpan.FromMinutes(1)))
             .Select(match => match.Value)
