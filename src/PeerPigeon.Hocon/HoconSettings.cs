@@ -37,11 +37,11 @@ public sealed class HoconSettings(HoconValue root)
     public bool GetBoolean(string path, bool otherwise = false) => Find(path) is { } value ? HoconScalar.Boolean(value, path) : otherwise;
 
     /// <summary>A whole number of 32 bits.</summary>
-    /// <exception cref="ConfigurationException">The value is no whole number, or does not fit.</exception>
+    /// <exception cref="ConfigurationException">The value is not an integer, or does not fit.</exception>
     public int GetInt(string path, int otherwise = 0) => Find(path) is { } value ? HoconScalar.Integer<int>(value, path) : otherwise;
 
     /// <summary>A number with a point as decimal separator.</summary>
-    /// <exception cref="ConfigurationException">The value is no number.</exception>
+    /// <exception cref="ConfigurationException">The value is not a number.</exception>
     public double GetDouble(string path, double otherwise = 0) => Find(path) is { } value ? HoconScalar.Real<double>(value, path) : otherwise;
 
     /// <summary>
@@ -50,16 +50,16 @@ public sealed class HoconSettings(HoconValue root)
     /// <param name="path">The setting's path.</param>
     /// <param name="otherwise">The default for a missing path.</param>
     /// <param name="allowInfinite">Whether <c>infinite</c> is taken, as <see cref="Timeout.InfiniteTimeSpan"/>.</param>
-    /// <exception cref="ConfigurationException">The value is no duration.</exception>
+    /// <exception cref="ConfigurationException">The value is not a duration.</exception>
     public TimeSpan GetTimeSpan(string path, TimeSpan otherwise = default, bool allowInfinite = true) =>
         Find(path) is { } value ? HoconUnits.Duration(value, path, allowInfinite) : otherwise;
 
     /// <summary>Bytes: kB, MB, GB are powers of 1,000; k, KiB, MiB, GiB are powers of 1,024; without a unit, bytes. Null for an empty text.</summary>
-    /// <exception cref="ConfigurationException">The value is no size.</exception>
+    /// <exception cref="ConfigurationException">The value is not a size.</exception>
     public long? GetByteSize(string path, long? otherwise = null) => Find(path) is { } value ? HoconUnits.ByteSize(value, path) : otherwise;
 
-    /// <summary>Texts; an empty list for a missing path.</summary>
-    /// <exception cref="ConfigurationException">The value is no array of texts.</exception>
+    /// <summary>An array of strings; an empty list for a missing path.</summary>
+    /// <exception cref="ConfigurationException">The value is not an array of strings.</exception>
     public IReadOnlyList<string> GetStringList(string path) => Find(path) is { } value ? HoconScalar.Strings(value, path) : [];
 
     private HoconValue? Find(string path)

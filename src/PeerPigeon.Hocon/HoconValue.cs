@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>One value of a configuration: an object, an array, a text (numbers and booleans are texts), or null. Immutable.</summary>
+/// <summary>One value of a configuration: an object, an array, a string (including numbers and booleans), or null. Immutable.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconValue
 {
@@ -65,20 +65,20 @@ public sealed class HoconValue
     /// <summary>True for a text, a number, a boolean and null.</summary>
     public bool IsString() => _content is null or string;
 
-    /// <summary>The object, or null where the value is none.</summary>
+    /// <summary>The object, or null if the value is not an object.</summary>
     public HoconObject? GetObject() => _content as HoconObject;
 
-    /// <summary>The elements; an empty list where the value is no array.</summary>
+    /// <summary>The elements; an empty list if the value is not an array.</summary>
     public IList<HoconValue> GetArray() => _content as HoconValue[] ?? [];
 
-    /// <summary>The value of one key of this object; null where it is missing or this is no object.</summary>
+    /// <summary>The value of one key of this object; null where it is missing or this is not an object.</summary>
     public HoconValue? GetChildObject(string key) => GetObject()?.GetKey(key);
 
     /// <summary>The text; null where the value is null, an object or an array.</summary>
     public string? GetString() => _content as string;
 
     /// <summary>This object as Akka.NET's configuration.</summary>
-    /// <exception cref="InvalidOperationException">The value is no object.</exception>
+    /// <exception cref="InvalidOperationException">The value is not an object.</exception>
     public Config ToConfig() =>
         IsObject() ? new(new(AkkaValues.Of(this))) : throw new InvalidOperationException("only an object can be converted to a configuration");
 

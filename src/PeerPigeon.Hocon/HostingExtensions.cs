@@ -6,8 +6,8 @@ using PeerPigeon.Hocon;
 /// Extension methods that add HOCON text or files to an Akka.Hosting configuration. The class is in the global namespace so that these methods take
 /// precedence over Akka.Hosting's own, whose parser misreads some input.
 /// </summary>
-[SuppressMessage("Design", "CA1050", Justification = "no namespace is what it is for")]
-[SuppressMessage("Design", "MA0047", Justification = "no namespace is what it is for")]
+[SuppressMessage("Design", "CA1050", Justification = "The global namespace gives these methods precedence.")]
+[SuppressMessage("Design", "MA0047", Justification = "The global namespace gives these methods precedence.")]
 public static class PeerPigeonHoconExtensions
 {
     /// <summary>Adds settings from HOCON text.</summary>

@@ -13,20 +13,21 @@ internal sealed class ClusterListenerActor : UntypedActor
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly BrokenConnections _broken;
     private readonly string? _role;
-    private readonly bool _isAlone;
+    private readonly bool _isStandalone;
 
-    public ClusterListenerActor(BrokenConnections broken, string? role, bool isAlone) => (_broken, _role, _isAlone) = (broken, role, isAlone);
+    public ClusterListenerActor(BrokenConnections broken, string? role, bool isStandalone) =>
+        (_broken, _role, _isStandalone) = (broken, role, isStandalone);
 
     /// <param name="broken">The set of dropped connections, which it maintains.</param>
     /// <param name="role">The role of the members that run the hub; null for all members.</param>
-    /// <param name="isAlone">Whether the actor system runs only the hub, so that the hub may down its own member.</param>
-    public static Props Props(BrokenConnections broken, string? role, bool isAlone) =>
-        Akka.Actor.Props.Create<ClusterListenerActor>(broken, role, isAlone);
+    /// <param name="isStandalone">Whether the actor system runs only the hub, so that the hub may down its own member.</param>
+    public static Props Props(BrokenConnections broken, string? role, bool isStandalone) =>
+        Akka.Actor.Props.Create<ClusterListenerActor>(broken, role, isStandalone);
 
     /// <inheritdoc />
     protected override void PreStart()
     {
-        if (_isAlone)
+        if (_isStandalone)
             Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
         _cluster.Subscribe(

@@ -24,7 +24,7 @@ internal sealed class HubCluster : IHubCluster
     private readonly ExtendedActorSystem _system;
     private readonly Akka.Cluster.Cluster _cluster;
     private readonly string? _role;
-    private readonly bool _isAlone;
+    private readonly bool _isStandalone;
     private readonly Action<ActorSystem>? _onStart;
     private readonly BrokenConnections _broken = new();
     private IActorRef _registries = ActorRefs.Nobody;
@@ -32,9 +32,9 @@ internal sealed class HubCluster : IHubCluster
 
     /// <param name="system">The actor system of this process.</param>
     /// <param name="role">The role of the members that run the hub; null for all members.</param>
-    /// <param name="isAlone">Whether the actor system runs only the hub.</param>
+    /// <param name="isStandalone">Whether the actor system runs only the hub.</param>
     /// <param name="onStart">Starts the actors that form the cluster; null if the host forms it.</param>
-    public HubCluster(ExtendedActorSystem system, string? role, bool isAlone, Action<ActorSystem>? onStart = null)
+    public HubCluster(ExtendedActorSystem system, string? role, bool isStandalone, Action<ActorSystem>? onStart = null)
     {
         if (system.Provider is not IClusterActorRefProvider)
         {
@@ -42,7 +42,7 @@ internal sealed class HubCluster : IHubCluster
                 $"actor system '{system.Name}' is not a member of a cluster: call WithClustering before WithPeerPigeonHubCluster, or use WithPeerPigeonHub");
         }
 
-        (_system, _cluster, _role, _isAlone, _onStart) = (system, Akka.Cluster.Cluster.Get(system), role, isAlone, onStart);
+        (_system, _cluster, _role, _isStandalone, _onStart) = (system, Akka.Cluster.Cluster.Get(system), role, isStandalone, onStart);
         if (role is not null && !_cluster.SelfRoles.Contains(role))
             throw new ConfigurationException($"this member of the cluster does not have the role '{role}' that its hub requires; add it to akka.cluster.roles");
     }
@@ -70,7 +70,7 @@ internal sealed class HubCluster : IHubCluster
             _system.Settings.Config.GetConfig("akka.cluster.singleton")).WithRole(_role);
         _registries = sharding.Start("peerpigeon-hub-ids", IdRegistryActor.Props(), settings, new IdRegistryExtractor());
         _networks = sharding.Start("peerpigeon-hub-networks", NetworkEntity.Props(context), settings, new NetworkExtractor());
-        _system.ActorOf(ClusterListenerActor.Props(_broken, _role, _isAlone), "peerpigeon-hub-reunions");
+        _system.ActorOf(ClusterListenerActor.Props(_broken, _role, _isStandalone), "peerpigeon-hub-reunions");
         if (context.Relay is { } relay)
             relay.Cluster = new RelayActor.Port(_system.ActorOf(RelayActor.Props(relay, () => Others($"/user/{RelayActor.Name}")), RelayActor.Name));
         _onStart?.Invoke(_system);

@@ -19,6 +19,6 @@ public static class HubClusterHostingExtensions
     public static AkkaConfigurationBuilder WithPeerPigeonHubCluster(this AkkaConfigurationBuilder builder, string? role = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.AddHocon(Reference, HoconAddMode.Append).WithPeerPigeonHub(system => new HubCluster(system, role, isAlone: false));
+        return builder.AddHocon(Reference, HoconAddMode.Append).WithPeerPigeonHub(system => new HubCluster(system, role, isStandalone: false));
     }
 }

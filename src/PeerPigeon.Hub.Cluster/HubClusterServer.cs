@@ -49,7 +49,7 @@ public static class HubClusterServer
             akka.cluster.seed-nodes = [{{seeds}}]
             akka.cluster.min-nr-of-members = {{(cluster.Discovery is null ? 1 : cluster.Quorum)}}
             """);
-        HubExtension.HubSetup hub = new(system => new HubCluster(system, Role, isAlone: true, started => StartActors(started, cluster, tls)));
+        HubExtension.HubSetup hub = new(system => new HubCluster(system, Role, isStandalone: true, started => StartActors(started, cluster, tls)));
         return options with
         {
             Config = options.Config.WithFallback(own).WithFallback(Settings).WithFallback(HubClusterHostingExtensions.Reference),

@@ -34,12 +34,12 @@ public sealed class Client : IHubSocket
     /// <summary>Waits for a condition, checking it after each frame and after the close.</summary>
     public async Task<T> HearAsync<T>(Func<Client, T?> find)
     {
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(60));
         while (true)
         {
             if (find(this) is { } found)
                 return found;
-            await _news.WaitAsync(patience.Token);
+            await _news.WaitAsync(timeout.Token);
         }
     }
 

@@ -113,7 +113,7 @@ internal sealed class CommandFields
             ?? throw new MeshException(MeshErrors.BadPeerId, $"{BadPeer(text).Message}, or the name of a current member of the home network");
     }
 
-    /// <summary>The id that a text spells or names, or null.</summary>
+    /// <summary>Resolves a peer id or member name, or returns null.</summary>
     public PeerId? FindPeer(string text) => PeerId.TryParse(text, out PeerId id) ? id : _mesh?.FindPeer(text);
 
     /// <summary>A peer id, or null when the field is absent or null.</summary>

@@ -95,7 +95,7 @@ internal sealed class ServerSentEvents
     /// <param name="first">The events to send first.</param>
     /// <param name="waiting">The later events. The stream ends when the channel completes.</param>
     /// <param name="written">Called for each event of <paramref name="waiting"/> that went out.</param>
-    /// <param name="stop">Ends it.</param>
+    /// <param name="stop">Ends the stream.</param>
     public async Task WriteAsync(
         HttpContext http, IReadOnlyList<NumberedLine> first, ChannelReader<NumberedLine> waiting, Action<NumberedLine> written,
         CancellationToken stop)

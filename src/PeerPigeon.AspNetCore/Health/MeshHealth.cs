@@ -5,10 +5,10 @@ namespace PeerPigeon.AspNetCore;
 
 /// <summary>The result of a readiness check: whether the mesh can reach a hub or a peer.</summary>
 /// <param name="IsReady">Whether it can, or lost contact within the grace period.</param>
-/// <param name="Detail">In a word: ready, grace, syncing, waiting, disconnected.</param>
+/// <param name="Detail">One of ready, grace, syncing, waiting and disconnected.</param>
 /// <param name="HasHub">Whether the hub is connected.</param>
 /// <param name="Links">Open links.</param>
-/// <param name="StorageFault">Why the last write of records failed; null if it succeeded.</param>
+/// <param name="StorageFault">Why the last write of records or documents failed; null if it succeeded.</param>
 internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, int Links, string? StorageFault)
 {
     /// <summary>A warning that the document store is nearly full; null if it is not.</summary>

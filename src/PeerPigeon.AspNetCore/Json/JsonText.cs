@@ -80,12 +80,12 @@ internal static class JsonText
     {
         switch (token)
         {
-            case JObject members:
+            case JObject fields:
                 writer.WriteStartObject();
-                foreach (JProperty member in members.Properties())
+                foreach (JProperty field in fields.Properties())
                 {
-                    writer.WritePropertyName(member.Name);
-                    Write(member.Value, writer);
+                    writer.WritePropertyName(field.Name);
+                    Write(field.Value, writer);
                 }
 
                 writer.WriteEndObject();

@@ -37,11 +37,12 @@ internal sealed class MeshEventLines : IDisposable
     /// <summary>
     /// Passes every later line, without a line break, to <paramref name="subscriber"/>. It may block, which slows down the mesh's reading.
     /// </summary>
-    public void Add(Action<string> subscriber) => ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Add(one), subscriber);
+    public void Add(Action<string> subscriber) =>
+        ImmutableInterlocked.Update(ref _subscribers, static (subscribers, one) => subscribers.Add(one), subscriber);
 
     /// <summary>Removes a subscriber.</summary>
     public void Remove(Action<string> subscriber) =>
-        ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Remove(one), subscriber);
+        ImmutableInterlocked.Update(ref _subscribers, static (subscribers, one) => subscribers.Remove(one), subscriber);
 
     /// <summary>The line of an event about this mesh that the mesh itself does not raise.</summary>
     public string Of(string name, params ReadOnlySpan<(string Name, JToken? Value)> fields) => EventLine.Of(_time, name, _mesh.PeerId, fields);

@@ -25,7 +25,7 @@ internal static class MemberNames
     /// <summary>The name and the short id. The id is always shown, because any member can claim any name.</summary>
     public static string Label(PeerId id, string? name) => name is null ? id.ToShortString() : $"{Printable.Of(name)} ({id.ToShortString()})";
 
-    /// <summary>The id that a text spells or names, or null. Strangers in a fallback are never found by name.</summary>
+    /// <summary>Resolves a peer id or member name, or returns null. Only members of the home network are found by name.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.AmbiguousName"/>.</exception>
     public static PeerId? FindPeer(this IPeerPigeonMesh mesh, string nameOrId)
     {

@@ -8,7 +8,7 @@ namespace PeerPigeon.AspNetCore;
 internal sealed class MetricReader : IDisposable
 {
     // The runtime metrics most useful to operators. Names that end in .count are left out, because they would look like part of a histogram.
-    private static readonly HashSet<string> OfRuntime = new(StringComparer.Ordinal)
+    private static readonly HashSet<string> RuntimeMetrics = new(StringComparer.Ordinal)
     {
         "dotnet.process.cpu.time", "dotnet.process.memory.working_set", "dotnet.gc.collections", "dotnet.gc.pause.time",
         "dotnet.thread_pool.queue.length", "dotnet.exceptions",
@@ -22,7 +22,7 @@ internal sealed class MetricReader : IDisposable
     {
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name.StartsWith(MeshMeters.Prefix, StringComparison.Ordinal) || OfRuntime.Contains(instrument.Name))
+            if (instrument.Meter.Name.StartsWith(MeshMeters.Prefix, StringComparison.Ordinal) || RuntimeMetrics.Contains(instrument.Name))
                 listener.EnableMeasurementEvents(instrument);
         };
         _listener.SetMeasurementEventCallback<int>((instrument, value, tags, _) => Record(instrument, value, tags));

@@ -32,7 +32,7 @@ internal sealed class NewcomerHub : IHubAdmission
     private int _starts;
 
     /// <param name="mesh">The member.</param>
-    /// <param name="system">Where the hub's actors live; its configuration has the hub's limits.</param>
+    /// <param name="system">Hosts the hub's actors. Its configuration has the hub's limits.</param>
     /// <param name="access">Authorizes newcomers.</param>
     /// <exception cref="Akka.Configuration.ConfigurationException">A setting of the hub is out of bounds; the message names it.</exception>
     public NewcomerHub(IPeerPigeonMesh mesh, ActorSystem system, NewcomerAccess access)

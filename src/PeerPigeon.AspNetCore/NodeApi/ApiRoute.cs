@@ -18,7 +18,7 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
     public Type? Body { get; init; }
 
     /// <summary>The responses, apart from the errors in <see cref="Problems"/>.</summary>
-    public IReadOnlyList<(int Status, Type? Shape, string Media)> Answers { get; init; } = [];
+    public IReadOnlyList<(int Status, Type? Shape, string Media)> Responses { get; init; } = [];
 
     /// <summary>The statuses of its problem documents. Those of the access check and the body limit are added.</summary>
     public IReadOnlyList<int> Problems { get; init; } = [];
@@ -50,7 +50,7 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
             .WithDescription(Description)
             .WithTags(Path.StartsWith("/api", StringComparison.Ordinal) ? "peer" : "operations")
             .WithMetadata(guarded.Method);
-        foreach ((int status, Type? shape, string media) in Answers)
+        foreach ((int status, Type? shape, string media) in Responses)
             endpoint.WithMetadata(new ProducesResponseTypeMetadata(status, shape ?? typeof(void), [media]));
         foreach (int status in Problems.Union(IsOpen ? [] : [401, 403]).Union(Body is null ? [] : [413]))
             endpoint.WithMetadata(new ProducesResponseTypeMetadata(status, typeof(ProblemBody), ["application/problem+json"]));

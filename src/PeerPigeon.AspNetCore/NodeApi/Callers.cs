@@ -9,20 +9,20 @@ internal static class Callers
 {
     // Headers that proxies and tunnels add, besides those with the two prefixes below. A proxy that adds none is indistinguishable from a local
     // caller.
-    private static readonly HashSet<string> Passed = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly HashSet<string> ProxyHeaders = new(StringComparer.OrdinalIgnoreCase)
     {
         "Forwarded", "Via", "X-Real-IP", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP",
     };
 
-    private static readonly string[] PassedPrefixes = ["X-Forwarded-", "X-Original-"];
+    private static readonly string[] ProxyPrefixes = ["X-Forwarded-", "X-Original-"];
 
     /// <summary>Whether the caller appears to be on this machine.</summary>
     /// <remarks>
     /// A proxied request counts as remote, wherever the proxy runs. A page can also send these headers to pose as a local host name; the host keeps
     /// the values that it replaced as <c>X-Original-…</c>. A request without an address is in-process or on a Unix socket.
     /// </remarks>
-    public static bool IsFromHere(HttpContext http) =>
-        (http.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address)) && !http.Request.Headers.Keys.Any(IsOfProxy);
+    public static bool IsLocal(HttpContext http) =>
+        (http.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address)) && !http.Request.Headers.Keys.Any(IsProxyHeader);
 
     /// <summary>Whether a host is <c>localhost</c> or a loopback address.</summary>
     public static bool IsLoopback(string host) =>
@@ -35,10 +35,10 @@ internal static class Callers
     /// <param name="request">The request.</param>
     /// <param name="isPage">Whether to allow navigation from a link on another site. Frames are refused, because they would show nothing and each use
     /// up a slot.</param>
-    public static bool IsOfAnotherSite(HttpRequest request, bool isPage) =>
+    public static bool IsCrossSite(HttpRequest request, bool isPage) =>
         request.Headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site"
         && !(isPage && request.Headers["Sec-Fetch-Mode"] == "navigate" && request.Headers["Sec-Fetch-Dest"].ToString() is "document" or "");
 
-    private static bool IsOfProxy(string header) =>
-        Passed.Contains(header) || Array.Exists(PassedPrefixes, prefix => header.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+    private static bool IsProxyHeader(string header) =>
+        ProxyHeaders.Contains(header) || Array.Exists(ProxyPrefixes, prefix => header.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
 }

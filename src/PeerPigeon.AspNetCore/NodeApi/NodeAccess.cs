@@ -28,7 +28,7 @@ internal sealed class NodeAccess
         HttpRequest request = http.Request;
         CheckHost(request);
         CheckOrigin(request, isPage);
-        if (_token is null ? Callers.IsFromHere(http) && Callers.IsLoopback(request.Host.Host) : HasToken(request))
+        if (_token is null ? Callers.IsLocal(http) && Callers.IsLoopback(request.Host.Host) : HasToken(request))
             return;
         if (_token is not null)
             throw new MeshException(MeshErrors.Unauthorized, "the API requires a token; send the header Authorization: Bearer TOKEN");
@@ -79,7 +79,7 @@ internal sealed class NodeAccess
                 throw Foreign($"origin '{Printable.Brief(origin ?? "")}' may not use this peer; open the page from the peer itself");
         }
 
-        if (Callers.IsOfAnotherSite(request, isPage))
+        if (Callers.IsCrossSite(request, isPage))
             throw Foreign("a page on another site may not use this peer; open the page from the peer itself");
     }
 

@@ -25,7 +25,7 @@ internal sealed partial class NodeApiEndpoints
             Body = typeof(JsonNode),
             Query = [("field", "string", "Required. The field to write."), .. Copies],
             RequiredQuery = "field",
-            Answers = [(200, typeof(CollectionChangedBody), Json)],
+            Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 413, 504, 507],
         },
         .. RoutesOf("sets", "set", http => _commands.Storage.Set(NameIn(http, "sets")), set => new JArray(set)),
@@ -34,41 +34,41 @@ internal sealed partial class NodeApiEndpoints
             Description = "The body is the element, any JSON.",
             Body = typeof(JsonNode),
             Query = [("remove", "boolean", "Remove the element instead of adding it."), .. Copies],
-            Answers = [(200, typeof(CollectionChangedBody), Json)],
+            Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 413, 504, 507],
         },
         .. RoutesOf("counters", "counter", http => _commands.Storage.Counter(NameIn(http, "counters")), count => count),
         new("POST", "/api/counters/{**name}", "Add to a counter", CountAsync)
         {
             Query = [("amount", "integer", "The amount to add, which may be negative. Default: 1."), .. Copies],
-            Answers = [(200, typeof(CollectionBody), Json)],
+            Responses = [(200, typeof(CollectionBody), Json)],
             Problems = [400, 403, 409, 504, 507],
         },
         new("GET", "/api/store", "Get the usage and catch-up state of the document store", UsageAsync)
         {
             Query = [("wait", "integer", $"Seconds to wait while `catchUp` is pending, 1 to {DocumentFields.MaxTimeoutSeconds}.")],
-            Answers = [(200, typeof(StoreBody), Json)],
+            Responses = [(200, typeof(StoreBody), Json)],
             Problems = [400, 507],
         },
         new("PUT", "/api/store/blocked/{owner}", "Block an owner and drop its documents from this peer", async http =>
-            await Answer(http, new JObject { ["dropped"] = await _commands.Storage.BlockOwnerAsync(OwnerIn(http), http.RequestAborted) }))
+            await OkAsync(http, new JObject { ["dropped"] = await _commands.Storage.BlockOwnerAsync(OwnerIn(http), http.RequestAborted) }))
         {
-            Answers = [(200, typeof(OwnerBlockedBody), Json)],
+            Responses = [(200, typeof(OwnerBlockedBody), Json)],
             Problems = [400, 409, 507],
         },
         new("DELETE", "/api/store/blocked/{owner}", "Unblock an owner", async http =>
         {
             await _commands.Storage.UnblockOwnerAsync(OwnerIn(http), http.RequestAborted);
-            await Answer(http, new JObject { ["dropped"] = 0 });
+            await OkAsync(http, new JObject { ["dropped"] = 0 });
         })
         {
-            Answers = [(200, typeof(OwnerBlockedBody), Json)],
+            Responses = [(200, typeof(OwnerBlockedBody), Json)],
             Problems = [400, 409, 507],
         },
         new("POST", "/api/store/reencrypt", "Re-encrypt writable documents with the newest network key", async http =>
-            await Answer(http, MeshJson.Of(await _commands.Storage.ReencryptAsync(http.RequestAborted))))
+            await OkAsync(http, MeshJson.Of(await _commands.Storage.ReencryptAsync(http.RequestAborted))))
         {
-            Answers = [(200, typeof(ReencryptedBody), Json)],
+            Responses = [(200, typeof(ReencryptedBody), Json)],
             Problems = [409, 507],
         },
     ];
@@ -78,7 +78,7 @@ internal sealed partial class NodeApiEndpoints
     private PeerId OwnerIn(HttpContext http) =>
         _commands.WithNames(CommandFields.Of(new JObject { ["owner"] = (string?)http.Request.RouteValues["owner"] })).Peer("owner");
 
-    private static Task AnswerChangedAsync(HttpContext http, bool isChanged) => Answer(http, new JObject { ["changed"] = isChanged });
+    private static Task WriteChangedAsync(HttpContext http, bool isChanged) => OkAsync(http, new JObject { ["changed"] = isChanged });
 
     private static JObject ValueOf(string name, JToken value) => new() { ["name"] = name, ["value"] = value };
 
@@ -89,9 +89,9 @@ internal sealed partial class NodeApiEndpoints
         {
             (ISharedValue<T> shared, CommandFields fields) = (find(http), QueryOf(http));
             if (shared is ISharedMap map && fields.OptionalText("field") is { } field)
-                await Answer(http, await FieldAsync(map, field, http.RequestAborted));
+                await OkAsync(http, await FieldAsync(map, field, http.RequestAborted));
             else if (await shared.GetAsync(http.RequestAborted) is var value && !fields.OptionalFlag("watch"))
-                await Answer(http, ValueOf(shared.Name, toJson(value)));
+                await OkAsync(http, ValueOf(shared.Name, toJson(value)));
             else
                 await _streams.ServeAsync(http, shared.WatchAsync, changed => JsonText.Of(ValueOf(shared.Name, toJson(changed))), MaxQueuedChanges);
         })
@@ -99,10 +99,10 @@ internal sealed partial class NodeApiEndpoints
             IsStreaming = IsWatch,
             Description = "With `watch` the response is text/event-stream: one event with the current value, and one after each change.",
             Query = [("watch", "boolean", "Stream changes."), .. FieldOf(what, "Read only this field, and its conflicts.")],
-            Answers = [(200, typeof(CollectionBody), Json)],
+            Responses = [(200, typeof(CollectionBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
-        new("DELETE", $"/api/{path}/{{**name}}", $"Clear a {what}", async http => await AnswerChangedAsync(http, await WithCopiesAsync(http, async () =>
+        new("DELETE", $"/api/{path}/{{**name}}", $"Clear a {what}", async http => await WriteChangedAsync(http, await WithCopiesAsync(http, async () =>
         {
             string? field = QueryOf(http).OptionalText("field");
             if (field is not null)
@@ -114,7 +114,7 @@ internal sealed partial class NodeApiEndpoints
         {
             Description = "Concurrent additions by other members are kept.",
             Query = [.. FieldOf(what, "Remove only this field."), .. Copies],
-            Answers = [(200, typeof(CollectionChangedBody), Json)],
+            Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 504, 507],
         },
     ];
@@ -132,7 +132,7 @@ internal sealed partial class NodeApiEndpoints
     private async Task SetFieldAsync(HttpContext http)
     {
         (string field, JToken value) = (QueryOf(http).Text("field"), await RequestGuard.ReadValueAsync(http));
-        await AnswerChangedAsync(http, await WithCopiesAsync(http, async () =>
+        await WriteChangedAsync(http, await WithCopiesAsync(http, async () =>
         {
             await _commands.Storage.Map(NameIn(http, "maps")).SetAsync(field, value, http.RequestAborted);
             return true;
@@ -144,21 +144,21 @@ internal sealed partial class NodeApiEndpoints
         (bool removes, JToken element) = (QueryOf(http).OptionalFlag("remove"), await RequestGuard.ReadValueAsync(http));
         ISharedSet set = _commands.Storage.Set(NameIn(http, "sets"));
         Func<JToken, CancellationToken, Task<bool>> change = removes ? set.RemoveAsync : set.AddAsync;
-        await AnswerChangedAsync(http, await WithCopiesAsync(http, () => change(element, http.RequestAborted)));
+        await WriteChangedAsync(http, await WithCopiesAsync(http, () => change(element, http.RequestAborted)));
     }
 
     private async Task CountAsync(HttpContext http)
     {
-        const long Most = (1L << 53) - 1;
-        long amount = QueryOf(http).OptionalNumber("amount", -Most, Most) ?? 1;
+        const long MaxAmount = (1L << 53) - 1;
+        long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? 1;
         ISharedCounter counter = _commands.Storage.Counter(NameIn(http, "counters"));
-        await Answer(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
+        await OkAsync(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
     }
 
     private async Task UsageAsync(HttpContext http)
     {
         if (QueryOf(http).OptionalNumber("wait", 1, DocumentFields.MaxTimeoutSeconds) is { } seconds)
             await _commands.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromSeconds(seconds), http.RequestAborted);
-        await Answer(http, MeshJson.Of(await _commands.Storage.GetUsageAsync(http.RequestAborted), _commands.Storage));
+        await OkAsync(http, MeshJson.Of(await _commands.Storage.GetUsageAsync(http.RequestAborted), _commands.Storage));
     }
 }

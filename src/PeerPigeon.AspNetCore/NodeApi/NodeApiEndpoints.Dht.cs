@@ -9,19 +9,19 @@ internal sealed partial class NodeApiEndpoints
     private async Task PutRecordAsync(HttpContext http)
     {
         DhtPutOptions options = DhtFields.PutOptions(QueryOf(http));
-        await Answer(http, await _commands.DhtPutAsync(KeyOf(http), await RequestGuard.ReadValueAsync(http), options, http.RequestAborted));
+        await OkAsync(http, await _commands.DhtPutAsync(KeyOf(http), await RequestGuard.ReadValueAsync(http), options, http.RequestAborted));
     }
 
     private async Task GetRecordAsync(HttpContext http)
     {
         string key = KeyOf(http);
         if (await _commands.DhtGetAsync(key, DhtFields.GetOptions(QueryOf(http)), http.RequestAborted) is { } found)
-            await Answer(http, found);
+            await OkAsync(http, found);
         else
             throw new MeshException(MeshErrors.NotFound, $"no record has the key '{Printable.Brief(key)}'");
     }
 
-    private async Task DeleteRecordAsync(HttpContext http) => await Answer(
+    private async Task DeleteRecordAsync(HttpContext http) => await OkAsync(
         http, await _commands.DhtDeleteAsync(KeyOf(http), DhtFields.GetOptions(QueryOf(http)), http.RequestAborted));
 
     private static string KeyOf(HttpContext http) => PathText.After(http, "/api/dht/", "key");

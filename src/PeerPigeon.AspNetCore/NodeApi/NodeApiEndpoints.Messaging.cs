@@ -12,7 +12,7 @@ internal sealed partial class NodeApiEndpoints
         {
             Description = "The current subscribers in the home network receive it.",
             Body = typeof(PublishRequest),
-            Answers = [(202, typeof(PublishedBody), Json)],
+            Responses = [(202, typeof(PublishedBody), Json)],
             Problems = [400, 409, 413, 503],
         },
         new("GET", "/api/subscribe", "Subscribe to a topic, as Server-Sent Events", http => SubscribeAsync(http, QueryOf(http).Text("topic")))
@@ -22,28 +22,28 @@ internal sealed partial class NodeApiEndpoints
                 + "messages skipped before it. The subscription ends with the connection, and counts towards the limit of event streams.",
             Query = [("topic", "string", "Required. A topic, or a pattern in which * matches one token and a final > matches one or more.")],
             RequiredQuery = "topic",
-            Answers = [(200, null, "text/event-stream")],
+            Responses = [(200, null, "text/event-stream")],
             Problems = [400, 409, 503],
         },
         new("POST", "/api/ask", "Send a request to one member and wait for its reply", Command(_commands.Messaging.AskAsync))
         {
             Description = "502 handler_failed: the handler threw. 504 outcome_unknown: no reply came, and the request may have run.",
             Body = typeof(AskRequest),
-            Answers = [(200, typeof(ReplyBody), Json)],
+            Responses = [(200, typeof(ReplyBody), Json)],
             Problems = [400, 404, 409, 413, 502, 503, 504],
         },
         new("POST", "/api/ask/all", "Send a request to all matching members", Command(_commands.Messaging.AskAllAsync))
         {
             Description = "Responds when every member that handles the topic has replied, or at the deadline.",
             Body = typeof(AskRequest),
-            Answers = [(200, typeof(RepliesBody), Json)],
+            Responses = [(200, typeof(RepliesBody), Json)],
             Problems = [400, 409, 413, 503],
         },
         new("POST", "/api/enqueue", "Send a durable message to one member", Command(_commands.Messaging.EnqueueAsync, StatusCodes.Status202Accepted))
         {
             Description = "Responds when the message is on this peer's disk. The member may be absent. Both sides need a state directory.",
             Body = typeof(EnqueueRequest),
-            Answers = [(202, typeof(EnqueuedBody), Json)],
+            Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
     ];

@@ -30,17 +30,17 @@ internal sealed partial class NodeApiEndpoints
 
     private IEnumerable<ApiRoute> Routes() =>
     [
-        new("GET", "/api/status", "Get the peer's status", http => Answer(http, _commands.Status())) { Answers = [(200, typeof(StatusBody), Json)] },
-        new("GET", "/api/peers", "List linked peers", http => Answer(http, _commands.Peers())) { Answers = [(200, typeof(PeerBody[]), Json)] },
-        new("GET", "/api/members", "List the members of the active network", http => Answer(http, _commands.Members(QueryOf(http).OptionalText("search"))))
+        new("GET", "/api/status", "Get the peer's status", http => OkAsync(http, _commands.Status())) { Responses = [(200, typeof(StatusBody), Json)] },
+        new("GET", "/api/peers", "List linked peers", http => OkAsync(http, _commands.Peers())) { Responses = [(200, typeof(PeerBody[]), Json)] },
+        new("GET", "/api/members", "List the members of the active network", http => OkAsync(http, _commands.Members(QueryOf(http).OptionalText("search"))))
         {
             Query = [("search", "string", "Words that must each occur in the name, a KEY=VALUE tag or the path, or begin the id. Case is ignored.")],
-            Answers = [(200, typeof(MembersBody), Json)]
+            Responses = [(200, typeof(MembersBody), Json)]
         },
-        new("GET", "/api/networks", "List the hub's networks", async http => await Answer(http, await _commands.NetworksAsync(http.RequestAborted)))
+        new("GET", "/api/networks", "List the hub's networks", async http => await OkAsync(http, await _commands.NetworksAsync(http.RequestAborted)))
         {
             Description = "Unlisted networks are omitted.",
-            Answers = [(200, typeof(NetworkBody[]), Json)],
+            Responses = [(200, typeof(NetworkBody[]), Json)],
             Problems = [409, 502],
         },
         new("POST", "/api/messages", "Send a broadcast or a direct message", SendAsync)
@@ -48,7 +48,7 @@ internal sealed partial class NodeApiEndpoints
             Description = "A broadcast returns 202 once a link has accepted it. A direct message returns 200 when acknowledged, "
                 + "202 for a 1.1.3 peer (which cannot acknowledge), 504 not_acknowledged after 10 s, or 404 unknown_peer.",
             Body = typeof(MessageRequest),
-            Answers = [(200, typeof(SentDirectBody), Json), (202, typeof(SentBody), Json)],
+            Responses = [(200, typeof(SentDirectBody), Json), (202, typeof(SentBody), Json)],
             Problems = [400, 404, 409, 413, 503, 504],
         },
         .. MessagingRoutes(),
@@ -64,19 +64,19 @@ internal sealed partial class NodeApiEndpoints
                 ("ttl", "integer", "Seconds until it expires, 1 to 86400."),
                 HomeOnly,
             ],
-            Answers = [(200, typeof(RecordKeptBody), Json)],
+            Responses = [(200, typeof(RecordKeptBody), Json)],
             Problems = [400, 403, 409, 413, 503, 507],
         },
         new("GET", "/api/dht/{**key}", "Read a record", GetRecordAsync)
         {
             Query = RecordSelectors,
-            Answers = [(200, typeof(RecordBody), Json)],
+            Responses = [(200, typeof(RecordBody), Json)],
             Problems = [400, 404, 409, 503],
         },
         new("DELETE", "/api/dht/{**key}", "Delete a record", DeleteRecordAsync)
         {
             Query = RecordSelectors,
-            Answers = [(200, typeof(RecordKeptBody), Json)],
+            Responses = [(200, typeof(RecordKeptBody), Json)],
             Problems = [400, 403, 409, 503],
         },
         new("GET", "/api/storage", "List the documents of the home network, or watch them", ListDocumentsAsync)
@@ -95,7 +95,7 @@ internal sealed partial class NodeApiEndpoints
                 ("watch", "boolean", "Stream changes instead of listing. Only `prefix` and `current` apply."),
                 ("current", "boolean", "With `watch`, send the existing documents first."),
             ],
-            Answers = [(200, typeof(DocumentsBody), Json)],
+            Responses = [(200, typeof(DocumentsBody), Json)],
             Problems = [400, 409, 503, 507],
         },
         new("GET", "/api/storage/{**name}", "Read a document", GetDocumentAsync)
@@ -104,7 +104,7 @@ internal sealed partial class NodeApiEndpoints
                 + "The ETag is the version. If-None-Match returns 304 while it is unchanged.",
             Query = [DocumentOwner, SpaceFilter],
             Headers = Preconditions,
-            Answers = [(200, typeof(DocumentBody), Json), (304, null, Json)],
+            Responses = [(200, typeof(DocumentBody), Json), (304, null, Json)],
             Problems = [400, 404, 409, 412, 503, 507],
         },
         new("PUT", "/api/storage/{**name}", "Write a document", PutDocumentAsync)
@@ -119,7 +119,7 @@ internal sealed partial class NodeApiEndpoints
                 ("ttl", "integer", "Seconds until it expires, unless it is written again. Default: no expiry."),
                 .. Copies,
             ],
-            Answers = [(200, typeof(DocumentBody), Json)],
+            Responses = [(200, typeof(DocumentBody), Json)],
             Problems = [400, 403, 409, 412, 413, 503, 504, 507],
         },
         new("POST", "/api/storage/{**name}", "Grant or revoke access to a private document", ChangeReadersAsync)
@@ -131,7 +131,7 @@ internal sealed partial class NodeApiEndpoints
                 ("revoke", "string", "The name or id of the reader to remove."),
                 .. Copies,
             ],
-            Answers = [(200, typeof(DocumentBody), Json)],
+            Responses = [(200, typeof(DocumentBody), Json)],
             Problems = [400, 403, 404, 409, 413, 503, 504, 507],
         },
         new("DELETE", "/api/storage/{**name}", "Delete a document", DeleteDocumentAsync)
@@ -139,36 +139,36 @@ internal sealed partial class NodeApiEndpoints
             Description = "With If-Match, only that version is deleted.",
             Query = [DocumentOwner, SpaceFilter, .. Copies],
             Headers = Preconditions,
-            Answers = [(200, typeof(DocumentDeletedBody), Json)],
+            Responses = [(200, typeof(DocumentDeletedBody), Json)],
             Problems = [400, 403, 409, 412, 504, 507],
         },
         .. CollectionRoutes(),
         new("PUT", "/api/network", "Choose the home network", async http =>
-            await Answer(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
+            await OkAsync(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
         {
             Description = "Returns 409 connected_already unless the peer is disconnected. Waiting to reconnect counts as connected.",
             Body = typeof(NetworkRequest),
-            Answers = [(200, typeof(StatusBody), Json)],
+            Responses = [(200, typeof(StatusBody), Json)],
             Problems = [400, 409],
         },
         new("PUT", "/api/fallback", "Allow or forbid fallback to the global network", async http =>
-            await Answer(http, await _commands.SetFallbackAsync((await BodyAsync(http)).Flag("allow"), http.RequestAborted)))
+            await OkAsync(http, await _commands.SetFallbackAsync((await BodyAsync(http)).Flag("allow"), http.RequestAborted)))
         {
             Body = typeof(FallbackRequest),
-            Answers = [(200, typeof(StatusBody), Json)],
+            Responses = [(200, typeof(StatusBody), Json)],
             Problems = [400],
         },
         new("POST", "/api/connect", "Connect to a hub", async http =>
-            await Answer(http, await _commands.ConnectAsync((await BodyAsync(http)).OptionalHub("url"), http.RequestAborted)))
+            await OkAsync(http, await _commands.ConnectAsync((await BodyAsync(http)).OptionalHub("url"), http.RequestAborted)))
         {
             Body = typeof(ConnectRequest),
             IsBodyOptional = true,
-            Answers = [(200, typeof(StatusBody), Json)],
+            Responses = [(200, typeof(StatusBody), Json)],
             Problems = [400, 409, 503],
         },
-        new("POST", "/api/disconnect", "Leave the network", async http => await Answer(http, await _commands.DisconnectAsync(http.RequestAborted)))
+        new("POST", "/api/disconnect", "Leave the network", async http => await OkAsync(http, await _commands.DisconnectAsync(http.RequestAborted)))
         {
-            Answers = [(200, typeof(StatusBody), Json)],
+            Responses = [(200, typeof(StatusBody), Json)],
         },
         new("GET", "/api/events", "Stream events as Server-Sent Events", _events.ServeAsync)
         {
@@ -182,22 +182,22 @@ internal sealed partial class NodeApiEndpoints
                 + $"A client that falls {EventStream.MaxWaiting} events or {EventStream.MaxWaitingBytes >> 20} MiB behind is disconnected.",
             Query = [("lastEventId", "string", "Replaces the Last-Event-ID header for a new EventSource. The header takes precedence.")],
             Headers = [("Last-Event-ID", "Resume after the event with this id.")],
-            Answers = [(200, null, "text/event-stream")],
+            Responses = [(200, null, "text/event-stream")],
             Problems = [503],
         },
         new("GET", "/health/live", "Check that the peer's actors respond", _health.LiveAsync)
         {
             IsOpen = true,
             Description = $"503 when an actor or event handler has not responded within {MeshHealth.LiveTimeout.TotalSeconds:0} s.",
-            Answers = [(200, typeof(LiveBody), Json), (503, typeof(LiveBody), Json)],
+            Responses = [(200, typeof(LiveBody), Json), (503, typeof(LiveBody), Json)],
         },
         new("GET", "/health/ready", "Check that a hub or a peer is reachable", _health.ReadyAsync)
         {
             IsOpen = true,
             Description = $"503 before the first connection, after {MeshHealth.Grace.TotalSeconds:0} s without one, after a disconnect, "
                 + "and while documents are syncing. A full disk shows in `storage` and does not affect readiness.",
-            Answers = [(200, typeof(ReadyBody), Json), (503, typeof(ReadyBody), Json)],
+            Responses = [(200, typeof(ReadyBody), Json), (503, typeof(ReadyBody), Json)],
         },
-        new("GET", "/metrics", "Get metrics in Prometheus text format", MetricsAsync) { Answers = [(200, typeof(string), "text/plain")] },
+        new("GET", "/metrics", "Get metrics in Prometheus text format", MetricsAsync) { Responses = [(200, typeof(string), "text/plain")] },
     ];
 }

@@ -19,7 +19,7 @@ internal sealed partial class NodeApiEndpoints
         if (fields.OptionalFlag("watch"))
             await WatchDocumentsAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
         else
-            await Answer(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
+            await OkAsync(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
     }
 
     private Task WatchDocumentsAsync(HttpContext http, string prefix, bool withCurrent) => _streams.ServeAsync(
@@ -42,28 +42,28 @@ internal sealed partial class NodeApiEndpoints
             http.Response.StatusCode = StatusCodes.Status304NotModified;
         }
         else
-            await AnswerAsync(http, document);
+            await WriteDocumentAsync(http, document);
     }
 
     private Task PutDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         StoreOptions options = DocumentFields.StoreOptions(QueryOf(http)) with { IfVersion = version };
         JToken value = await RequestGuard.ReadValueAsync(http);
-        await AnswerAsync(http, await WithCopiesAsync(http, () => _commands.Storage.StoreAsync(name, value, options, http.RequestAborted)));
+        await WriteDocumentAsync(http, await WithCopiesAsync(http, () => _commands.Storage.StoreAsync(name, value, options, http.RequestAborted)));
     });
 
     private Task DeleteDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         DocumentOptions options = DocumentFields.Options(QueryOf(http)) with { IfVersion = version };
         bool isDeleted = await WithCopiesAsync(http, () => _commands.Storage.DeleteAsync(name, options, http.RequestAborted));
-        await Answer(http, new JObject { ["deleted"] = isDeleted });
+        await OkAsync(http, new JObject { ["deleted"] = isDeleted });
     });
 
     private async Task ChangeReadersAsync(HttpContext http)
     {
         string name = NameOf(http);
         CommandFields fields = QueryOf(http);
-        await AnswerAsync(http, await WithCopiesAsync(http, () => (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
+        await WriteDocumentAsync(http, await WithCopiesAsync(http, () => (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
         {
             ({ } reader, null) => _commands.Storage.GrantAsync(name, reader, http.RequestAborted),
             (null, { } reader) => _commands.Storage.RevokeAsync(name, reader, http.RequestAborted),
@@ -80,9 +80,9 @@ internal sealed partial class NodeApiEndpoints
         {
             await writeAsync(name, headers.IsEmpty ? null : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers));
         }
-        catch (MeshException faster) when (faster.Code == MeshErrors.Conflict && !headers.IsEmpty)
+        catch (MeshException conflict) when (conflict.Code == MeshErrors.Conflict && !headers.IsEmpty)
         {
-            await FailPreconditionAsync(http, faster.Message);
+            await FailPreconditionAsync(http, conflict.Message);
         }
     }
 
@@ -117,10 +117,10 @@ internal sealed partial class NodeApiEndpoints
         return written;
     }
 
-    private static Task AnswerAsync(HttpContext http, Document document)
+    private static Task WriteDocumentAsync(HttpContext http, Document document)
     {
         VersionHeaders.Write(http.Response, document.Version);
-        return Answer(http, MeshJson.Of(document));
+        return OkAsync(http, MeshJson.Of(document));
     }
 
     private static string NameOf(HttpContext http) => PathText.After(http, "/api/storage/", "name");

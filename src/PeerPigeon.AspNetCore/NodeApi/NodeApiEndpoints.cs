@@ -89,7 +89,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
                 http, MeshErrors.NotFound, $"{http.Request.Path} supports only {allowed}", StatusCodes.Status405MethodNotAllowed);
     }
 
-    private static Task Answer(HttpContext http, JToken body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body);
+    private static Task OkAsync(HttpContext http, JToken body) => Problems.WriteJsonAsync(http, StatusCodes.Status200OK, body);
 
     private async Task MetricsAsync(HttpContext http)
     {

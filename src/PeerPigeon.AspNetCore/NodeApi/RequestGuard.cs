@@ -17,7 +17,7 @@ internal sealed class RequestGuard(NodeAccess access)
 
     /// <summary>Serves a request, or writes a problem document.</summary>
     /// <param name="http">The request.</param>
-    /// <param name="serve">Answers it.</param>
+    /// <param name="serve">The handler.</param>
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     public async Task RunAsync(HttpContext http, RequestDelegate serve, bool isPage = true)
     {
@@ -51,19 +51,19 @@ internal sealed class RequestGuard(NodeAccess access)
     /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>, whatever the server allows.</exception>
     public static async Task<byte[]> ReadBodyAsync(HttpContext http)
     {
-        int most = MaxBytesFor(http);
+        int limit = MaxBytesFor(http);
         using MemoryStream body = new();
         var buffer = new byte[16_384];
         long length = 0;
-        while (length <= most + MaxDiscardedBytes
+        while (length <= limit + MaxDiscardedBytes
             && await http.Request.Body.ReadAsync(buffer, http.RequestAborted) is > 0 and var read)
         {
             length += read;
-            if (length <= most)
+            if (length <= limit)
                 body.Write(buffer, 0, read);
         }
 
-        return length <= most ? body.ToArray() : throw new MeshException(MeshErrors.TooLarge, TooLarge(http));
+        return length <= limit ? body.ToArray() : throw new MeshException(MeshErrors.TooLarge, TooLarge(http));
     }
 
     /// <summary>The whole body as one JSON value.</summary>
@@ -84,7 +84,6 @@ internal sealed class RequestGuard(NodeAccess access)
         }
     }
 
-    // Bytes that the body may have.
     private static int MaxBytesFor(HttpContext http) =>
         http.Request.Path.StartsWithSegments("/api/storage", StringComparison.OrdinalIgnoreCase) ? DocumentEntry.MaxDocumentBytes : NodeApiEndpoints.MaxBodyBytes;
 

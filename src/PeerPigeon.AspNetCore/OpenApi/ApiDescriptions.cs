@@ -88,9 +88,9 @@ internal static class ApiDescriptions
     private static void DescribeSuccess(OpenApiResponse response, ApiRoute route)
     {
         // The generator keeps one response per status, and omits a media type that has no schema.
-        if (route.Answers[0].Media == ServerSentEvents.MediaType || route.Query.Any(parameter => parameter.Name == "watch"))
+        if (route.Responses[0].Media == ServerSentEvents.MediaType || route.Query.Any(parameter => parameter.Name == "watch"))
             (response.Content ??= new Dictionary<string, OpenApiMediaType>())[ServerSentEvents.MediaType] = new();
-        if (route.Answers[0].Shape == typeof(DocumentBody))
+        if (route.Responses[0].Shape == typeof(DocumentBody))
         {
             (response.Headers ??= new Dictionary<string, IOpenApiHeader>())["ETag"] =
                 new OpenApiHeader { Description = "The document's version, in quotes.", Schema = new OpenApiSchema { Type = JsonSchemaType.String } };

@@ -34,7 +34,7 @@ internal enum ChatDelivery
 {
     Received,
     Sending,
-    Taken,
+    Sent,
     Confirmed,
     Acknowledged,
     Failed,

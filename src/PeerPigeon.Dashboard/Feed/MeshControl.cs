@@ -9,11 +9,11 @@ namespace PeerPigeon.Dashboard.Feed;
 internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDisposable
 {
     /// <summary>How long members have to confirm a broadcast.</summary>
-    public static readonly TimeSpan Confirming = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _changes = new(1, 1);
 
-    /// <summary>Leaves the network, names another one home, and connects again where the mesh was connected.</summary>
+    /// <summary>Leaves the network, changes the home network, and reconnects if the mesh was connected.</summary>
     /// <returns>Null on success, otherwise the error message.</returns>
     public Task<string?> SwitchAsync(string name) => ChangeAsync(async () =>
     {
@@ -61,18 +61,18 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
                 line = line with
                 {
                     Network = sent.NetworkName,
-                    Delivery = sent.Acknowledged ? ChatDelivery.Acknowledged : ChatDelivery.Taken,
+                    Delivery = sent.Acknowledged ? ChatDelivery.Acknowledged : ChatDelivery.Sent,
                     Note = sent.Acknowledged ? "acknowledged" : "sent; a legacy peer cannot acknowledge",
                 };
             }
             else
             {
-                SentMessage sent = await mesh.SendMessageAsync(text, new SendOptions { Track = Confirming });
+                SentMessage sent = await mesh.SendMessageAsync(text, new SendOptions { Track = ConfirmationTimeout });
                 int members = sent.Confirmations?.Members ?? 0;
                 line = line with
                 {
                     Network = sent.NetworkName,
-                    Delivery = members > 0 ? ChatDelivery.Confirmed : ChatDelivery.Taken,
+                    Delivery = members > 0 ? ChatDelivery.Confirmed : ChatDelivery.Sent,
                     Note = members > 0 ? $"confirmed by {members}{(sent.Confirmations!.IsCapped ? " or more" : "")}" : "sent; not confirmed yet",
                 };
             }

@@ -56,18 +56,18 @@ internal sealed class MeshFeed : IDisposable
 
     public IPeerPigeonMesh Mesh { get; }
 
-    public Bounded<LogEntry> Log { get; } = new(MaxLog);
+    public RingBuffer<LogEntry> Log { get; } = new(MaxLog);
 
-    public Bounded<NetworkChange> Changes { get; } = new(MaxChanges);
+    public RingBuffer<NetworkChange> Changes { get; } = new(MaxChanges);
 
-    public Bounded<Departure> Departures { get; } = new(MaxDepartures);
+    public RingBuffer<Departure> Departures { get; } = new(MaxDepartures);
 
-    public Bounded<Sample> Samples { get; } = new(MaxSamples);
+    public RingBuffer<Sample> Samples { get; } = new(MaxSamples);
 
     /// <summary>The message count of each peer since a page was opened. An increase animates its link.</summary>
     public ConcurrentDictionary<PeerId, int> Flows { get; } = new();
 
-    public Bounded<ChatLine> Chat { get; } = new(MaxChat);
+    public RingBuffer<ChatLine> Chat { get; } = new(MaxChat);
 
     /// <summary>Pages that listen.</summary>
     public int Listeners => _notifier.Listeners;

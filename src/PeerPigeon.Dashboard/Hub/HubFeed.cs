@@ -69,7 +69,7 @@ internal sealed class HubFeed : IDisposable
 
     public DateTimeOffset StartedAt => _hub.StartedAt;
 
-    public Bounded<LogEntry> Events { get; } = new(MaxEvents);
+    public RingBuffer<LogEntry> Events { get; } = new(MaxEvents);
 
     public int Listeners => _notifier.Listeners;
 

@@ -11,7 +11,7 @@ namespace PeerPigeon.Dashboard.Ring;
 /// <param name="Network">Its network.</param>
 /// <param name="IsSelf">Whether it is the peer that the page belongs to.</param>
 /// <param name="IsLegacy">Whether it runs PeerPigeon 1.1.3, as far as can be told.</param>
-/// <param name="Link">Our link with it; null: none.</param>
+/// <param name="Link">This peer's link to it, if any.</param>
 /// <param name="Member">Its membership data; null if unknown.</param>
 /// <param name="X">Its x coordinate, from 0 to <see cref="RingPlan.Size"/>.</param>
 /// <param name="Y">Its y coordinate.</param>
@@ -38,7 +38,7 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
     /// <summary>Width and height of the picture.</summary>
     public const double Size = 640;
 
-    /// <summary>Peers that are drawn at most; those beyond are left out, neighbours last.</summary>
+    /// <summary>The maximum number of peers drawn. Neighbours have priority.</summary>
     public const int MaxPeers = 256;
 
     private const double Radius = 250;
@@ -102,7 +102,7 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
                 id => uint.Parse(id.ToString().AsSpan(0, 8), NumberStyles.HexNumber, CultureInfo.InvariantCulture) / 4_294_967_296.0 * 2 * Math.PI)];
         double[] angles = [.. wanted];
 
-        // Pushes apart to both sides a few times over; what is left at the end is spread evenly from the first one on.
+        // Repeatedly push close neighbours apart, then enforce the minimum gap in one pass.
         for (var round = 0; round < 60; round++)
         {
             for (var i = 1; i < angles.Length; i++)
@@ -130,10 +130,10 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
         foreach (MeshPeer peer in mesh.GetPeers())
         {
             Known before = known.GetValueOrDefault(peer.PeerId, new(peer.NetworkName.Value));
-            bool script = before.Member is null && peer.Agent is null;
-            known[peer.PeerId] = before with { Link = own ? peer : before.Link, IsLegacy = script };
+            bool isLegacy = before.Member is null && peer.Agent is null;
+            known[peer.PeerId] = before with { Link = own ? peer : before.Link, IsLegacy = isLegacy };
             (PeerId, PeerId) ends = mesh.PeerId.CompareTo(peer.PeerId) < 0 ? (mesh.PeerId, peer.PeerId) : (peer.PeerId, mesh.PeerId);
-            links[ends] = (peer.NetworkName.Value, script);
+            links[ends] = (peer.NetworkName.Value, isLegacy);
         }
     }
 

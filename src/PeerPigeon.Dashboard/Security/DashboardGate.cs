@@ -26,7 +26,7 @@ internal sealed class DashboardGate(DashboardOptions options)
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
             body.MaxRequestBodySize = MaxBodyBytes;
 
-        if (!NamesHost(http.Request))
+        if (!HasValidHost(http.Request))
         {
             await GatePages.WriteAsync(
                 http, StatusCodes.Status400BadRequest, "Invalid host",
@@ -43,11 +43,11 @@ internal sealed class DashboardGate(DashboardOptions options)
 
         if (http.Request.Path == "/token")
         {
-            await TakeTokenAsync(http);
+            await LogInAsync(http);
             return;
         }
 
-        if ((options.Token is null ? IsFromHere(http) : HoldsToken(http))
+        if ((options.Token is null ? IsLocal(http) : HasToken(http))
             || http.Request.Path.StartsWithSegments("/_dashboard", StringComparison.Ordinal))
         {
             await next(http);
@@ -76,11 +76,11 @@ internal sealed class DashboardGate(DashboardOptions options)
                 return origin ?? "";
         }
 
-        return Callers.IsOfAnotherSite(request, isPage: true) ? "another site" : null;
+        return Callers.IsCrossSite(request, isPage: true) ? "another site" : null;
     }
 
     // ASP.NET Core parses the header on first access and throws if it is malformed. Blazor builds the page's URL from it.
-    private static bool NamesHost(HttpRequest request)
+    private static bool HasValidHost(HttpRequest request)
     {
         try
         {
@@ -93,16 +93,16 @@ internal sealed class DashboardGate(DashboardOptions options)
     }
 
     // The Host check prevents DNS rebinding: another site's name that resolves to 127.0.0.1 would otherwise look local.
-    private static bool IsFromHere(HttpContext http) => Callers.IsFromHere(http) && Callers.IsLoopback(http.Request.Host.Host);
+    private static bool IsLocal(HttpContext http) => Callers.IsLocal(http) && Callers.IsLoopback(http.Request.Host.Host);
 
-    private bool HoldsToken(HttpContext http) => (http.Request.Cookies[CookieOf(http)] is { } cookie && Same(cookie, _cookieValue))
+    private bool HasToken(HttpContext http) => (http.Request.Cookies[CookieOf(http)] is { } cookie && Same(cookie, _cookieValue))
         || (http.Request.Headers.Authorization.ToString() is var given
             && given.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) && Same(given["Bearer ".Length..].Trim(), options.Token!));
 
     // Browsers store cookies by host and ignore the port, so two peers on one machine need different names.
     private static string CookieOf(HttpContext http) => $"{Cookie}-{http.Connection.LocalPort}";
 
-    private async Task TakeTokenAsync(HttpContext http)
+    private async Task LogInAsync(HttpContext http)
     {
         string given = options.Token is null ? "" : await ReadTokenAsync(http);
         if (options.Token is null || !Same(given, options.Token))

@@ -14,8 +14,8 @@ internal sealed class RemoteClaimActor(PeerId peer, long number, IActorRef proce
     {
         switch (message)
         {
-            case SessionProtocol.Challenge contest:
-                process.Tell(new IdMessages.Challenge(peer, number, contest.Nonce), Context.Parent);
+            case SessionProtocol.Challenge challenge:
+                process.Tell(new IdMessages.Challenge(peer, number, challenge.Nonce), Context.Parent);
                 break;
             case SessionProtocol.Accept:
                 process.Tell(new IdMessages.Yielded(peer, number), Context.Parent);

@@ -4,12 +4,12 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>The certificate of this process, and the authorities that the hub trusts. What the machine trusts does not count.</summary>
+/// <summary>The certificate of this process, and the authorities that the hub trusts. The system's trust store is not used.</summary>
 /// <param name="Own">The certificate with its private key.</param>
 /// <param name="Authorities">One, or several while the authority is being replaced.</param>
 internal sealed record ClusterCertificates(X509Certificate2 Own, X509Certificate2Collection Authorities)
 {
-    /// <summary>Checks the own certificate as the other processes will.</summary>
+    /// <summary>Checks this process's certificate as the other processes will.</summary>
     /// <param name="name">What to call it in the error.</param>
     /// <param name="now">The time.</param>
     /// <exception cref="ConfigurationException">They would refuse it.</exception>

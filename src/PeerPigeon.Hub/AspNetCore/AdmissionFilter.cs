@@ -50,7 +50,7 @@ internal sealed class AdmissionFilter(Func<HubGate> gate, IHubAdmission? admissi
 
     /// <summary>Runs the admission check, and writes the error response if the client is refused.</summary>
     /// <returns>Whether the client is admitted, and its ticket for entering networks.</returns>
-    public async ValueTask<(bool MayEnter, AdmissionTicket? Pass)> AdmitAsync(HttpContext http, ConnectionLease lease)
+    public async ValueTask<(bool IsAdmitted, AdmissionTicket? Ticket)> AdmitAsync(HttpContext http, ConnectionLease lease)
     {
         if (_admissionService.Value is not { } service)
             return (true, null);
@@ -73,7 +73,7 @@ internal sealed class AdmissionFilter(Func<HubGate> gate, IHubAdmission? admissi
         try
         {
             // A CORS preflight request carries no token.
-            if (HttpMethods.IsOptions(http.Request.Method) || (await AdmitAsync(http, lease)).MayEnter)
+            if (HttpMethods.IsOptions(http.Request.Method) || (await AdmitAsync(http, lease)).IsAdmitted)
                 await answer(http);
         }
         finally

@@ -53,8 +53,8 @@ internal sealed class HubEndpoint(Func<HubGate> gate, AdmissionFilter filter, Ti
             return;
         try
         {
-            (bool mayEnter, AdmissionTicket? ticket) = await filter.AdmitAsync(http, lease);
-            if (!mayEnter)
+            (bool isAdmitted, AdmissionTicket? ticket) = await filter.AdmitAsync(http, lease);
+            if (!isAdmitted)
                 return;
             HubUpgrade made = http.Features.GetRequiredFeature<HubUpgrade>();
             await new HubConnection(gate(), made.Socket, lease, ticket, time).RunAsync(http, made.Upgrade);

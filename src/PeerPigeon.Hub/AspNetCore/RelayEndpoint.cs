@@ -17,7 +17,7 @@ internal sealed class RelayEndpoint(Func<HubGate> gate, AdmissionFilter filter)
     {
         if (await filter.TryConnectAsync(http) is not { } connection)
             return;
-        (bool MayEnter, AdmissionTicket? Pass) admission;
+        (bool IsAdmitted, AdmissionTicket? Ticket) admission;
         try
         {
             admission = await filter.AdmitAsync(http, connection);
@@ -27,8 +27,8 @@ internal sealed class RelayEndpoint(Func<HubGate> gate, AdmissionFilter filter)
             connection.Release();
         }
 
-        if (admission.MayEnter)
-            await ServeAsync(http, gate(), connection.Address, admission.Pass);
+        if (admission.IsAdmitted)
+            await ServeAsync(http, gate(), connection.Address, admission.Ticket);
     }
 
     private static async Task ServeAsync(HttpContext http, HubGate hub, string? address, AdmissionTicket? ticket)

@@ -17,7 +17,7 @@ namespace PeerPigeon.Hub;
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
 internal sealed class LegacyHubActor : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1), LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(30);
 
     private readonly Uri _hub;
     private readonly HubGate _gate;
@@ -68,7 +68,7 @@ internal sealed class LegacyHubActor : UntypedActor, IWithTimers
             case Received m: m.Release?.Invoke(); break;
             case Closed m when m.Connection == _connections: Retry(m.Reason); break;
             case Closed: break;
-            case TryAgain: Connect(); break;
+            case Reconnect: Connect(); break;
             case PingAnswered m: m.Client.Session.OnActivity(); break;
             case Ended m: OnEnded(m.Client); break;
             default: Unhandled(message); break;
@@ -80,7 +80,7 @@ internal sealed class LegacyHubActor : UntypedActor, IWithTimers
     {
         if (!_gate.IsInCluster)
         {
-            Timers.StartSingleTimer("again", TryAgain.Instance, ShortestPause);
+            Timers.StartSingleTimer("again", Reconnect.Instance, MinBackoff);
             return;
         }
 
@@ -114,8 +114,8 @@ internal sealed class LegacyHubActor : UntypedActor, IWithTimers
         EndClients("its hub is gone");
         if (_failures++ == 0)
             HubLog.ForeignHubLost(_log, _hub, reason);
-        TimeSpan pause = ShortestPause * Math.Pow(2, Math.Min(_failures, 5)) * (0.5 + _random.NextDouble());
-        Timers.StartSingleTimer("again", TryAgain.Instance, pause < LongestPause ? pause : LongestPause);
+        TimeSpan pause = MinBackoff * Math.Pow(2, Math.Min(_failures, 5)) * (0.5 + _random.NextDouble());
+        Timers.StartSingleTimer("again", Reconnect.Instance, pause < MaxBackoff ? pause : MaxBackoff);
     }
 
     private void OnReceived(Received received)
@@ -203,9 +203,9 @@ internal sealed class LegacyHubActor : UntypedActor, IWithTimers
 
     private sealed record Ended(LegacyHubClient Client);
 
-    private sealed class TryAgain
+    private sealed class Reconnect
     {
-        public static readonly TryAgain Instance = new();
+        public static readonly Reconnect Instance = new();
     }
 
     private sealed class Receiver(IActorRef actor, int connection) : ISignalingReceiver

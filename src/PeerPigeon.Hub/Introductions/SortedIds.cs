@@ -42,7 +42,7 @@ internal sealed class SortedIds
     /// <summary>Visits the ids from the closest to <paramref name="target"/> outwards, until <paramref name="visit"/> returns false.</summary>
     public void Closest(PeerId target, Func<PeerId, bool> visit) => Walk(0, Count, 0, target, visit);
 
-    // In [from, to) all ids share the first `bit` bits. The half that has the target's next bit is closer, whole.
+    // In [from, to) all ids share the first `bit` bits. Every id in the half with the target's next bit is closer.
     private bool Walk(int from, int to, int bit, PeerId target, Func<PeerId, bool> visit)
     {
         while (to - from > 1 && bit < PeerId.ByteLength * 8)

@@ -106,7 +106,7 @@ internal sealed class RelayServer : IDisposable
             Counters.Traversal.AddRelayBytes(frame.Length);
     }
 
-    /// <summary>Closes every connection, and those that still come.</summary>
+    /// <summary>Closes every connection, including any that open later.</summary>
     public void Dispose()
     {
         lock (_gate)

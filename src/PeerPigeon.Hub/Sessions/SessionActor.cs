@@ -63,7 +63,7 @@ internal sealed class SessionActor : UntypedActor
             case SessionProtocol.EntryRefused refused: OnEntryRefused(refused); break;
             case SessionProtocol.AdmissionResult result: OnAdmissionResult(result); break;
             case SessionProtocol.Accept: OnAccepted(); break;
-            case SessionProtocol.Challenge contest: OnChallenge(contest.Nonce); break;
+            case SessionProtocol.Challenge challenge: OnChallenge(challenge.Nonce); break;
             case SessionProtocol.KeepAlive: OnKeepAlive(); break;
             case SessionProtocol.Resume: OnResume(); break;
             case SessionProtocol.End end: End(end.Code, end.Reason); break;
@@ -152,7 +152,7 @@ internal sealed class SessionActor : UntypedActor
     {
         switch (rejection.Reason)
         {
-            // As 1.1.3: no reply to what is not a JSON object.
+            // Like 1.1.3, do not reply to a message that is not a JSON object.
             case RejectReason.NotUtf8 or RejectReason.NotJson or RejectReason.NotAnObject:
                 Refuse(Refusal.Malformed, error: null);
                 break;

@@ -62,7 +62,7 @@ public sealed record HubSettings
     /// <summary>Null: the hub does not relay.</summary>
     internal RelaySettings? Relay { get; init; }
 
-    /// <summary>Null: the hub names no other STUN or TURN servers.</summary>
+    /// <summary>Null if the hub advertises no other STUN or TURN servers.</summary>
     internal IceServerSettings? IceServers { get; init; }
 
     /// <summary>The hub's version in <c>connected</c>.</summary>

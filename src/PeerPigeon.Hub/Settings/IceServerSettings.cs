@@ -9,7 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary><c>peerpigeon.hub.ice-servers</c> and <c>turn</c>: the other servers that the hub names to its clients.</summary>
+/// <summary><c>peerpigeon.hub.ice-servers</c> and <c>turn</c>: the other servers that the hub advertises to its clients.</summary>
 internal sealed class IceServerSettings
 {
     private readonly ImmutableArray<(RtcIceServer Server, bool UsesSecret)> _servers;

@@ -159,13 +159,13 @@ public sealed class EventStreamTests : IAsyncLifetime
         FakeMesh mesh = new();
         using MeshEventLines events = new(mesh, _time);
         using EventHistory history = new(events, static () => [], _time);
-        List<string> heard = [];
-        history.Subscribe(null, line => heard.Add(line.Line));
+        List<string> received = [];
+        history.Subscribe(null, line => received.Add(line.Line));
 
         events.Emit("reply", ("id", 1), ("ok", true));
         events.Emit("error", ("code", "x"), ("message", "y"));
 
-        Assert.Contains("\"event\":\"error\"", Assert.Single(heard), StringComparison.Ordinal);
+        Assert.Contains("\"event\":\"error\"", Assert.Single(received), StringComparison.Ordinal);
     }
 
     private async Task<Reader> ReadAsync(string? last = null, string address = "/api/events")

@@ -52,7 +52,7 @@ public sealed class MemberApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stranger_in_a_fallback_is_not_found_by_name()
+    public async Task Member_of_global_is_not_found_by_name_in_fallback()
     {
         _api.Mesh.Members = new(NetworkName.Global, [Edge with { NetworkName = NetworkName.Global }], 2);
 

@@ -53,11 +53,11 @@ internal sealed class TwoPeers : IAsyncDisposable
     /// <summary>A broadcast and a direct message from the first peer to the second.</summary>
     public async Task TalkAsync()
     {
-        var heard = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Second.MessageReceived += (_, message) => _ = message.Direct || heard.TrySetResult();
+        var received = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Second.MessageReceived += (_, message) => _ = message.Direct || received.TrySetResult();
         await First.SendMessageAsync("hello");
         Assert.True((await First.SendDirectMessageAsync(Second.PeerId, new JValue("psst"))).Acknowledged);
-        await heard.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        await received.Task.WaitAsync(TimeSpan.FromSeconds(60));
     }
 
     public async ValueTask DisposeAsync() => await Host.DisposeAsync();

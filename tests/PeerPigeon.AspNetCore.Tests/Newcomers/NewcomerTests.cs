@@ -69,13 +69,13 @@ public sealed class NewcomerTests
         Assert.Equal(HttpStatusCode.SwitchingProtocols, await TryConnectAsync(socket, member));
 
         await AnnounceAsync(socket, "other");
-        string heard = await ReadToEndAsync(socket);
+        string received = await ReadToEndAsync(socket);
 
         Assert.Equal(
             (WebSocketCloseStatus.PolicyViolation, "this peer is not in that network; ask one of its members"),
             (socket.CloseStatus, socket.CloseStatusDescription));
-        Assert.DoesNotContain("gaming", heard, StringComparison.Ordinal);
-        Assert.DoesNotContain(Mesh(member).PeerId.ToString(), heard, StringComparison.Ordinal);
+        Assert.DoesNotContain("gaming", received, StringComparison.Ordinal);
+        Assert.DoesNotContain(Mesh(member).PeerId.ToString(), received, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,10 +115,10 @@ public sealed class NewcomerTests
             socket.Options.SetRequestHeader("Authorization", $"Bearer {token}");
         if (header is not null)
             socket.Options.SetRequestHeader(header, header == "Origin" ? "http://example.org" : "198.51.100.7");
-        using CancellationTokenSource patience = new(HangGuard);
+        using CancellationTokenSource timeout = new(HangGuard);
         try
         {
-            await socket.ConnectAsync(new($"{member.Url.Replace("http", "ws", StringComparison.Ordinal)}/?peerId={UnknownId}"), patience.Token);
+            await socket.ConnectAsync(new($"{member.Url.Replace("http", "ws", StringComparison.Ordinal)}/?peerId={UnknownId}"), timeout.Token);
         }
         catch (WebSocketException)
         {
@@ -154,13 +154,13 @@ public sealed class NewcomerTests
     // Null: the other side has closed.
     private static async Task<string?> ReadAsync(ClientWebSocket socket)
     {
-        using CancellationTokenSource patience = new(HangGuard);
+        using CancellationTokenSource timeout = new(HangGuard);
         using MemoryStream message = new();
         var buffer = new byte[4_096];
         WebSocketReceiveResult read;
         do
         {
-            read = await socket.ReceiveAsync(buffer, patience.Token);
+            read = await socket.ReceiveAsync(buffer, timeout.Token);
             message.Write(buffer, 0, read.Count);
         }
         while (!read.EndOfMessage);

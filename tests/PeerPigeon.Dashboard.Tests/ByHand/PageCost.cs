@@ -25,30 +25,30 @@ internal sealed class PageCost(Chromium chromium, int rounds)
         await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Neighbourhood = PassiveMesh.Crowd(Crowd));
         JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
-        Counter heard = new(stage.Mesh);
-        await RoundAsync(friend.Mesh, heard);
+        Counter received = new(stage.Mesh);
+        await RoundAsync(friend.Mesh, received);
 
         Console.WriteLine($"{Crowd + 2} peers; {rounds} rounds of {Messages} signed messages as fast as they go; load {await LoadAsync()}");
         Console.WriteLine("| page | processor, without | with | more | time, without | with | more |");
         Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|");
         foreach (string tab in (string[])["network", "mesh", "messages", "data", "log"])
-            await CompareAsync(stage, friend.Mesh, heard, tab);
+            await CompareAsync(stage, friend.Mesh, received, tab);
 
         Console.WriteLine();
-        await AnswersAsync(stage, friend.Mesh, heard);
+        await AnswersAsync(stage, friend.Mesh, received);
         Console.WriteLine($"load at the end {await LoadAsync()}");
     }
 
-    private async Task CompareAsync(DashboardRig stage, IPeerPigeonMesh friend, Counter heard, string tab)
+    private async Task CompareAsync(DashboardRig stage, IPeerPigeonMesh friend, Counter received, string tab)
     {
         List<(double Without, double With)> processor = [], time = [];
         for (var round = 0; round < rounds; round++)
         {
-            (double Processor, double Time) without = await RoundAsync(friend, heard);
+            (double Processor, double Time) without = await RoundAsync(friend, received);
             await using (BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/{tab}")).AliveAsync())
             {
                 await Task.Delay(Settle);
-                (double Processor, double Time) with = await RoundAsync(friend, heard);
+                (double Processor, double Time) with = await RoundAsync(friend, received);
                 processor.Add((without.Processor, with.Processor));
                 time.Add((without.Time, with.Time));
                 await look.Page.CloseAsync(new() { RunBeforeUnload = true });
@@ -64,9 +64,9 @@ internal sealed class PageCost(Chromium chromium, int rounds)
         CultureInfo.InvariantCulture,
         $"{Median(pairs.Select(pair => pair.Without)):0} µs | {Median(pairs.Select(pair => pair.With)):0} µs | {(Median(pairs.Select(pair => pair.With / pair.Without)) - 1) * 100:0.0} %");
 
-    private static async Task<(double Processor, double Time)> RoundAsync(IPeerPigeonMesh friend, Counter heard)
+    private static async Task<(double Processor, double Time)> RoundAsync(IPeerPigeonMesh friend, Counter received)
     {
-        long until = heard.Count + Messages;
+        long until = received.Count + Messages;
         TimeSpan processor = Environment.CpuUsage.TotalTime;
         long start = Stopwatch.GetTimestamp();
         await Task.WhenAll(Enumerable.Range(0, UnderWay).Select(async lane =>
@@ -74,18 +74,18 @@ internal sealed class PageCost(Chromium chromium, int rounds)
             for (int i = lane; i < Messages; i += UnderWay)
                 await friend.SendMessageAsync($"message {i} of many");
         }));
-        await Until.HoldsAsync(() => heard.Count >= until, $"{Messages} messages");
+        await Until.HoldsAsync(() => received.Count >= until, $"{Messages} messages");
         TimeSpan took = Stopwatch.GetElapsedTime(start);
         return ((Environment.CpuUsage.TotalTime - processor).TotalMicroseconds / Messages, took.TotalMicroseconds / Messages);
     }
 
-    private async Task AnswersAsync(DashboardRig stage, IPeerPigeonMesh friend, Counter heard)
+    private async Task AnswersAsync(DashboardRig stage, IPeerPigeonMesh friend, Counter received)
     {
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/network")).AliveAsync();
         using CancellationTokenSource over = new();
         Task events = SendAsync(friend, over.Token);
         await Task.Delay(Settle);
-        long before = heard.Count, start = Stopwatch.GetTimestamp();
+        long before = received.Count, start = Stopwatch.GetTimestamp();
         Dictionary<string, List<double>> answers = [];
         for (var round = 0; round < rounds; round++)
         {
@@ -98,7 +98,7 @@ internal sealed class PageCost(Chromium chromium, int rounds)
             }
         }
 
-        double rate = (heard.Count - before) / Stopwatch.GetElapsedTime(start).TotalSeconds;
+        double rate = (received.Count - before) / Stopwatch.GetElapsedTime(start).TotalSeconds;
         await over.CancelAsync();
         await events;
         Console.WriteLine(

@@ -38,10 +38,10 @@ public sealed class FeedTests
     [Fact]
     public void Ring_buffer_evicts_the_oldest_items()
     {
-        Bounded<int> list = new(3);
+        RingBuffer<int> list = new(3);
         for (var i = 0; i < 10; i++)
             list.Add(i);
         Assert.True(list.Snapshot() is [7, 8, 9]);
-        Assert.Equal(7, list.Forgotten);
+        Assert.Equal(7, list.Evicted);
     }
 }

@@ -101,8 +101,8 @@ internal sealed class DashboardRig : IAsyncDisposable
     {
         foreach (JoinedPeer friend in _friends)
             await friend.DisposeAsync();
-        using (CancellationTokenSource patience = new(TimeSpan.FromSeconds(3)))
-            await _service.StopAsync(patience.Token);
+        using (CancellationTokenSource timeout = new(TimeSpan.FromSeconds(3)))
+            await _service.StopAsync(timeout.Token);
         await _service.DisposeAsync();
         if (_hub is not null)
             await _hub.StopAsync();

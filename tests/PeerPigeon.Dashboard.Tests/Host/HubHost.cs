@@ -42,8 +42,8 @@ internal sealed class HubHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _http.Dispose();
-        using (CancellationTokenSource patience = new(TimeSpan.FromSeconds(3)))
-            await _service.StopAsync(patience.Token);
+        using (CancellationTokenSource timeout = new(TimeSpan.FromSeconds(3)))
+            await _service.StopAsync(timeout.Token);
         await _service.DisposeAsync();
     }
 }

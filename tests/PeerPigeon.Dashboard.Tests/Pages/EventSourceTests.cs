@@ -27,8 +27,8 @@ public sealed class EventSourceTests(Chromium chromium)
         await using ErrorPage proxy = await ErrorPage.StartAsync(502);
         await using CuttableProxy wire = CuttableProxy.To(node.Url);
         await using BrowserPage look = await chromium.OpenAsync($"{wire.Url}/health/live");
-        await look.Page.EvaluateAsync($"() => {{ {Scripts()}\nwindow.heard = []; const take = event => window.heard.push(event); {call}; }}");
-        await HeardAsync(1);
+        await look.Page.EvaluateAsync($"() => {{ {Scripts()}\nwindow.received = []; const take = event => window.received.push(event); {call}; }}");
+        await ReceivedAsync(1);
 
         await wire.CutAsync();
         wire.Restore(proxy.Url);
@@ -38,14 +38,14 @@ public sealed class EventSourceTests(Chromium chromium)
 
         await wire.CutAsync();
         wire.Restore(node.Url);
-        await HeardAsync(2);
+        await ReceivedAsync(2);
         mesh.SetAllowGlobalFallback(true);
-        await HeardAsync(3);
+        await ReceivedAsync(3);
         Assert.Equal(
             ["status true", "status false", "status true"],
-            await look.Page.EvaluateAsync<string[]>("() => window.heard.map(event => `${event.event} ${event.status?.allowGlobalFallback}`)"));
+            await look.Page.EvaluateAsync<string[]>("() => window.received.map(event => `${event.event} ${event.status?.allowGlobalFallback}`)"));
 
-        Task HeardAsync(int events) => look.Page.WaitForFunctionAsync("events => window.heard.length >= events", events);
+        Task ReceivedAsync(int events) => look.Page.WaitForFunctionAsync("events => window.received.length >= events", events);
     }
 
     private static string Scripts() => string.Join('\n', Regex.Matches(

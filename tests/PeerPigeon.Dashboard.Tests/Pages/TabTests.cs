@@ -63,8 +63,8 @@ public sealed class TabTests(Chromium chromium)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         JoinedPeer friend = await stage.JoinAsync("gaming");
-        TaskCompletionSource<string> heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        friend.Mesh.MessageReceived += (_, message) => heard.TrySetResult((string)message.Content!);
+        TaskCompletionSource<string> received = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        friend.Mesh.MessageReceived += (_, message) => received.TrySetResult((string)message.Content!);
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages", width)).AliveAsync();
         ILocator chat = look.Page.GetByRole(AriaRole.Log);
@@ -72,7 +72,7 @@ public sealed class TabTests(Chromium chromium)
 
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("hello <b>you</b>");
         await look.Page.Keyboard.PressAsync("Enter");
-        Assert.Equal("hello <b>you</b>", await heard.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal("hello <b>you</b>", await received.Task.WaitAsync(TimeSpan.FromSeconds(30)));
         await BrowserPage.ContainsTextAsync(chat, "confirmed by 1");
 
         await friend.Mesh.SendMessageAsync("hello back");
@@ -100,8 +100,8 @@ public sealed class TabTests(Chromium chromium)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         JoinedPeer leaving = await stage.JoinAsync("gaming"), staying = await stage.JoinAsync("gaming");
-        TaskCompletionSource<string> heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        staying.Mesh.MessageReceived += (_, message) => heard.TrySetResult((string)message.Content!);
+        TaskCompletionSource<string> received = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        staying.Mesh.MessageReceived += (_, message) => received.TrySetResult((string)message.Content!);
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 2, "members");
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
         ILocator to = look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true });
@@ -118,7 +118,7 @@ public sealed class TabTests(Chromium chromium)
         await to.SelectOptionAsync("");
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("for all");
         await look.UseAsync(look.Button("Send"));
-        Assert.Equal("for all", await heard.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal("for all", await received.Task.WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
     [BrowserFact]

@@ -17,8 +17,8 @@ public sealed class TypedTests(Chromium chromium)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         JoinedPeer friend = await stage.JoinAsync("gaming");
-        TaskCompletionSource<string> heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        friend.Mesh.MessageReceived += (_, message) => heard.TrySetResult((string)message.Content!);
+        TaskCompletionSource<string> received = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        friend.Mesh.MessageReceived += (_, message) => received.TrySetResult((string)message.Content!);
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages", 390)).AliveAsync();
         ILocator field = look.Page.GetByLabel("Message", new() { Exact = true }), alert = look.Page.GetByRole(AriaRole.Alert);
@@ -26,7 +26,7 @@ public sealed class TypedTests(Chromium chromium)
         string pasted = string.Join('\n', Enumerable.Range(0, 6_000).Select(line => $"  {line} größer"));
         await PasteAsync(look, field, pasted);
         await field.PressAsync("Enter");
-        Assert.Equal(pasted, await heard.Task.WaitAsync(WaitTimeout));
+        Assert.Equal(pasted, await received.Task.WaitAsync(WaitTimeout));
         await Assertions.Expect(field).ToHaveValueAsync("");
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "characters in total");
 

@@ -60,9 +60,9 @@ public sealed class DiscoveryTests
         HubServer[] hubs = await Task.WhenAll(Processes.Select(address => HubServer.StartAsync(Options(address, port, discovery(), service))));
         try
         {
-            using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
+            using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(60));
             while (!hubs.All(static hub => hub.Gate.IsInCluster))
-                await Task.Delay(50, patience.Token);
+                await Task.Delay(50, timeout.Token);
             Client[] clients = await Task.WhenAll(hubs.Select((hub, i) => new Client(hub.Gate, VirtualClient.Name(i + 1)).JoinAsync("gaming")));
             foreach (Client client in clients)
             {

@@ -45,10 +45,10 @@ public sealed class CustomAdmissionTests : IAsyncLifetime
         await guest.ConnectAsync(new($"{Url.Replace("http", "ws", StringComparison.Ordinal)}/?access_token=a-guest&peerId={HubClient.Name(1)}"), default);
         await SendTextAsync(guest, $$"""{"type":"announce","data":{"peerId":"{{HubClient.Name(1)}}"},"networkName":"den"}""");
         await SendTextAsync(guest, """{"type":"ping"}""");
-        string heard = "";
-        while (!heard.Contains("\"pong\"", StringComparison.Ordinal))
-            heard = await HearAsync(guest);
-        Assert.Contains("\"networkName\":\"den\"", heard, StringComparison.Ordinal);
+        string received = "";
+        while (!received.Contains("\"pong\"", StringComparison.Ordinal))
+            received = await HearAsync(guest);
+        Assert.Contains("\"networkName\":\"den\"", received, StringComparison.Ordinal);
         Assert.DoesNotContain(_log.All, line => line.Contains("a-guest", StringComparison.Ordinal));
     }
 

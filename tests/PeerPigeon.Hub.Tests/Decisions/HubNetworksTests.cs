@@ -7,15 +7,15 @@ public sealed class HubNetworksTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
 
-    private readonly List<string> _told = [];
+    private readonly List<string> _notified = [];
     private readonly HubSession _session = new(NoSocket.Instance, unhandledLimit: 1) { Peer = PeerId.Parse(HubClient.Name(1)) };
     private readonly HubNetworks _networks;
 
     public HubNetworksTests()
     {
-        _session.Attach(new Recorder("session", _told));
+        _session.Attach(new Recorder("session", _notified));
         HubSettings settings = HubSettings.Default with { Limits = HubSettings.Default.Limits with { Networks = 1 } };
-        _networks = new HubNetworks(settings, new HubCounters(), new Recorder("counts", _told), name => new Recorder(name.Value, _told));
+        _networks = new HubNetworks(settings, new HubCounters(), new Recorder("counts", _notified), name => new Recorder(name.Value, _notified));
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class HubNetworksTests
         _networks.Leave(_session.Peer, goodbye: null, Now);
         Assert.True(Enter("den"));
         Assert.Equal(
-            ["counts: Placed", "den: Join", "counts: Gone", "den: Leave", "den: PoisonPill", "counts: Placed", "den: Join"], _told);
+            ["counts: Placed", "den: Join", "counts: Gone", "den: Leave", "den: PoisonPill", "counts: Placed", "den: Join"], _notified);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class HubNetworksTests
     {
         Enter("den");
         Assert.False(Enter("den"));
-        Assert.Equal(["counts: Placed", "den: Join", "counts: Placed", "den: Join"], _told);
+        Assert.Equal(["counts: Placed", "den: Join", "counts: Placed", "den: Join"], _notified);
         Assert.Equal(1, Assert.Single(_networks.Listed).Active);
     }
 
@@ -43,7 +43,7 @@ public sealed class HubNetworksTests
     {
         Enter("den");
         Assert.False(Enter("attic"));
-        Assert.Equal("session: EntryRefused", _told[^1]);
+        Assert.Equal("session: EntryRefused", _notified[^1]);
         Assert.Equal("den", _networks.VisibleOf(_session.Peer)?.Value);
     }
 

@@ -26,7 +26,7 @@ public sealed class OddFrameTests
             $"introductions.top-up = 0, limits {{ messages-per-second = 1000000, message-burst = 1000000, {limits} }}", (ulong)seed);
         VirtualClient friend = hub.Join(HubClient.Name(2), "den");
         VirtualClient[] strangers = [hub.Join(HubClient.Name(3), "garden"), hub.Join(HubClient.Name(4), "garden")];
-        int[] heard = [.. strangers.Select(stranger => stranger.Frames.Count)];
+        int[] received = [.. strangers.Select(stranger => stranger.Frames.Count)];
         OddFrames odd = new(new Random(seed), HubClient.Name(0xabc), friend.Id, hub.Gate.Settings.Limits);
         VirtualClient client = hub.Join(HubClient.Name(0xabc), "den");
         for (var i = 0; i < frames; i++)
@@ -48,7 +48,7 @@ public sealed class OddFrameTests
         }
 
         Assert.True(hub.Gate.Counters.Relayed > frames / 20, $"only {hub.Gate.Counters.Relayed} of {frames} frames reached anybody");
-        Assert.Equal(heard, strangers.Select(stranger => stranger.Frames.Count));
+        Assert.Equal(received, strangers.Select(stranger => stranger.Frames.Count));
         strangers[0].Offer(strangers[1], "garden");
         Assert.Single(strangers[1].Of("offer"));
         Assert.InRange(hub.Snapshot.Networks, 2, hub.Gate.Settings.Limits.Networks);

@@ -105,9 +105,9 @@ public sealed class SignalingTests : IAsyncLifetime
         }
 
         await a.ExpectAsync("peer-discovered");
-        JObject heard = await a.ExpectAnyAsync();
-        Assert.Equal(("goodbye", B, "gaming"), ((string?)heard["type"], (string?)heard["fromPeerId"], (string?)heard["networkName"]));
-        Assert.Equal("peer_disconnect", (string?)heard["data"]!["reason"]);
+        JObject received = await a.ExpectAnyAsync();
+        Assert.Equal(("goodbye", B, "gaming"), ((string?)received["type"], (string?)received["fromPeerId"], (string?)received["networkName"]));
+        Assert.Equal("peer_disconnect", (string?)received["data"]!["reason"]);
         JObject gone = await a.ExpectAnyAsync();
         Assert.Equal(("peer-disconnected", B, "gaming"), ((string?)gone["type"], (string?)gone["data"]!["peerId"], (string?)gone["networkName"]));
         Assert.Equal("peer-discovered", (string?)Assert.Single(await b.DrainAsync())["type"]);

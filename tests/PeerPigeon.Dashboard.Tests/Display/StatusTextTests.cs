@@ -1,12 +1,12 @@
 using PeerPigeon.Actors;
 using PeerPigeon.Core;
-using PeerPigeon.Dashboard.Words;
+using PeerPigeon.Dashboard.Display;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Dashboard.Tests.Words;
+namespace PeerPigeon.Dashboard.Tests.Display;
 
 /// <summary>The display text for a peer's status.</summary>
-public sealed class StatusWordsTests
+public sealed class StatusTextTests
 {
     private static readonly DateTimeOffset Now = new(2026, 3, 1, 12, 3, 30, TimeSpan.Zero);
 
@@ -35,7 +35,7 @@ public sealed class StatusWordsTests
                 phase, 0, Now.AddSeconds(-20).ToUnixTimeMilliseconds(),
                 next is { } seconds ? Now.AddSeconds(seconds).ToUnixTimeMilliseconds() : null),
         };
-        Assert.Equal(sentence, StatusWords.Of(status, Now, TimeZoneInfo.Utc));
+        Assert.Equal(sentence, StatusText.Of(status, Now, TimeZoneInfo.Utc));
     }
 
     [Theory]
@@ -51,15 +51,15 @@ public sealed class StatusWordsTests
             IsActive = true,
             Fallback = new(phase, 0, null, null) { UnreachableHomePeers = 2 },
         };
-        Assert.Equal(sentence, StatusWords.Of(status, Now, TimeZoneInfo.Utc));
+        Assert.Equal(sentence, StatusText.Of(status, Now, TimeZoneInfo.Utc));
     }
 
     [Theory, InlineData(null, "–"), InlineData(0.26, "0.3 ms"), InlineData(81.6, "82 ms")]
-    public void A_round_trip_is_rounded(double? milliseconds, string text) => Assert.Equal(text, StatusWords.RoundTrip(milliseconds));
+    public void A_round_trip_is_rounded(double? milliseconds, string text) => Assert.Equal(text, StatusText.RoundTrip(milliseconds));
 
     [Theory, InlineData(-1, "12:02:30"), InlineData(-24 * 60, "2026-02-28 12:03"), InlineData(12 * 60, "2026-03-02 00:03")]
     public void A_moment_of_another_day_has_its_date(int minutes, string words) =>
-        Assert.Equal(words, StatusWords.Moment(Now.AddMinutes(minutes), Now, TimeZoneInfo.Utc));
+        Assert.Equal(words, StatusText.Moment(Now.AddMinutes(minutes), Now, TimeZoneInfo.Utc));
 
     [Theory]
     [InlineData("gaming", true, "When gaming has no other peers, this peer falls back to global and returns automatically.")]
@@ -67,7 +67,7 @@ public sealed class StatusWordsTests
     [InlineData("global", true, "The home network is global, so fallback does not apply.")]
     public void Fallback_is_promised_only_where_it_can_happen(string home, bool allowed, string sentence) => Assert.Equal(
         sentence,
-        StatusWords.Promise(new()
+        StatusText.FallbackHint(new()
         {
             PeerId = PeerId.Parse(new string('a', PeerId.TextLength)), OriginalNetworkName = NetworkName.Parse(home), AllowGlobalFallback = allowed
         }));

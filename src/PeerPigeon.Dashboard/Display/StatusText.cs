@@ -3,10 +3,10 @@ using PeerPigeon.Actors;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Dashboard.Words;
+namespace PeerPigeon.Dashboard.Display;
 
 /// <summary>Formats a peer's status, times and sizes for display.</summary>
-internal static class StatusWords
+internal static class StatusText
 {
     /// <summary>One or two sentences: where the peer is, since when, why, and what comes next.</summary>
     /// <param name="status">The state.</param>
@@ -47,8 +47,8 @@ internal static class StatusWords
     /// <summary>A network's name with invisible characters escaped, so that different names never look alike.</summary>
     public static string Name(string network) => NetworkName.TryParse(network, out NetworkName name, out _) ? NameSpelling.Visible(name) : network;
 
-    /// <summary>What the choice about the global fallback means for this peer.</summary>
-    public static string Promise(MeshStatus status) => status.OriginalNetworkName.Value is var home && status.OriginalNetworkName.IsGlobal
+    /// <summary>Describes the effect of the fallback setting.</summary>
+    public static string FallbackHint(MeshStatus status) => status.OriginalNetworkName.Value is var home && status.OriginalNetworkName.IsGlobal
         ? "The home network is global, so fallback does not apply."
         : status.AllowGlobalFallback ? $"When {home} has no other peers, this peer falls back to global and returns automatically."
         : $"Off: when {home} has no other peers, this peer waits there.";

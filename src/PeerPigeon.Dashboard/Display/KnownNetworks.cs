@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Feed;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Dashboard.Words;
+namespace PeerPigeon.Dashboard.Display;
 
 /// <summary>
 /// The networks that the Network tab has buttons for: the quick networks, then those that this peer was in, the latest first, then those that the
@@ -11,7 +11,7 @@ namespace PeerPigeon.Dashboard.Words;
 internal static class KnownNetworks
 {
     /// <summary>Networks offered at most beside the quick networks; any other name can be typed.</summary>
-    public const int Most = 8;
+    public const int MaxSuggested = 8;
 
     public static IReadOnlyList<string> Of(DashboardOptions options, MeshFeed feed, IEnumerable<NetworkListing> listed) => Of(
         options.QuickNetworks ?? DashboardOptions.DefaultQuickNetworks, feed.Mesh.OriginalNetworkName,
@@ -29,7 +29,7 @@ internal static class KnownNetworks
                 joinable.OrderByDescending(network => network.Peers + network.Active).ThenBy(network => network.Name).Select(network => network.Name))
             .Select(network => network.Value)
             .Except(quick, StringComparer.Ordinal)
-            .Take(Most);
+            .Take(MaxSuggested);
         return [.. quick.Union(others, StringComparer.Ordinal).Where(name => !home.IsPrivate || name != NetworkName.Global.Value)];
     }
 }

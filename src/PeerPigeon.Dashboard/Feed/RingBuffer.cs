@@ -3,16 +3,16 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Dashboard.Feed;
 
 /// <summary>A thread-safe ring buffer that keeps the most recent items.</summary>
-internal sealed class Bounded<T>(int most)
+internal sealed class RingBuffer<T>(int capacity)
 {
     private readonly Lock _gate = new();
-    private readonly T[] _items = new T[most];
+    private readonly T[] _items = new T[capacity];
     private int _first;
     private int _count;
-    private long _forgotten;
+    private long _evicted;
 
     /// <summary>The number of items evicted to make room for later ones.</summary>
-    public long Forgotten => Interlocked.Read(ref _forgotten);
+    public long Evicted => Interlocked.Read(ref _evicted);
 
     /// <summary>The number of items ever added, except those removed by <see cref="Clear"/>.</summary>
     public long Added
@@ -20,7 +20,7 @@ internal sealed class Bounded<T>(int most)
         get
         {
             lock (_gate)
-                return _forgotten + _count;
+                return _evicted + _count;
         }
     }
 
@@ -28,15 +28,15 @@ internal sealed class Bounded<T>(int most)
     {
         lock (_gate)
         {
-            _items[Place(_count)] = item;
-            if (_count < most)
+            _items[SlotOf(_count)] = item;
+            if (_count < capacity)
             {
                 _count++;
                 return;
             }
 
-            _first = Place(1);
-            _forgotten++;
+            _first = SlotOf(1);
+            _evicted++;
         }
     }
 
@@ -47,9 +47,9 @@ internal sealed class Bounded<T>(int most)
         {
             for (int i = _count - 1; i >= 0; i--)
             {
-                if (!matches(_items[Place(i)]))
+                if (!matches(_items[SlotOf(i)]))
                     continue;
-                _items[Place(i)] = item;
+                _items[SlotOf(i)] = item;
                 return;
             }
 
@@ -73,10 +73,10 @@ internal sealed class Bounded<T>(int most)
         {
             ImmutableArray<T>.Builder all = ImmutableArray.CreateBuilder<T>(_count);
             for (var i = 0; i < _count; i++)
-                all.Add(_items[Place(i)]);
+                all.Add(_items[SlotOf(i)]);
             return all.MoveToImmutable();
         }
     }
 
-    private int Place(int index) => (_first + index) % most;
+    private int SlotOf(int index) => (_first + index) % capacity;
 }

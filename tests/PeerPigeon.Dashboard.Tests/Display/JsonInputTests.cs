@@ -1,8 +1,8 @@
-using PeerPigeon.Dashboard.Words;
+using PeerPigeon.Dashboard.Display;
 
-namespace PeerPigeon.Dashboard.Tests.Words;
+namespace PeerPigeon.Dashboard.Tests.Display;
 
-public sealed class JsonLooksTests
+public sealed class JsonInputTests
 {
     [Theory]
     [InlineData("{\"a\": 1}", false)]
@@ -18,5 +18,5 @@ public sealed class JsonLooksTests
     [InlineData("a: 1}", true)]
     [InlineData("{\"a\": 1,}", true)]
     public void Malformed_JSON_is_distinguished_from_plain_text(string typed, bool isBroken) =>
-        Assert.Equal(isBroken, JsonLooks.Fault(typed) is not null);
+        Assert.Equal(isBroken, JsonInput.Fault(typed) is not null);
 }

@@ -2,13 +2,13 @@ using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
+using PeerPigeon.Dashboard.Display;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Dashboard.Words;
 using PeerPigeon.Hub;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Dashboard.Tests.Words;
+namespace PeerPigeon.Dashboard.Tests.Display;
 
 /// <summary>The networks that the Network tab offers.</summary>
 public sealed class KnownNetworksTests
@@ -26,7 +26,7 @@ public sealed class KnownNetworksTests
                 [new PreferredNetwork(Name("remembered"), default), new PreferredNetwork(Name("last"), default)],
                 [new(Name("before"), 1, 1, 0), new(Name("full"), 5, 5, 0), new(Name("small"), 1, 1, 0)]));
         Assert.Equal(
-            1 + KnownNetworks.Most,
+            1 + KnownNetworks.MaxSuggested,
             KnownNetworks.Of(["n0"], Name("home"), [], [], Enumerable.Range(0, 20).Select(n => new NetworkListing(Name($"n{n}"), 1, 1, 0))).Count);
     }
 

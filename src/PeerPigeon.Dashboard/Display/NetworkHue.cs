@@ -1,4 +1,4 @@
-namespace PeerPigeon.Dashboard.Words;
+namespace PeerPigeon.Dashboard.Display;
 
 /// <summary>Maps a network name to a stable colour. The name is always shown too, so colour is never the only cue.</summary>
 internal static class NetworkHue

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Dashboard.Documents;
 
 /// <summary>Formats document names, spaces and values for display.</summary>
-internal static class DocumentWords
+internal static class DocumentText
 {
     /// <summary>The name of a space.</summary>
     public static string Of(DocumentSpace space) => space.ToString().ToLowerInvariant();

@@ -1,9 +1,9 @@
 using PeerPigeon.AspNetCore;
 
-namespace PeerPigeon.Dashboard.Words;
+namespace PeerPigeon.Dashboard.Display;
 
 /// <summary>Distinguishes plain text from malformed JSON, so that input with a missing bracket is not silently stored as a string.</summary>
-internal static class JsonLooks
+internal static class JsonInput
 {
     /// <summary>The parse error of text whose first or last character suggests JSON; null for valid JSON and for plain text.</summary>
     public static string? Fault(string text)
