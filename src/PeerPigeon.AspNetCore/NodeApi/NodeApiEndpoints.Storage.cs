@@ -7,6 +7,9 @@ namespace PeerPigeon.AspNetCore;
 // Documents: the name is the rest of the path, the value the body, the version the ETag, other options the query.
 internal sealed partial class NodeApiEndpoints
 {
+    // Changes queued for one watcher. Beyond that its subscription keeps only the latest change of each document.
+    private const int MaxQueuedChanges = 16;
+
     // Any value but "false" counts as a stream here. An invalid value is refused later.
     private static bool IsWatch(HttpRequest request) => request.Query.ContainsKey("watch") && request.Query["watch"] != "false";
 
@@ -14,10 +17,16 @@ internal sealed partial class NodeApiEndpoints
     {
         CommandFields fields = QueryOf(http, skipsEmpty: true);
         if (fields.OptionalFlag("watch"))
-            await _documents.ServeAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
+            await WatchDocumentsAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
         else
-            await Answer(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
+            await OkAsync(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
     }
+
+    private Task WatchDocumentsAsync(HttpContext http, string prefix, bool withCurrent) => _streams.ServeAsync(
+        http,
+        stop => withCurrent ? _commands.Storage.WatchAsync(prefix, stop) : _commands.Storage.SubscribeAsync(prefix, stop),
+        change => JsonText.Of(MeshJson.Of(change)),
+        MaxQueuedChanges);
 
     private async Task GetDocumentAsync(HttpContext http)
     {
@@ -33,28 +42,28 @@ internal sealed partial class NodeApiEndpoints
             http.Response.StatusCode = StatusCodes.Status304NotModified;
         }
         else
-            await AnswerAsync(http, document);
+            await WriteDocumentAsync(http, document);
     }
 
     private Task PutDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         StoreOptions options = DocumentFields.StoreOptions(QueryOf(http)) with { IfVersion = version };
         JToken value = await RequestGuard.ReadValueAsync(http);
-        await AnswerAsync(http, await WithCopiesAsync(http, () => _commands.Storage.StoreAsync(name, value, options, http.RequestAborted)));
+        await WriteDocumentAsync(http, await WithCopiesAsync(http, () => _commands.Storage.StoreAsync(name, value, options, http.RequestAborted)));
     });
 
     private Task DeleteDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         DocumentOptions options = DocumentFields.Options(QueryOf(http)) with { IfVersion = version };
         bool isDeleted = await WithCopiesAsync(http, () => _commands.Storage.DeleteAsync(name, options, http.RequestAborted));
-        await Answer(http, new JObject { ["deleted"] = isDeleted });
+        await OkAsync(http, new JObject { ["deleted"] = isDeleted });
     });
 
     private async Task ChangeReadersAsync(HttpContext http)
     {
         string name = NameOf(http);
         CommandFields fields = QueryOf(http);
-        await AnswerAsync(http, await WithCopiesAsync(http, () => (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
+        await WriteDocumentAsync(http, await WithCopiesAsync(http, () => (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
         {
             ({ } reader, null) => _commands.Storage.GrantAsync(name, reader, http.RequestAborted),
             (null, { } reader) => _commands.Storage.RevokeAsync(name, reader, http.RequestAborted),
@@ -71,9 +80,9 @@ internal sealed partial class NodeApiEndpoints
         {
             await writeAsync(name, headers.IsEmpty ? null : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers));
         }
-        catch (MeshException faster) when (faster.Code == MeshErrors.Conflict && !headers.IsEmpty)
+        catch (MeshException conflict) when (conflict.Code == MeshErrors.Conflict && !headers.IsEmpty)
         {
-            await FailPreconditionAsync(http, faster.Message);
+            await FailPreconditionAsync(http, conflict.Message);
         }
     }
 
@@ -108,10 +117,10 @@ internal sealed partial class NodeApiEndpoints
         return written;
     }
 
-    private static Task AnswerAsync(HttpContext http, Document document)
+    private static Task WriteDocumentAsync(HttpContext http, Document document)
     {
         VersionHeaders.Write(http.Response, document.Version);
-        return Answer(http, MeshJson.Of(document));
+        return OkAsync(http, MeshJson.Of(document));
     }
 
     private static string NameOf(HttpContext http) => PathText.After(http, "/api/storage/", "name");

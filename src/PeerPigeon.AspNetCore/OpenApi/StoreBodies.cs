@@ -3,13 +3,13 @@ using System.Text.Json.Nodes;
 
 namespace PeerPigeon.AspNetCore;
 
-// The shapes of answers about maps, sets, counters and the store, for the OpenAPI document.
+// The response schemas of maps, sets, counters and the store, for the OpenAPI document.
 
 [Description("A map, a set or a counter.")]
 internal sealed record CollectionBody(
     [property: Description("Its name.")] string Name,
     [property: Description("An object for a map, an array for a set or a number for a counter; with `field`, its value.")] JsonNode? Value,
-    [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] JsonNode?[]? Conflicts);
+    [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] JsonNode?[]? Conflicts = null);
 
 [Description("The result of a change of a map, a set or a counter.")]
 internal sealed record CollectionChangedBody(
@@ -41,7 +41,7 @@ internal sealed record OwnerBlockedBody([property: Description("Documents that w
 [Description("The result of a re-encryption.")]
 internal sealed record ReencryptedBody(
     [property: Description("Documents and items that were encrypted with the newest key.")] int Rewritten,
-    [property: Description("Those that still need an earlier key.")] StaleEntryBody[] Left);
+    [property: Description("Documents and items that still need an earlier key.")] StaleEntryBody[] Left);
 
 [Description("A document or an item that is encrypted with an earlier network key.")]
 internal sealed record StaleEntryBody(

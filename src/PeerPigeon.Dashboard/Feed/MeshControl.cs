@@ -9,12 +9,11 @@ namespace PeerPigeon.Dashboard.Feed;
 internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDisposable
 {
     /// <summary>How long members have to confirm a broadcast.</summary>
-    public static readonly TimeSpan Confirming = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
     private readonly SemaphoreSlim _changes = new(1, 1);
 
-    /// <summary>Leaves the network, names another one home, and connects again where the mesh was connected.</summary>
+    /// <summary>Leaves the network, changes the home network, and reconnects if the mesh was connected.</summary>
     /// <returns>Null on success, otherwise the error message.</returns>
     public Task<string?> SwitchAsync(string name) => ChangeAsync(async () =>
     {
@@ -25,8 +24,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
             await mesh.DisconnectAsync();
         try
         {
-            mesh.SetNetworkName(name);
-            await UntilAsync(status => status.OriginalNetworkName.Value == wanted.Value);
+            await mesh.SettleAsync(() => mesh.SetNetworkName(name), status => status.OriginalNetworkName.Value == wanted.Value, time);
         }
         finally
         {
@@ -35,18 +33,12 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
         }
     });
 
-    public Task<string?> ConnectAsync(string? hub) => ChangeAsync(() => mesh.ConnectAsync(
-        string.IsNullOrWhiteSpace(hub) ? null
-        : HubUrl.TryParse(hub, out Uri? url, out string? error) ? url
-        : throw new MeshException(MeshErrors.BadCommand, error)));
+    public Task<string?> ConnectAsync() => ChangeAsync(() => mesh.ConnectAsync());
 
     public Task<string?> DisconnectAsync() => ChangeAsync(() => mesh.DisconnectAsync());
 
-    public Task<string?> AllowFallbackAsync(bool allow) => ChangeAsync(() =>
-    {
-        mesh.SetAllowGlobalFallback(allow);
-        return UntilAsync(status => status.AllowGlobalFallback == allow);
-    });
+    public Task<string?> AllowFallbackAsync(bool allow) =>
+        ChangeAsync(() => mesh.SettleAsync(() => mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, time));
 
     /// <summary>Sends a chat message, and updates its delivery state in the feed.</summary>
     /// <param name="feed">The feed that shows the message.</param>
@@ -57,7 +49,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
     {
         ChatLine line = new(feed.NextNumber(), time.GetUtcNow(), mesh.PeerId, to, MeshFeed.Clip(text), mesh.NetworkName)
         {
-            IsOwn = true, Delivery = ChatDelivery.Sending, Note = "on its way"
+            IsOwn = true, Delivery = ChatDelivery.Sending, Note = "sending"
         };
         feed.Put(line);
         MeshException? fault = null;
@@ -69,18 +61,18 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
                 line = line with
                 {
                     Network = sent.NetworkName,
-                    Delivery = sent.Acknowledged ? ChatDelivery.Acknowledged : ChatDelivery.Taken,
-                    Note = sent.Acknowledged ? "acknowledged" : "handed over; this peer cannot acknowledge",
+                    Delivery = sent.Acknowledged ? ChatDelivery.Acknowledged : ChatDelivery.Sent,
+                    Note = sent.Acknowledged ? "acknowledged" : "sent; a legacy peer cannot acknowledge",
                 };
             }
             else
             {
-                SentMessage sent = await mesh.SendMessageAsync(text, new SendOptions { Track = Confirming });
+                SentMessage sent = await mesh.SendMessageAsync(text, new SendOptions { Track = ConfirmationTimeout });
                 int members = sent.Confirmations?.Members ?? 0;
                 line = line with
                 {
                     Network = sent.NetworkName,
-                    Delivery = members > 0 ? ChatDelivery.Confirmed : ChatDelivery.Taken,
+                    Delivery = members > 0 ? ChatDelivery.Confirmed : ChatDelivery.Sent,
                     Note = members > 0 ? $"confirmed by {members}{(sent.Confirmations!.IsCapped ? " or more" : "")}" : "sent; not confirmed yet",
                 };
             }
@@ -112,28 +104,6 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
         finally
         {
             _changes.Release();
-        }
-    }
-
-    // A mesh applies settings asynchronously, so wait until its status shows the change.
-    private async Task UntilAsync(Func<MeshStatus, bool> shows)
-    {
-        TaskCompletionSource settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        void OnChange(object? sender, MeshStatusChanged change)
-        {
-            if (shows(change.Status))
-                settled.TrySetResult();
-        }
-
-        mesh.StatusChanged += OnChange;
-        try
-        {
-            if (!shows(mesh.GetStatus()))
-                await Task.WhenAny(settled.Task, Task.Delay(Settling, time));
-        }
-        finally
-        {
-            mesh.StatusChanged -= OnChange;
         }
     }
 }

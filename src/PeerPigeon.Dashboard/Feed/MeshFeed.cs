@@ -56,18 +56,18 @@ internal sealed class MeshFeed : IDisposable
 
     public IPeerPigeonMesh Mesh { get; }
 
-    public Bounded<LogEntry> Log { get; } = new(MaxLog);
+    public RingBuffer<LogEntry> Log { get; } = new(MaxLog);
 
-    public Bounded<NetworkChange> Changes { get; } = new(MaxChanges);
+    public RingBuffer<NetworkChange> Changes { get; } = new(MaxChanges);
 
-    public Bounded<Departure> Departures { get; } = new(MaxDepartures);
+    public RingBuffer<Departure> Departures { get; } = new(MaxDepartures);
 
-    public Bounded<Sample> Samples { get; } = new(MaxSamples);
+    public RingBuffer<Sample> Samples { get; } = new(MaxSamples);
 
     /// <summary>The message count of each peer since a page was opened. An increase animates its link.</summary>
     public ConcurrentDictionary<PeerId, int> Flows { get; } = new();
 
-    public Bounded<ChatLine> Chat { get; } = new(MaxChat);
+    public RingBuffer<ChatLine> Chat { get; } = new(MaxChat);
 
     /// <summary>Pages that listen.</summary>
     public int Listeners => _notifier.Listeners;
@@ -106,7 +106,7 @@ internal sealed class MeshFeed : IDisposable
     internal static string Clip(string text) => text.Length <= MaxText ? text
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"{text.AsSpan(0, MaxText - (char.IsHighSurrogate(text[MaxText - 1]) ? 1 : 0))}… ({text.Length:N0} characters in all)");
+            $"{text.AsSpan(0, MaxText - (char.IsHighSurrogate(text[MaxText - 1]) ? 1 : 0))}… ({text.Length:N0} characters in total)");
 
     private static string TextOf(JToken content) =>
         Clip(content.Type == JTokenType.String ? (string)content! : JsonText.Of(content));

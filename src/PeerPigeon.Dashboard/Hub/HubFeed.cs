@@ -69,7 +69,7 @@ internal sealed class HubFeed : IDisposable
 
     public DateTimeOffset StartedAt => _hub.StartedAt;
 
-    public Bounded<LogEntry> Events { get; } = new(MaxEvents);
+    public RingBuffer<LogEntry> Events { get; } = new(MaxEvents);
 
     public int Listeners => _notifier.Listeners;
 
@@ -148,7 +148,7 @@ internal sealed class HubFeed : IDisposable
         }
         catch (AskTimeoutException)
         {
-            Volatile.Write(ref _fault, "The hub does not answer; what you see is its last state.");
+            Volatile.Write(ref _fault, "The hub is not responding. This is its last known state.");
         }
         finally
         {
