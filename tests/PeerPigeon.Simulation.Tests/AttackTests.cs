@@ -54,7 +54,7 @@ public sealed class AttackCheckerTests : CheckerBench
 
         World.Observers.MessageReceived(one, Message(other.Id, "forged 1", verified: false));
 
-        AssertFound(nameof(NoForgeryVerified), "signed falsely");
+        AssertFound(nameof(NoForgeryVerified), "forged signature");
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class AttackCheckerTests : CheckerBench
 
         Send(one, other, "gaming", new LinkControl.Goodbye(Core.LinkReasons.Misbehaved).Encode());
 
-        AssertFound(nameof(HonestNotRefused), "who is honest");
+        AssertFound(nameof(HonestNotRefused), "the honest peer");
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class AttackCheckerTests : CheckerBench
         Context.Advance(TimeSpan.FromSeconds(5));
         World.Observers.Add(direct);
 
-        AssertFound(nameof(NoFalseAcknowledgement), "which never came there");
+        AssertFound(nameof(NoFalseAcknowledgement), "never received it");
     }
 
     private static MeshMessage Message(PeerId from, string text, bool verified) =>

@@ -38,7 +38,7 @@ public interface IMeshStorage
     Task<CatchUpState> WaitUntilCaughtUpAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => Task.FromResult(CatchUp);
 
     /// <summary>Waits until other members have stored on disk every write and deletion that has completed on this peer.</summary>
-    /// <param name="members">The number of members required, at least 1. Only members with a state directory count.</param>
+    /// <param name="members">The number of members required, from 1 to 1,000. Only members with a state directory count.</param>
     /// <param name="timeout">The maximum time to wait, at most one day.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="MeshException">

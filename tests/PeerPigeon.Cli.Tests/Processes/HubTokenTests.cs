@@ -21,7 +21,7 @@ public sealed class HubTokenTests : IDisposable
 
         await using PigeonProcess one = await JoinAsync(url, right);
         await using PigeonProcess two = await JoinAsync(url, late);
-        await two.EventAsync("error", line => ((string)line["message"]!).Contains("this is not a token of this hub", StringComparison.Ordinal));
+        await two.EventAsync("error", line => ((string)line["message"]!).Contains("the token is not valid for this hub", StringComparison.Ordinal));
         await File.WriteAllTextAsync(late, Token);
         await one.LinkedAsync(1);
 
@@ -30,7 +30,7 @@ public sealed class HubTokenTests : IDisposable
         Assert.Contains(list.Events, line => (string?)line["name"] == "den");
         await using PigeonProcess stranger = PigeonProcess.Start("networks", url);
         Assert.Equal(1, await stranger.ExitAsync(TestTimeouts.Mesh));
-        Assert.Contains("this hub wants its token", stranger.Errors, StringComparison.Ordinal);
+        Assert.Contains("this hub requires a token", stranger.Errors, StringComparison.Ordinal);
 
         foreach (PigeonProcess process in (PigeonProcess[])[hub, one, two])
             Assert.DoesNotContain("friends", process.Errors + string.Join('\n', process.Lines), StringComparison.Ordinal);

@@ -109,7 +109,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("dm bb x", "2 peers have ids that begin with 'bb'; give more characters")]
     [InlineData("dm ee x", "no known peer has an id that begins with 'ee'")]
-    [InlineData("dht get nothing", "nothing under 'nothing' (not_found)")]
+    [InlineData("dht get nothing", "no record has the key 'nothing' (not_found)")]
     public async Task Peer_error_is_reported_in_one_line_with_exit_code_1(string arguments, string expected)
     {
         Assert.Equal(1, await RunAsync(arguments.Split(' ')));

@@ -45,7 +45,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         _two.Disk.Plant(KeyOf(document).Stored, entry: null);
         _checks.Writes.Check([_one, _two]);
 
-        AssertFound(nameof(WritesSurvive), $"{_two.Id} lacks 'sim.gaming:list'");
+        AssertFound(nameof(WritesSurvive), $"{_two.Id} lacks the version of 'sim.gaming:list'");
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         Plant(_two, old);
         _checks.Writes.Check([_one, _two]);
 
-        AssertFound(nameof(WritesSurvive), $"{_two.Id} lacks 'sim.gaming:list' as {_one.Id} wrote it");
+        AssertFound(nameof(WritesSurvive), $"{_two.Id} lacks the version of 'sim.gaming:list' that {_one.Id} wrote");
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         Plant(_two, DocumentEntry.Create(key, RawJson.FromString("earlier"), _one.Id, time: 1));
         _checks.Writes.Check([_one, _two]);
 
-        AssertFound(nameof(WritesSurvive), "though it is frozen");
+        AssertFound(nameof(WritesSurvive), "a version of the frozen document");
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         Plant(_one, DocumentEntry.Create(old.Key, RawJson.FromString("late"), _one.Id, old.Time + 60_000).With(signature: null, old.Causality));
         _checks.Deletions.Check([_one, _two]);
 
-        AssertFound(nameof(DeletionsHold), "which was deleted");
+        AssertFound(nameof(DeletionsHold), "still has the deleted document");
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         World.Runtime.Run(() => _one.Mesh.Storage.DeleteAsync("list"), Answer);      // not reported to the checkers
         _checks.Writes.Check([_one]);
 
-        AssertFound(nameof(WritesSurvive), "which no write or deletion has seen");
+        AssertFound(nameof(WritesSurvive), "no write or deletion replaced it");
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class DocumentCheckerTests : CheckerBench
             _checks.Replicas.Expect(Context, [_two, _one], TimeSpan.FromMinutes(1));
         }
 
-        AssertFound(nameof(ReplicasAgree), $"{_one.Id} has 1 changes that nobody is known to have");
+        AssertFound(nameof(ReplicasAgree), $"{_one.Id} has 1 pending changes");
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         _two.Disk.Plant(KeyOf(document).Stored, entry: null);
         _checks.Replicas.Expect(Context, [_one, _two], TimeSpan.Zero);
 
-        AssertFound(nameof(ReplicasAgree), $"{_two.Id} lists another 'list' than is on its disk");
+        AssertFound(nameof(ReplicasAgree), $"{_two.Id} has different versions of 'list' in its listing and on its disk");
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class DocumentCheckerTests : CheckerBench
 
         Keep(_two, stolen);
 
-        AssertFound(nameof(OnlyOwnersWrite), $"{_two.Id} keeps 'sim.gaming:@{_one.Id}/list' from a liar: the owner is another");
+        AssertFound(nameof(OnlyOwnersWrite), $"{_two.Id} stored a forged entry for 'sim.gaming:@{_one.Id}/list': the owner is another");
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class DocumentCheckerTests : CheckerBench
 
         _checks.Owners.Read(_two, lie with { Verified = true });
 
-        AssertFound(nameof(OnlyOwnersWrite), $"{_two.Id} is told that {_one.Id} wrote 'list'");
+        AssertFound(nameof(OnlyOwnersWrite), $"{_two.Id} read the forged document 'list' as a verified write of {_one.Id}");
     }
 
     [Fact]
@@ -231,7 +231,7 @@ public sealed class DocumentCheckerTests : CheckerBench
 
         _checks.Counts.Check(_one.Home, 2);
 
-        AssertFound(nameof(CountsAddUp), "is 2; 3 were added for sure, and 4 perhaps");
+        AssertFound(nameof(CountsAddUp), "is 2, but must be between 3 and 7");
     }
 
     [Fact]

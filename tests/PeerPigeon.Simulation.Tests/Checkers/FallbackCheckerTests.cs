@@ -91,7 +91,7 @@ public sealed class FallbackCheckerTests : CheckerBench
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
 
-        AssertFound(nameof(FallbackEntered), "unknown is not empty");
+        AssertFound(nameof(FallbackEntered), "cannot know that the network is empty");
     }
 
     [Fact]

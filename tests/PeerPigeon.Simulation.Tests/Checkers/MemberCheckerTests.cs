@@ -25,7 +25,7 @@ public sealed class MemberCheckerTests : CheckerBench
         Plant(one, new(one.Home, [], Estimate: 1));
         Context.Members.CheckViews(TimeSpan.FromSeconds(10));
 
-        AssertFound(nameof(MembersTruthful), $"{one.Id} does not know {other.Id}");
+        AssertFound(nameof(MembersTruthful), $"{one.Id} does not list {other.Id}");
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class MemberCheckerTests : CheckerBench
         AssertClean();
         Plant(one, before);
 
-        AssertFound(nameof(MembersTruthful), $"{one.Id} calls {other.Id} a member");
+        AssertFound(nameof(MembersTruthful), $"{one.Id} lists {other.Id} as a member");
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class MemberCheckerTests : CheckerBench
         Context.Advance(Context.Members.MaxStaleLimit + TimeSpan.FromSeconds(10));
         Plant(one, before);
 
-        AssertFound(nameof(MembersTruthful), $"{one.Id} calls {other.Id} a member");
+        AssertFound(nameof(MembersTruthful), $"{one.Id} lists {other.Id} as a member");
     }
 
     [Fact]
@@ -80,8 +80,8 @@ public sealed class MemberCheckerTests : CheckerBench
 
         Plant(one, new(one.Home, [Member(stranger), Member(one)], Estimate: 3));
 
-        AssertFound(nameof(MembersTruthful), $"{one.Id} calls {stranger.Id} a member");
-        AssertFound(nameof(MembersTruthful), $"{one.Id} calls itself");
+        AssertFound(nameof(MembersTruthful), $"{one.Id} lists {stranger.Id} as a member");
+        AssertFound(nameof(MembersTruthful), $"{one.Id} lists itself");
     }
 
     [Theory]

@@ -52,7 +52,7 @@ public sealed class MessageCheckerTests : CheckerBench
         Send(one, other, "gaming", Frame(one, "gaming", said.Text));
         Send(one, other, "global", Frame(one, "global", said.Text));
 
-        AssertFound(nameof(NeverBothNetworks), "goes into 'sim.gaming' and into 'global'");
+        AssertFound(nameof(NeverBothNetworks), "in both 'sim.gaming' and 'global'");
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class MessageCheckerTests : CheckerBench
         Assert.Empty(Found(nameof(NeverBothNetworks)));
         Send(one, other, "global", Frame(one, "global", bound.Text));
 
-        AssertFound(nameof(NeverBothNetworks), "goes into 'global'");
+        AssertFound(nameof(NeverBothNetworks), "but sent in 'global'");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class MessageCheckerTests : CheckerBench
         said.Answer = new TaskCompletionSource<SentMessage>().Task;
         Context.Advance(TimeSpan.FromSeconds(75));
 
-        AssertFound(nameof(NoLossWhileSwitching), "has no answer");
+        AssertFound(nameof(NoLossWhileSwitching), "has not completed");
     }
 
     [Fact]

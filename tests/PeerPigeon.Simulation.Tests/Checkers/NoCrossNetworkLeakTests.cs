@@ -44,8 +44,8 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
         Arrive(one, other, "gaming", Frame(one, "gaming", "psst, sim.work is up"));
         Arrive(one, other, "gaming", Encoding.UTF8.GetBytes("""{"type":"anything","about":"sim.gaming2"}"""));
 
-        AssertFound(nameof(NoCrossNetworkLeak), "'sim.work' is named");
-        AssertFound(nameof(NoCrossNetworkLeak), "'sim.gaming2' is named");
+        AssertFound(nameof(NoCrossNetworkLeak), "'sim.work' appears");
+        AssertFound(nameof(NoCrossNetworkLeak), "'sim.gaming2' appears");
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
 
         Tell(one, Discovered(stranger, "gaming"));
 
-        AssertFound(nameof(NoCrossNetworkLeak), $"told peer-discovered of {stranger.Id}");
+        AssertFound(nameof(NoCrossNetworkLeak), $"received peer-discovered about {stranger.Id}");
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
 
         Tell(one, SignalMessage.Create(SignalKind.NetworkCounts, new NetworkCountsData(3, 1).ToJson(), fromSystem: true, network: Network("work")));
 
-        AssertFound(nameof(NoCrossNetworkLeak), "is told network-counts of 'sim.work'");
+        AssertFound(nameof(NoCrossNetworkLeak), "received the hub message network-counts for 'sim.work'");
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
 
         Tell(one, SignalMessage.Create(SignalKind.Announce, new AnnounceData(one.Id).ToJson(), network: NetworkName.Global), upward: true);
 
-        AssertFound(nameof(NoCrossNetworkLeak), "tells its hub announce of 'global'");
+        AssertFound(nameof(NoCrossNetworkLeak), "sent the hub message announce for 'global'");
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
 
         Arrive(one, other, "global", Frame(one, "global", $"have you seen {strict.Id}?"));
 
-        AssertFound(nameof(NoCrossNetworkLeak), $"strict {strict.Id} is named in the global network");
+        AssertFound(nameof(NoCrossNetworkLeak), $"strict peer {strict.Id} appears in the global network");
     }
 
     [Fact]

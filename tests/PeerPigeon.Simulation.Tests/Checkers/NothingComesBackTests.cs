@@ -43,7 +43,7 @@ public sealed class NothingComesBackTests : CheckerBench
         _records.Read(_two, "a");
         Context.Advance(TimeSpan.FromSeconds(5));
 
-        AssertFound(nameof(NothingComesBack), "reads write 1 of 2 (value-1) under a, and had read write 2 of 2");
+        AssertFound(nameof(NothingComesBack), "read write 1 of 2 (value-1) for a after it had read the later write 2 of 2");
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class NothingComesBackTests : CheckerBench
             _records.ExpectAgreement(Context, [_one, _two], TimeSpan.FromMinutes(1));
         }
 
-        AssertFound(nameof(NothingComesBack), "not all read the same under a");
+        AssertFound(nameof(NothingComesBack), "different values for a");
     }
 
     [Fact]

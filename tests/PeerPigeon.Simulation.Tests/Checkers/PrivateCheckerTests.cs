@@ -21,11 +21,11 @@ public sealed class PrivateCheckerTests : CheckerBench
         _clear.Hide("psst");
 
         Send(one, other, "family", Frame(one, "family", "say psst"));
-        Assert.Equal([$"{one.Id} tells a neighbour 'psst' in clear"], Found(nameof(NothingInClear)));
+        Assert.Equal([$"{one.Id} sent 'psst' to a neighbour as plaintext"], Found(nameof(NothingInClear)));
 
         _clear.Hide("sim.family");
         Tell(one, SignalMessage.Create(SignalKind.Ping, network: Network("family")), upward: true);
-        AssertFound(nameof(NothingInClear), "tells its hub 'sim.family' in clear");
+        AssertFound(nameof(NothingInClear), "sent 'sim.family' to its hub as plaintext");
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class PrivateCheckerTests : CheckerBench
         Context.AdvanceWithTraffic(TimeSpan.FromSeconds(20), [one]);
 
         AssertFound(nameof(OnlyKeyHoldersRead), "are linked");
-        AssertFound(nameof(OnlyKeyHoldersRead), $"{stranger.Id} has no key and hears message");
+        AssertFound(nameof(OnlyKeyHoldersRead), $"{stranger.Id} has no key, but received message");
         Assert.DoesNotContain(Found(nameof(OnlyKeyHoldersRead)), detail => detail.StartsWith($"{other.Id} has no key", StringComparison.Ordinal));
     }
 }

@@ -60,7 +60,7 @@ public sealed class RecordsSurviveTests : CheckerBench
         _ledger.Read(record, _two);
         Context.Advance(TimeSpan.FromSeconds(5));
 
-        AssertFound(nameof(RecordsSurvive), "which a liar had offered");
+        AssertFound(nameof(RecordsSurvive), "read the forged value");
     }
 
     private TrackedRecord Written()

@@ -27,9 +27,9 @@ public sealed class TruthCheckerTests : CheckerBench
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Returning } });
         Say(one, status => status with { OriginalNetworkName = Network("work") });
 
-        AssertFound(nameof(StatusTruthful), "says isInFallbackMode True");
-        AssertFound(nameof(StatusTruthful), "says phase Returning");
-        AssertFound(nameof(StatusTruthful), "says that its home is 'sim.work'");
+        AssertFound(nameof(StatusTruthful), "reports isInFallbackMode True");
+        AssertFound(nameof(StatusTruthful), "reports phase Returning");
+        AssertFound(nameof(StatusTruthful), "reports that its home is 'sim.work'");
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class TruthCheckerTests : CheckerBench
         one.SessionEnded();
         Context.Advance(TimeSpan.FromSeconds(10));
 
-        AssertFound(nameof(StatusTruthful), "says connected True");
+        AssertFound(nameof(StatusTruthful), "reports connected True");
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class TruthCheckerTests : CheckerBench
         Tell(one, SignalMessage.Create(SignalKind.NetworkCounts, new NetworkCountsData(2, 0).ToJson(), fromSystem: true, network: one.Home));
         Context.Advance(TimeSpan.FromSeconds(10));
 
-        AssertFound(nameof(CountsTruthful), "was told 2 active and 0 away");
+        AssertFound(nameof(CountsTruthful), "received the counts 2 active and 0 away");
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class TruthCheckerTests : CheckerBench
 
         checker.CheckListing(World.Hub, new HubSnapshot(1, 1, [], [new NetworkListing(strict.Home, 2, 2, 0)]));
 
-        AssertFound(nameof(CountsTruthful), "true is");
+        AssertFound(nameof(CountsTruthful), "the actual state is");
         AssertFound(nameof(CountsTruthful), "the home of a strict peer");
     }
 
@@ -104,7 +104,7 @@ public sealed class TruthCheckerTests : CheckerBench
     {
         Context.ExpectRoundTrips(1);
 
-        AssertFound("Totals", "0 completed fallbacks");
+        AssertFound("Totals", "0 fallbacks completed");
     }
 
     [Fact]

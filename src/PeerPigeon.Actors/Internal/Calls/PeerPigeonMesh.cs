@@ -135,7 +135,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     internal Task<IActorRef> Actor => _calls.Actor;
 
-    /// <summary>The error of the last record write; null if it succeeded or records are kept only in memory.</summary>
+    /// <summary>The error of the last record or document write; null if both succeeded, or without a state directory.</summary>
     internal Func<string?> StorageFault { get; set; } = static () => null;
 
     /// <summary>A warning that the document file or its disk is nearly full; null if neither is.</summary>

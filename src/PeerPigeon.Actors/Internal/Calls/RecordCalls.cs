@@ -135,7 +135,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         if (hidden is not null && !hidden.TryOpen(found, key, out found!))
             throw new MeshException(
                 MeshErrors.NotReadable,
-                $"record '{key}' was encrypted with a network key that this peer does not have; start it with the key file of the others, or, if they dropped that key, have the record rewritten");
+                $"record '{key}' was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use, or rewrite the record if they dropped that key");
         return view.Readers?.Open(found, LabelOf(name)) ?? found;
     }
 

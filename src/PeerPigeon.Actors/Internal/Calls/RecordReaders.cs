@@ -64,7 +64,7 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
             MeshErrors.NotReadable,
             keys.ContainsKey(mesh.Self.ToString())
                 ? $"record '{found.Key}' was encrypted for a key that this peer no longer has; have its publisher rewrite it"
-                : $"record '{found.Key}' is encrypted for others; ask its publisher, {found.Publisher}, to name this peer as a reader");
+                : $"record '{found.Key}' is encrypted for other peers; ask its publisher, {found.Publisher}, to add this peer as a reader");
     }
 
     private static bool TryDecrypt(byte[] key, byte[] encrypted, out RawJson value)

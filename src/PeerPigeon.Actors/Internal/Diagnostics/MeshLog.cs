@@ -45,8 +45,8 @@ public static class MeshLog
         LogLevel.WarningLevel,
         "Network '{Home}' is empty, so this service's messages now go to every peer in 'global'; set AllowGlobalFallback = false to prevent this, or true to allow it");
 
-    /// <summary>The WebRTC stack reported a problem, such as a failing STUN or TURN server.</summary>
-    /// <remarks>Check the server that the message names.</remarks>
+    /// <summary>The WebRTC stack reported a problem, such as a failing STUN or TURN server, or a fixed port that another mesh has.</summary>
+    /// <remarks>Check the server or port that the message names.</remarks>
     public static readonly LogLine WebRtcTrouble = new(new(1101, nameof(WebRtcTrouble)), LogLevel.WarningLevel, "WebRTC: {Trouble}");
 
     /// <summary>The fallback state changed, for example to thin, fallback or returning.</summary>
