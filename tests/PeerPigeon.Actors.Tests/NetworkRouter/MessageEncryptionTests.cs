@@ -37,6 +37,19 @@ public sealed class MessageEncryptionTests : IDisposable
     }
 
     [Fact]
+    public void Id_of_an_encrypted_message_is_not_derived_from_its_numbers()
+    {
+        _bench.Link(_key.Id, isNative: true, Capabilities.Hpke);
+        Announce();
+
+        _bench.Tell(new PublishDirect(_key.Id, RawJson.From(9_007_199_254_740_993), SendOptions.Default));
+
+        GossipFrame sent = Assert.Single(_bench.SentTo(_key.Id));
+        Assert.Equal("9007199254740993", Open(sent));
+        Assert.False(NumberCommitment.IsIn(sent.Message!.Value));
+    }
+
+    [Fact]
     public void Message_waits_for_the_key_of_a_neighbour_and_is_never_sent_as_plaintext()
     {
         _bench.Link(_key.Id, isNative: true, Capabilities.Hpke);

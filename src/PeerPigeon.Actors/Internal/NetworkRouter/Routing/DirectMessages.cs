@@ -75,7 +75,9 @@ internal sealed class DirectMessages
         }
 
         // The first frame has the message's id, because it may go to a legacy neighbour under that id and must keep its signature.
-        FrameId salt = _frames.NewId(), message = NumberCommitment.IdOf(command.Content, salt);
+        // Ids travel in clear, so the id of an encrypted message must not depend on its content: a forwarder could test guesses against it.
+        FrameId salt = _frames.NewId();
+        FrameId message = IsEndToEnd(command) || _encryption.IsPrivate ? salt : NumberCommitment.IdOf(command.Content, salt);
         GossipFrame? frame = Make(command, message, salt);
         if ((CheckUncompressedSize(command) ?? (frame is null ? null : OwnFrames.CheckSize(frame))) is { } tooLarge)
         {
@@ -170,11 +172,12 @@ internal sealed class DirectMessages
             _clock.Cancel("direct");
     }
 
+    private bool IsEndToEnd(PublishDirect command) => command.Options.RequireEncryption || _encryption.IsRequired(command.To);
+
     // A peer that supports encryption gets only encrypted messages. Returns null while its key is not yet known.
     private GossipFrame? Make(PublishDirect command, FrameId message, FrameId? salt)
     {
-        bool isEncrypted = command.Options.RequireEncryption || _encryption.IsRequired(command.To);
-        RawJson? sealedContent = isEncrypted
+        RawJson? sealedContent = IsEndToEnd(command)
             ? _encryption.Seal(command.To, message, command.Content)
                 ?? (command.Options.AllowLegacyEncryption ? _encryption.SealForLegacy(command.To, command.Content) : null)
             : _encryption.SealForMembers(message, command.To, command.Content);
