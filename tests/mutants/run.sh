@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Applies each mutant to a copy of the working tree and lets the simulation find it.
 #   tests/mutants/run.sh [--seeds N] [NAME…]      prints, per mutant: the checkers that caught it, the scenario, the first seed
-# Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one promise: of the law of fallback, or of records.
+# Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one guarantee.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -35,11 +35,12 @@ scenarios() {
 
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
-git ls-files -z | xargs -0 tar cf - | tar xf - -C "$copy"
+git ls-files -z | tar cf - --null -T - | tar xf - -C "$copy"
+dotnet restore "$copy/src/PeerPigeon.Cli" -v q
 missed=0
 for name in "${names[@]}"; do
   patch -d "$copy" -p1 -s <"tests/mutants/$name.patch"
-  dotnet build "$copy/src/PeerPigeon.Cli" -c Release -v q -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
+  dotnet build "$copy/src/PeerPigeon.Cli" -c Release --no-restore -v q -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
   caught=
   for scenario in $(scenarios "$name"); do
     for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
