@@ -19,7 +19,8 @@ internal static class Eviction
         PeerId? farthest = null;
         foreach ((PeerId peer, OpenLink link) in state.Links)
         {
-            if (MayEvict(state, peer, link, isNative, rules, now) && (farthest is null || PeerId.CompareDistance(state.Self, peer, farthest.Value) > 0))
+            if (MayEvict(state, peer, link, isNative, rules, now)
+                && (farthest is null || PeerId.CompareDistance(state.Self, peer, farthest.Value) > 0))
                 farthest = peer;
         }
 

@@ -18,10 +18,7 @@ public sealed class HostLogTests
     [Fact]
     public async Task Mesh_log_entries_have_their_own_category_and_event_id_and_others_keep_those_of_Akka_Hosting()
     {
-        await using HubServer hub = await HubServer.StartAsync(new()
-        {
-            Urls = ["http://127.0.0.1:0"], Config = Hocon.HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }")
-        });
+        await using HubServer hub = await StartHubAsync();
         using var lines = new Lines();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddLogging(logging => logging.AddProvider(lines));
@@ -45,18 +42,23 @@ public sealed class HostLogTests
     [Fact]
     public async Task Mesh_added_in_one_call_logs_to_the_host()
     {
+        await using HubServer hub = await StartHubAsync();
         using var lines = new Lines();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddLogging(logging => logging.AddProvider(lines)).AddPeerPigeon(mesh => mesh.NetworkName = "team");
+        builder.Services.AddLogging(logging => logging.AddProvider(lines)).AddPeerPigeon(mesh => mesh.SignalingUrl = new(hub.Urls[0]));
         using IHost host = builder.Build();
-        await host.StartAsync().WaitAsync(HangGuard);
 
-        host.Services.GetRequiredService<IPeerPigeonMesh>().Handle<string, string>("echo", (text, _) => Task.FromResult(text));
-        Line warning = await lines.WaitAsync(line => line.Id == MeshLog.ServingInOpenNetwork.Id);
+        await host.StartAsync().WaitAsync(HangGuard);
+        Line joined = await lines.WaitAsync(line => line.Id == MeshLog.HubJoined.Id);
         await host.StopAsync().WaitAsync(HangGuard);
 
-        Assert.Contains(warning.State, property => property is { Key: "Topic", Value: "echo" });
+        Assert.Equal(typeof(SignalingActor).FullName, joined.Category);
     }
+
+    private static Task<HubServer> StartHubAsync() => HubServer.StartAsync(new()
+    {
+        Urls = ["http://127.0.0.1:0"], Config = Hocon.HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }")
+    });
 
     private sealed record Line(string Category, LogLevel Level, EventId Id, string Text, IReadOnlyList<KeyValuePair<string, object?>> State);
 

@@ -72,7 +72,7 @@ public sealed class NewcomerTests
         string received = await ReadToEndAsync(socket);
 
         Assert.Equal(
-            (WebSocketCloseStatus.PolicyViolation, "this peer is not in that network; ask one of its members"),
+            (WebSocketCloseStatus.PolicyViolation, "this peer is not in that network; join through one of its members"),
             (socket.CloseStatus, socket.CloseStatusDescription));
         Assert.DoesNotContain("gaming", received, StringComparison.Ordinal);
         Assert.DoesNotContain(Mesh(member).PeerId.ToString(), received, StringComparison.Ordinal);

@@ -95,6 +95,9 @@ internal sealed partial class DocRunner : IAsyncDisposable
         command = Sample().Replace(FromSource().Replace(command, "pigeon "), "sample ${name} ");
         if (command == "pigeon hub")
             command = "pigeon hub --listen http://127.0.0.1:3000";
+        // Without a terminal, a subscriber reports that it is ready only in JSON.
+        if (command.StartsWith("pigeon sub ", StringComparison.Ordinal))
+            command += " --json";
         command = Localize(command);
         return command.StartsWith("pigeon dm 3fa1", StringComparison.Ordinal)
             ? command.Replace("3fa1", _lastPeer, StringComparison.Ordinal)
@@ -154,7 +157,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
             if (command.StartsWith("curl -N ", StringComparison.Ordinal)
                 || line.StartsWith("hub on ", StringComparison.Ordinal) || line.Contains("Now listening on", StringComparison.Ordinal)
                 || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal)
-                || line.StartsWith("subscribed to ", StringComparison.Ordinal))
+                || line.Contains("\"event\":\"ready\"", StringComparison.Ordinal))
                 ready.TrySetResult();
         }
 
