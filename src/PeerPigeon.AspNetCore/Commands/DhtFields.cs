@@ -37,6 +37,21 @@ internal static class DhtFields
         HomeOnly = fields.OptionalFlag("homeOnly"),
     };
 
+    /// <summary>
+    /// Like <see cref="GetOptions"/>, but <c>owned</c> and <c>space</c> select this peer's record as they do for a write. Ignoring them would delete
+    /// the plain record of the same name.
+    /// </summary>
+    public static DhtGetOptions DeleteOptions(CommandFields fields, string key, PeerId self)
+    {
+        DhtGetOptions options = GetOptions(fields);
+        if (options.Owner is not null || (DhtKey.TryName(NetworkName.Global, key, out DhtKey? parsed, out _) && parsed.IsOwned))
+            return options;
+        string? space = fields.OptionalText("space");
+        return fields.OptionalFlag("owned") || space is "private" or "frozen"
+            ? options with { Owner = self, Frozen = options.Frozen || space == "frozen" }
+            : options;
+    }
+
     // An empty list of readers is an error, so that a record meant for some peers does not become readable by all.
     private static ImmutableArray<PeerId> ReadersOf(CommandFields fields) => fields.OptionalTexts("readers") is not { } readers
         ? []

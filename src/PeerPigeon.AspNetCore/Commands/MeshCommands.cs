@@ -102,8 +102,8 @@ internal sealed class MeshCommands : IDisposable
         await _mesh.Dht.GetAsync(Named(key), options, stop) is { } found ? MeshJson.Of(found) : null;
 
     /// <summary>Deletes a value from the DHT.</summary>
-    public async Task<JObject> DhtDeleteAsync(string key, DhtGetOptions options, CancellationToken stop) =>
-        MeshJson.Of(await _mesh.Dht.DeleteAsync(Named(key), options, stop));
+    public async Task<JObject> DhtDeleteAsync(string key, CommandFields fields, CancellationToken stop) =>
+        MeshJson.Of(await _mesh.Dht.DeleteAsync(Named(key), DhtFields.DeleteOptions(fields, key, _mesh.PeerId), stop));
 
     /// <summary>Hands every change of a key to <paramref name="changed"/>, until the peer ends.</summary>
     public async Task<JObject> DhtSubscribeAsync(string key, DhtGetOptions options, Action<JObject> changed, CancellationToken stop)

@@ -22,7 +22,7 @@ internal sealed partial class NodeApiEndpoints
     }
 
     private async Task DeleteRecordAsync(HttpContext http) => await OkAsync(
-        http, await _commands.DhtDeleteAsync(KeyOf(http), DhtFields.GetOptions(QueryOf(http)), http.RequestAborted));
+        http, await _commands.DhtDeleteAsync(KeyOf(http), QueryOf(http), http.RequestAborted));
 
     private static string KeyOf(HttpContext http) => PathText.After(http, "/api/dht/", "key");
 }

@@ -75,7 +75,12 @@ internal sealed partial class NodeApiEndpoints
         },
         new("DELETE", "/api/dht/{**key}", "Delete a record", DeleteRecordAsync)
         {
-            Query = RecordSelectors,
+            Query =
+            [
+                ("space", "string", "private or frozen selects this peer's own record, as for a write."),
+                ("owned", "boolean", "Select this peer's own record."),
+                .. RecordSelectors,
+            ],
             Responses = [(200, typeof(RecordKeptBody), Json)],
             Problems = [400, 403, 409, 503],
         },

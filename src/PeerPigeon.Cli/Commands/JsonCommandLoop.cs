@@ -158,7 +158,7 @@ internal sealed class JsonCommandLoop : IDisposable
         "fallback" => await _mesh.SetFallbackAsync(fields.Flag("allow"), stop),
         "dhtPut" => await _mesh.DhtPutAsync(fields.Text("key"), fields.Value("value"), DhtFields.PutOptions(fields), stop),
         "dhtGet" => await _mesh.DhtGetAsync(fields.Text("key"), DhtFields.GetOptions(fields), stop) ?? (JToken)JValue.CreateNull(),
-        "dhtDelete" => await _mesh.DhtDeleteAsync(fields.Text("key"), DhtFields.GetOptions(fields), stop),
+        "dhtDelete" => await _mesh.DhtDeleteAsync(fields.Text("key"), fields, stop),
         "dhtSubscribe" => await _mesh.DhtSubscribeAsync(
             fields.Text("key"), DhtFields.GetOptions(fields),
             change => _events.Emit("dht-changed", ("key", change["key"]), ("found", change["found"])), stop),

@@ -176,7 +176,7 @@ internal sealed class TextCommands
                     : $"{Printable.Of(key)} = {Printable.Of(JsonText.Of(found["value"]!))}  (by {((string)found["publisher"]!)[..8]} in {Printable.Of((string)found["networkName"]!)})");
                 break;
             case "delete" when key.Length > 0:
-                await _commands.DhtDeleteAsync(key, DhtGetOptions.Default, stop);
+                await _commands.DhtDeleteAsync(key, CommandFields.Of(new JObject()), stop);
                 _show($"{Printable.Of(key)} deleted");
                 break;
             default:

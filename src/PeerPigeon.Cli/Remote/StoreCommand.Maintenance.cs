@@ -108,7 +108,7 @@ internal static partial class StoreCommand
         }
 
         if (left.Length > 0)
-            throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some entries still use an old key; run this command on the peers that wrote them before you drop the key");
+            throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some entries do not use this peer's current key; check that it has the newest key file, and run this command on the peers that wrote them before you drop the key");
     }
 
     private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

@@ -48,7 +48,7 @@ public sealed class DhtTests : IDisposable
         DhtProtocol.PutDone done = asker.Only<DhtProtocol.PutDone>();
         Assert.Equal(0, done.Owners);
         Assert.Equal(
-            "2 members refused it because its timestamp is ahead of their clocks; correct this machine's clock; 1 member had no room for it; 2 members refused it",
+            "2 members refused it because its timestamp is ahead of their clocks; check this machine's clock and theirs; 1 member had no room for it; 2 members refused it",
             done.Shortfall);
     }
 

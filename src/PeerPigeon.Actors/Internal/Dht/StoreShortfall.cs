@@ -48,8 +48,8 @@ internal sealed class StoreShortfall
 
     private static string DescribeCause(string cause) => cause switch
     {
-        Ahead => "refused it because its timestamp is ahead of their clocks; correct this machine's clock",
-        Expired => "refused it because it has expired by their clocks; correct this machine's clock",
+        Ahead => "refused it because its timestamp is ahead of their clocks; check this machine's clock and theirs",
+        Expired => "refused it because it has expired by their clocks; check this machine's clock and theirs",
         Full => "had no room for it",
         TooLarge => "refused the value as too large",
         Forged => "found its signature invalid",

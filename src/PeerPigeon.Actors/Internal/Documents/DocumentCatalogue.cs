@@ -24,7 +24,7 @@ internal sealed class DocumentCatalogue(DocumentTable table)
             : throw new MeshException(
                 MeshErrors.NotReadable,
                 opened is null
-                    ? "the document was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use"
+                    ? "the document was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use, or rewrite the document if they dropped that key"
                     : $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant this peer access");
     }
 
