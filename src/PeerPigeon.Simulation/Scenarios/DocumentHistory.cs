@@ -52,7 +52,8 @@ internal sealed class DocumentHistory
         for (var i = 0; i < Steps && history.Check(); i++)
             history.Step();
         history.ConnectOnly(history._members);
-        history.Check();
+        if (history.Check())
+            history.CheckLateDefault();
         return scenario.Result([.. history._totals.Select(total => (total.Key, (double)total.Value))]);
     }
 
@@ -114,6 +115,19 @@ internal sealed class DocumentHistory
         _scenario.Advance(Second);      // the model expects the later of two concurrent writes to win, so their times must differ
         Act(other);
         ConnectOnly([writer, other]);
+    }
+
+    // A newcomer's default must lose to an earlier write that it has not seen. Random steps rarely produce that order.
+    private void CheckLateDefault()
+    {
+        (Member writer, Member newcomer, string name) = (_members[0], _members[1], Documents[0]);
+        StoreOptions shared = new() { Space = DocumentSpace.Shared };
+        Restart(newcomer, (newcomer.Peer.Disk.Clear, []));
+        Write(writer, name, isConditional: false, () => writer.Peer.Mesh.Storage.StoreAsync(name, _operations, shared));
+        Synchronize();
+        Write(newcomer, name, isConditional: true, () => newcomer.Peer.Mesh.Storage.StoreAsync(name, _operations, shared with { IfVersion = "" }));
+        ConnectOnly(_members);
+        Check();
     }
 
     private void Write(Member member, string name, bool isConditional, Func<Task> call)
