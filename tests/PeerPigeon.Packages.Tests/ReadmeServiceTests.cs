@@ -19,7 +19,7 @@ public sealed class ReadmeServiceTests(Feed feed)
             machines { laptop { runs = [hub, alice, bob] } }
             """);
 
-        lab.Start("hub", new(Path.Combine(directory, "tool", "pigeon"), "hub"));
+        lab.Start("hub", new(Path.Combine(directory, "tool", "pigeon"), ["hub"]));
         foreach (string[] arguments in commands[..^1].Select(command => command.Split(" -- ")[1].Split(' ')))
             lab.Start(arguments[^1], new("dotnet", [assembly, .. arguments]) { WorkingDirectory = directory });
 
