@@ -118,14 +118,16 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         await _process.StandardInput.FlushAsync();
     }
 
-    public async Task<JObject> CommandAsync(string name, params (string Name, JToken Value)[] fields)
+    public Task<JObject> CommandAsync(string name, params (string Name, JToken Value)[] fields) => CommandAsync(TestTimeouts.Command, name, fields);
+
+    public async Task<JObject> CommandAsync(TimeSpan within, string name, params (string Name, JToken Value)[] fields)
     {
         int id = Interlocked.Increment(ref _ids);
         JObject command = new() { ["id"] = id, ["cmd"] = name };
         foreach ((string field, JToken value) in fields)
             command[field] = value;
         await WriteLineAsync(command.ToString(Newtonsoft.Json.Formatting.None));
-        return await EventAsync("reply", reply => (int?)reply["id"] == id, TestTimeouts.Command);
+        return await EventAsync("reply", reply => (int?)reply["id"] == id, within);
     }
 
     /// <summary>Waits until the peer has at least so many links.</summary>

@@ -9,6 +9,9 @@ internal sealed class PeriodicSender : IAsyncDisposable
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
 
+    // A message that is not carried over gets its reply only when the peer returns, or after outbox.age (60 s).
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(60) + TestTimeouts.Command;
+
     private readonly PigeonProcess _peer;
     private readonly List<Line> _lines = [];
     private readonly CancellationTokenSource _stop = new();
@@ -61,7 +64,7 @@ internal sealed class PeriodicSender : IAsyncDisposable
             for (var number = 0; await pace.WaitForNextTickAsync(_stop.Token); number++)
             {
                 string content = $"line {number.ToString("0000", CultureInfo.InvariantCulture)}";
-                _lines.Add(new(content, Now, _peer.CommandAsync("send", ("content", content))));
+                _lines.Add(new(content, Now, _peer.CommandAsync(ReplyTimeout, "send", ("content", content))));
             }
         }
         catch (OperationCanceledException)
