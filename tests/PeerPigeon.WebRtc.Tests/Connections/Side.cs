@@ -50,10 +50,10 @@ internal sealed class Side : IPeerConnectionObserver
     /// <summary>Polls until a condition is true; for state that an endpoint's thread changes without notification.</summary>
     public static async Task Settle(Func<bool> isTrue, [CallerArgumentExpression(nameof(isTrue))] string condition = "")
     {
-        using var patience = new CancellationTokenSource(WaitLimit);
+        using var timeout = new CancellationTokenSource(WaitLimit);
         while (!isTrue())
         {
-            Assert.False(patience.IsCancellationRequested, $"not within {WaitLimit.TotalSeconds:0} s: {condition}");
+            Assert.False(timeout.IsCancellationRequested, $"not within {WaitLimit.TotalSeconds:0} s: {condition}");
             await Task.Yield();
         }
     }
