@@ -38,6 +38,8 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
         Assert.Equal(
             $"! {_peers.Second.PeerId.ToShortString()} refused {Path.GetFileName(_file)}: it must be started with --save DIR to accept files",
             Assert.Single(_here.Lines));
+        // The receiver prints its line after it has sent the refusal.
+        await _there.LineAsync(_ => true);
         Assert.Equal(
             $"! {Path.GetFileName(_file)} from {_peers.First.PeerId.ToShortString()} was refused: start with --save DIR to accept files",
             Assert.Single(_there.Lines));

@@ -33,6 +33,8 @@ public sealed class JoinSessionTests : IDisposable
         await _keyboard.TypeAsync("""{"id":1,"cmd":"quit"}""");
 
         Assert.True(await session.WaitAsync(HangGuard));
+        // The session waits only one second for its output thread, so the last lines may come later.
+        await _screen.EventAsync("status", line => !(bool)line["status"]!["connected"]!);
         Assert.Equal("ready", (string?)Screen.Parse(_screen.Lines[0])["event"]);
         Assert.Equal(["connect ws://hub:1", "disconnect"], _mesh.Calls);
         Assert.False((bool)Screen.Parse(_screen.Lines[^1])["status"]!["connected"]!);
@@ -153,11 +155,13 @@ public sealed class JoinSessionTests : IDisposable
         await _keyboard.TypeAsync($"/file {Other} {typeof(JoinSessionTests).Assembly.Location}");
         await _keyboard.TypeAsync("/quit");
         await _screen.LineAsync(line => line.StartsWith("waiting for 1 file", StringComparison.Ordinal));
+        // Another thread records the stream after hashing the file, which would break an enumeration of the calls.
+        await Polling.UntilAsync(() => _mesh.Calls.Count > 1, HangGuard, "call that sends the file");
         Assert.DoesNotContain("disconnect", _mesh.Calls);
         arrived.SetResult();
 
         Assert.True(await session.WaitAsync(HangGuard));
-        Assert.Contains(_screen.Lines, line => line.StartsWith("→ bbbb0000", StringComparison.Ordinal));
+        await _screen.LineAsync(line => line.StartsWith("→ bbbb0000", StringComparison.Ordinal));
     }
 
     [Fact]

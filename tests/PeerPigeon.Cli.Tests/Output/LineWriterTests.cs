@@ -11,12 +11,15 @@ public class LineWriterTests
     public async Task Lines_come_out_whole_and_in_order()
     {
         Screen screen = new();
-        await using (LineWriter output = new(screen))
+        LineWriter output = new(screen);
+        await using (output)
         {
             for (var i = 0; i < 1000; i++)
                 output.Write($"{i}");
         }
 
+        // Disposal waits only one second for the output thread.
+        await output.Ended.WaitAsync(HangGuard);
         Assert.Equal(Enumerable.Range(0, 1000).Select(i => $"{i}"), screen.Lines);
     }
 
@@ -54,6 +57,7 @@ public class LineWriterTests
         reading.Set();
         await writing.WaitAsync(HangGuard);
         await output.DisposeAsync();
+        await output.Ended.WaitAsync(HangGuard);
         Assert.Equal(20, stuck.Written.Count(c => c == '\n'));
     }
 
@@ -100,7 +104,8 @@ public class LineWriterTests
     {
         Screen screen = new();
         var asked = 0;
-        await using (LineWriter output = new(screen, hasRoom: () => Interlocked.Increment(ref asked) % 2 == 0))
+        LineWriter output = new(screen, hasRoom: () => Interlocked.Increment(ref asked) % 2 == 0);
+        await using (output)
         {
             await Task.WhenAll(Enumerable.Range(0, 4).Select(writer => Task.Run(() =>
             {
@@ -112,6 +117,7 @@ public class LineWriterTests
             })));
         }
 
+        await output.Ended.WaitAsync(HangGuard);
         foreach (IGrouping<string, string> lines in screen.Lines.GroupBy(line => line[..2]))
             Assert.Equal(Enumerable.Range(0, 1000).Select(i => $"{lines.Key}{i}"), lines);
         Assert.Equal(4000, screen.Lines.Count);

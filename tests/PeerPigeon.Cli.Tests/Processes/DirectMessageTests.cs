@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
@@ -32,12 +33,11 @@ public class DirectMessageTests
                 Assert.All(replies, reply => Assert.True((bool?)reply["result"]?["acknowledged"], reply.ToString()));
             }
 
-            // Every acknowledged message was already delivered to its application, exactly once.
-            string[] arrived = [
-                .. peers.SelectMany(peer => peer.Events)
-                .Where(line => (string?)line["event"] == "message")
-                .Select(line => (string)line["messageId"]!)];
-            Assert.Equal(Pairs, arrived.Length);
+            // Every acknowledged message is delivered exactly once, but its line may be read after the sender's reply.
+            await Polling.UntilAsync(() => Arrived() >= Pairs, TestTimeouts.Event, $"{Pairs} messages");
+            Assert.Equal(Pairs, Arrived());
+
+            int Arrived() => peers.SelectMany(peer => peer.Events).Count(line => (string?)line["event"] == "message");
         }
         finally
         {

@@ -12,7 +12,8 @@ public class HubHealthTests
         using HttpClient http = new() { BaseAddress = new((string)hub.Events[0]["listen"]![0]!) };
         await using PigeonProcess peer = await PigeonProcess.ReadyAsync(
             "join", http.BaseAddress.ToString(), "--network", "gaming", "--link", "direct");
-        await hub.EventAsync("session-entered", line => (string?)line["peerId"] == peer.PeerId);
+        // This event marks the fallback of the lone peer, which takes ten seconds even on an idle machine.
+        await hub.EventAsync("session-entered", line => (string?)line["peerId"] == peer.PeerId, TestTimeouts.Mesh);
 
         Assert.Equal("""{"status":"live"}""", await http.GetStringAsync(new Uri("/health/live", UriKind.Relative)));
         Assert.Equal("""{"status":"ready"}""", await http.GetStringAsync(new Uri("/health/ready", UriKind.Relative)));

@@ -22,7 +22,11 @@ public class LifecycleTests
             peer.EndInput();
             await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", listen);
             await peer.EventAsync("status", line => (bool)line["status"]!["connected"]!, TestTimeouts.Mesh);
-            await hub.EventAsync("session-opened", line => ((string?)line["peerId"], (string?)line["networkName"]) == (peer.PeerId, "gaming"));
+            JObject session = await hub.EventAsync("session-opened", line => (string?)line["peerId"] == peer.PeerId);
+            // If the announcement takes over two seconds, the hub reports the network in a separate event.
+            if ((string?)session["networkName"] is null)
+                session = await hub.EventAsync("session-entered", line => (string?)line["peerId"] == peer.PeerId);
+            Assert.Equal("gaming", (string?)session["networkName"]);
 
             peer.Signal(PosixSignal.SIGINT);
             Assert.Equal(130, await peer.ExitAsync(TestTimeouts.Stop));

@@ -177,6 +177,9 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
+            // Checked before the search, so that a line that arrives just before the exit or the deadline is still found.
+            TimeSpan left = within - Stopwatch.GetElapsedTime(start);
+            bool isLastSearch = left <= TimeSpan.Zero || _reading.IsCompleted;
             Task more;
             lock (_events)
             {
@@ -185,8 +188,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
                 more = _more.Task;
             }
 
-            TimeSpan left = within - Stopwatch.GetElapsedTime(start);
-            if (left <= TimeSpan.Zero || (_process.HasExited && _reading.IsCompleted))
+            if (isLastSearch)
                 throw new TimeoutException($"pigeon {_name}: no {what} within {within.TotalSeconds:0} s; {Describe()}");
             await Task.WhenAny(more, _process.WaitForExitAsync(), Task.Delay(left));      // the delay only ends a hang
         }

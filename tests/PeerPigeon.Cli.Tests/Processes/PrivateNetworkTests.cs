@@ -41,6 +41,9 @@ public sealed class PrivateNetworkTests : IDisposable
 
         JToken found = read["result"]!;
         Assert.Equal((Secrets[3], Secrets[4], "family"), ((string?)found["key"], (string?)found["value"], (string?)found["networkName"]));
+        // Message events are not ordered with the replies to commands.
+        await two.EventAsync("message", line => (string?)line["content"] == Secrets[1]);
+        await two.EventAsync("message", line => (string?)line["content"] == Secrets[2]);
         IEnumerable<JObject> received = two.Events.Where(line => (string?)line["event"] == "message");
         Assert.Equal([Secrets[1], Secrets[2]], received.Select(line => (string?)line["content"]).Order());
         Assert.NotEqual(JTokenType.Object, unread["result"]?.Type);

@@ -13,7 +13,10 @@ public class TerminalTests
         await terminal.ShowsAsync("\u001b[?2004h", TestTimeouts.Start);
         await terminal.ShowsAsync("\u001b[J> ", TestTimeouts.Event);
 
-        await terminal.TypeAsync($"/dht\u001b[200~ g\rabc {new string('x', 20_000)}\n\u001b[201~!");
+        // Until the program reads its first key, the terminal echoes input and truncates long lines. A completion proves that it reads.
+        await terminal.TypeAsync("/dh\t");
+        await terminal.ShowsAsync("> /dht ", TestTimeouts.Event);
+        await terminal.TypeAsync($"\u001b[200~g\rabc {new string('x', 20_000)}\n\u001b[201~!");
         await terminal.ShowsAsync("x!", TestTimeouts.Event);
         Assert.DoesNotContain("> /dht g\r\n", terminal.Shown, StringComparison.Ordinal);
 

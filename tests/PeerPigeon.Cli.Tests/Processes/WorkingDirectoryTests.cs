@@ -18,7 +18,8 @@ public sealed class WorkingDirectoryTests : IDisposable
         var url = (string)(await hub.EventAsync("ready", within: TestTimeouts.Start))["listen"]![0]!;
         await using PigeonProcess peer = StartInDeletedDirectory("join", url, "--network", "x", "--link", "direct", "--http", "0", "--json");
         var api = (string)(await peer.EventAsync("ready", within: TestTimeouts.Start))["http"]!;
-        await hub.EventAsync("session-entered");
+        // This event marks the fallback of the lone peer, which takes ten seconds even on an idle machine.
+        await hub.EventAsync("session-entered", within: TestTimeouts.Mesh);
         using HttpClient http = new();
 
         Assert.Contains("is not installed", await http.GetStringAsync(new Uri($"{api}/peer")), StringComparison.Ordinal);
