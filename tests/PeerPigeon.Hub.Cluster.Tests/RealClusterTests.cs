@@ -21,6 +21,9 @@ public sealed class RealClusterTests
         await bob.HearAsync("offer", frame => (string?)frame["data"]!["sdp"] == "19");
 
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}"), bob.Of("offer").Select(frame => (string?)frame["data"]!["sdp"]));
+        // JoinAsync only sends the announce. The pong shows that the hub has handled it.
+        await carol.SendTextAsync("""{"type":"ping"}""");
+        await carol.HearAsync("pong");
         Assert.Empty(carol.Of("peer-discovered"));
         Assert.Equal([("gaming", 2), ("work", 1)], (await first.Gate.GetNetworksAsync()).Select(network => (network.Name.Value, network.Peers)));
     }

@@ -49,6 +49,8 @@ public sealed class RealNode : IAsyncDisposable
         await node._host.StartAsync();
         var cluster = Akka.Cluster.Cluster.Get(node.System);
         await cluster.JoinAsync(seed is null ? cluster.SelfAddress : Akka.Cluster.Cluster.Get(seed.System).SelfAddress);
+        // The hub refuses clients until its view of the cluster is updated, which JoinAsync does not wait for.
+        await TestServers.UntilAsync(() => node.Gate.IsInCluster);
         return node;
     }
 

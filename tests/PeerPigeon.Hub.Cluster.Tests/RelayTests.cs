@@ -28,6 +28,8 @@ public sealed class RelayTests
 
         using RelayPeer nearer = await RelayPeer.JoinAsync(first.Url, "gaming", Right);
         await ReachesAsync(left, Right, nearer, mark: 4);
+        // If the second process learned of that bind after the next one, it would evict the newer end.
+        await TestServers.UntilAsync(() => !second.Gate.Relay!.IsBound(new(Protocol.NetworkName.Parse("gaming"), Right)));
         using RelayPeer farther = await RelayPeer.JoinAsync(second.Url, "gaming", Right);
         await ReachesAsync(left, Right, farther, mark: 5);
         Assert.Empty(await stranger.DrainAsync());

@@ -107,11 +107,12 @@ public sealed class DirectHandshakeTests
     [Fact]
     public async Task Offer_answered_for_another_network_opens_no_link()
     {
-        var quick = new DirectLinkOptions { HandshakeTimeout = TimeSpan.FromSeconds(5) };
-        await using var pair = new DirectPair(quick, quick);
+        ManualTime time = new();
+        await using var pair = new DirectPair(timeOfA: time);
         (DirectSide a, DirectSide b) = await pair.ShakeAsync(ofA: pair.OfA with { Network = NetworkName.Parse("orchard") });
-        await Assert.ThrowsAsync<IOException>(() => a.Link);
         await Assert.ThrowsAsync<IOException>(() => b.Link);
+        time.Advance(pair.TransportA.Options.HandshakeTimeout);      // A waits for a valid caller until then
+        await Assert.ThrowsAsync<IOException>(() => a.Link);
         Assert.True(pair.TransportB.Counters.Refused(DirectRefusal.WrongNetwork) >= 1);
     }
 

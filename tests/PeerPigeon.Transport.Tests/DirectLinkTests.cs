@@ -7,6 +7,9 @@ namespace PeerPigeon.Transport.Tests;
 
 public sealed class DirectLinkTests
 {
+    // A close drops the frames that are still queued when its timeout expires.
+    private static readonly DirectLinkOptions LongClose = DirectPair.Options with { CloseTimeout = Guard.Limit };
+
     [Fact]
     public async Task Both_sides_get_a_proven_link_of_the_named_network()
     {
@@ -14,6 +17,7 @@ public sealed class DirectLinkTests
         (ILink a, ILink b) = await pair.OpenAsync();
         Assert.Equal((pair.KeyA.Id, pair.KeyB.Id, DirectPair.Garden, "direct", true), (a.Local, a.Remote, a.Network, a.Kind, a.IsProven));
         Assert.Equal((pair.KeyB.Id, pair.KeyA.Id, true), (b.Local, b.Remote, b.IsProven));
+        await Guard.Until(() => pair.TransportB.Counters.HalfOpen == 0);      // decremented after the link is handed over
         Assert.Equal((1, 0), (pair.TransportB.Counters.LinksOpen, pair.TransportB.Counters.HalfOpen));
     }
 
@@ -41,7 +45,7 @@ public sealed class DirectLinkTests
     [Fact]
     public async Task A_peer_that_does_not_listen_links_both_ways_and_two_such_peers_fail()
     {
-        var silent = new DirectLinkOptions { Listen = null };
+        DirectLinkOptions silent = DirectPair.Options with { Listen = null };
         await using (var pair = new DirectPair(ofA: silent))
             await AssertTalks(await pair.OpenAsync());
         await using (var pair = new DirectPair(ofB: silent))
@@ -92,7 +96,7 @@ public sealed class DirectLinkTests
     [Fact]
     public async Task A_hundred_thousand_frames_of_mixed_sizes_arrive_once_and_in_order()
     {
-        await using var pair = new DirectPair();
+        await using var pair = new DirectPair(LongClose, LongClose);
         (ILink a, ILink b) = await pair.OpenAsync();
         var inbox = new Inbox();
         b.Start(inbox);
@@ -124,7 +128,7 @@ public sealed class DirectLinkTests
     [Fact]
     public async Task A_frame_above_the_limit_is_refused_by_the_sender_and_ends_the_link_of_one_that_sends_it_anyway()
     {
-        await using var pair = new DirectPair(ofA: new() { MaxFrameBytes = 300_000 });
+        await using var pair = new DirectPair(ofA: DirectPair.Options with { MaxFrameBytes = 300_000 });
         (ILink a, ILink b) = await pair.OpenAsync();
         Assert.Throws<ArgumentException>(() => b.TrySend(new(new byte[262_145], IsBinary: true)));
         Inbox atA = new(), atB = new();
@@ -139,7 +143,7 @@ public sealed class DirectLinkTests
     [Fact]
     public async Task A_slow_receiver_stops_the_sender_at_its_limits_and_everything_drains_once_it_releases()
     {
-        await using var pair = new DirectPair(new() { SendLimit = 600_000 }, new() { ReceiveWindow = 100_000 });
+        await using var pair = new DirectPair(DirectPair.Options with { SendLimit = 600_000 }, DirectPair.Options with { ReceiveWindow = 100_000 });
         (ILink a, ILink b) = await pair.OpenAsync();
         var slow = new Inbox(release: false);
         b.Start(slow);
@@ -170,7 +174,7 @@ public sealed class DirectLinkTests
     [Fact]
     public async Task Close_flushes_and_both_sides_receive_the_reason_once()
     {
-        await using var pair = new DirectPair();
+        await using var pair = new DirectPair(LongClose, LongClose);
         (ILink a, ILink b) = await pair.OpenAsync();
         Inbox atA = new(), atB = new();
         a.Start(atA);
@@ -189,7 +193,7 @@ public sealed class DirectLinkTests
     [Fact]
     public async Task A_close_against_a_receiver_that_never_reads_ends_within_its_bound()
     {
-        await using var pair = new DirectPair(new() { CloseTimeout = TimeSpan.FromMilliseconds(200) });
+        await using var pair = new DirectPair(DirectPair.Options with { CloseTimeout = TimeSpan.FromMilliseconds(200) });
         (ILink a, ILink b) = await pair.OpenAsync();
         var atA = new Inbox();
         a.Start(atA);
@@ -244,7 +248,7 @@ public sealed class DirectLinkTests
         for (var i = 0; i < 200; i++)
             await OpenAndClose();
         await Guard.Until(() => Sockets() <= before + 20);
-        Assert.Empty(pair.TransportA.Links);
+        await Guard.Until(() => pair.TransportA.Links.Count == 0);      // a link is removed after its receiver is notified
 
         // Not all open files: each assembly that a test beside this one loads stays open.
         static int Sockets() => Directory.GetFiles("/proc/self/fd").Count(IsSocket);

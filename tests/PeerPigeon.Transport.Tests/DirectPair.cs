@@ -87,15 +87,24 @@ internal sealed class DirectPair : IAsyncDisposable
 {
     public static readonly NetworkName Garden = NetworkName.Parse("garden");
 
+    /// <summary>Timeouts that outlast a stall of the machine. The close timeout stays short, because disposal often waits for it.</summary>
+    public static readonly DirectLinkOptions Options = new()
+    {
+        CallTimeout = Guard.Limit,
+        HelloTimeout = Guard.Limit,
+        HandshakeTimeout = 2 * Guard.Limit,
+        KeepAliveTimeout = Guard.Limit,
+    };
+
     private readonly EcdsaSignatureVerifier _verifier = new();
 
-    public DirectPair(DirectLinkOptions? ofA = null, DirectLinkOptions? ofB = null, TimeProvider? timeOfB = null)
+    public DirectPair(DirectLinkOptions? ofA = null, DirectLinkOptions? ofB = null, TimeProvider? timeOfA = null, TimeProvider? timeOfB = null)
     {
         EcdsaPeerKey[] keys = [EcdsaPeerKey.Create(), EcdsaPeerKey.Create()];
         Array.Sort(keys, (x, y) => x.Id.CompareTo(y.Id));
         (KeyA, KeyB) = (keys[0], keys[1]);
-        TransportA = new(ofA ?? new(), _verifier);
-        TransportB = new(ofB ?? new(), _verifier, timeOfB);
+        TransportA = new(ofA ?? Options, _verifier, timeOfA);
+        TransportB = new(ofB ?? Options, _verifier, timeOfB);
     }
 
     public EcdsaPeerKey KeyA { get; }

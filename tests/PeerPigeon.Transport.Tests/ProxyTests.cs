@@ -99,8 +99,8 @@ public sealed class ProxyTests
         public async ValueTask DisposeAsync()
         {
             await _stop.CancelAsync();
+            await _serving;      // first, because an accept on a stopped listener throws InvalidOperationException
             _listener.Stop();
-            await _serving;
             _stop.Dispose();
         }
 

@@ -47,8 +47,8 @@ internal sealed class Relay : IAsyncDisposable
     {
         await _stop.CancelAsync();
         Reset();
+        await _accepting;      // first, because an accept on a stopped listener throws InvalidOperationException
         _listener.Stop();
-        await _accepting;
         _stop.Dispose();
     }
 

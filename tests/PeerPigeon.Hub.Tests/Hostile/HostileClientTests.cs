@@ -176,7 +176,8 @@ public sealed class HostileClientTests : IAsyncLifetime
     // A silent refusal is counted asynchronously. One ping per check gives the actors time to count it.
     private async Task Counted(Refusal reason, long least = 1)
     {
-        for (var look = 0; look < 1_000 && _hub.Gate.Counters.Of(reason) < least; look++)
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(60));
+        while (_hub.Gate.Counters.Of(reason) < least && !timeout.IsCancellationRequested)
             await _observer.PingAsync();
         Assert.True(_hub.Gate.Counters.Of(reason) >= least, $"{reason} was counted {_hub.Gate.Counters.Of(reason)} times");
     }

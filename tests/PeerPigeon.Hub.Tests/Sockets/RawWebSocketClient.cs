@@ -81,15 +81,19 @@ public sealed class RawWebSocketClient : IAsyncDisposable
 
     /// <summary>Reads as far as the hub's close frame.</summary>
     /// <returns>Its code.</returns>
-    public async Task<int> ReadCloseAsync()
+    public async Task<int> ReadCloseAsync() => BinaryPrimitives.ReadUInt16BigEndian(await ReadFrameAsync(0x88));
+
+    /// <summary>Reads as far as the next frame with this first byte.</summary>
+    /// <returns>Its payload.</returns>
+    public async Task<byte[]> ReadFrameAsync(byte first)
     {
         while (true)
         {
             byte[] header = await ReadAsync(2);
             int length = header[1] == 126 ? BinaryPrimitives.ReadUInt16BigEndian(await ReadAsync(2)) : header[1];
             byte[] payload = await ReadAsync(length);
-            if (header[0] == 0x88)
-                return BinaryPrimitives.ReadUInt16BigEndian(payload);
+            if (header[0] == first)
+                return payload;
         }
     }
 

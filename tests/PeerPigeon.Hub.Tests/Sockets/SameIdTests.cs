@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
+using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
@@ -69,7 +70,8 @@ public sealed class SameIdTests
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         byte[] spki = key.ExportSubjectPublicKeyInfo();
         string id = PeerId.FromPublicKey(spki).ToString();
-        await using HubClient owner = await HubClient.JoinAsync(hub, id, "gaming");
+        await using RawWebSocketClient owner = await RawWebSocketClient.ConnectAsync(hub, id);
+        Assert.Equal("connected", await ReadTypeAsync(owner));
 
         using ECDsa wrong = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         foreach ((byte[] shown, ECDsa signer, string nonce) in new[] { (wrong.ExportSubjectPublicKeyInfo(), wrong, ""),
@@ -80,11 +82,17 @@ public sealed class SameIdTests
             byte[] signature = signer.SignData(KeyProof.SignedBytes(nonce.Length > 0 ? nonce : asked, PeerId.Parse(id)), HashAlgorithmName.SHA256);
             await thief.SendAsync($$$"""{"type":"proof","data":{"key":"{{{Base64Url.EncodeToString(shown)}}}","signature":"{{{Base64Url.EncodeToString(signature)}}}"}}""");
             Assert.Equal("bad_proof", (string?)(await thief.ExpectAsync("error"))["data"]!["reason"]);
+            // The owner's pong starts proof-wait. It is held back until now, so that the wait cannot end before the proof arrives.
+            await owner.SendFrameAsync(0x8A, await owner.ReadFrameAsync(0x89));
             Assert.Equal((1008, "Peer already connected"), await thief.Closed);
         }
 
         Assert.Equal(3, hub.Gate.Counters.Of(Refusal.BadProof));
-        await owner.PingAsync();
+        await owner.SendTextAsync("""{"type":"ping"}""");
+        Assert.Equal("pong", await ReadTypeAsync(owner));
+
+        static async Task<string?> ReadTypeAsync(RawWebSocketClient client) =>
+            (string?)JObject.Parse(Encoding.UTF8.GetString(await client.ReadFrameAsync(0x81)))["type"];
     }
 
     [Fact]

@@ -56,7 +56,7 @@ public sealed class WebRtcHandshakeTests
 
         Assert.Contains("must prove its key", await pair.A.Failed, StringComparison.Ordinal);
         Assert.Equal(1, pair.TransportA.Counters.Refused(WebRtcRefusal.MissingProof));
-        Assert.True(pair.StackA.Last.IsDisposed);
+        await Guard.Until(() => pair.StackA.Last.IsDisposed);      // a pool thread disposes it after reporting the failure
     }
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class ChurnTests
         await CycleAsync(one, two, Cycles);
 
         await Side.Settle(() => one.Held == (0, 0, 0, 0) && two.Held == (0, 0, 0, 0));
-        Assert.Equal((0, 0), (one.Connections, two.Connections));
+        await Side.Settle(() => one.Connections == 0 && two.Connections == 0);   // decremented after the tables are cleared
         Footprint after = Footprint.Now();
         Assert.True(after.Threads <= before.Threads + MaxMoreThreads, $"{before.Threads} threads became {after.Threads}");
         Assert.True(after.Handles <= before.Handles + MaxMoreHandles, $"{before.Handles} handles became {after.Handles}");

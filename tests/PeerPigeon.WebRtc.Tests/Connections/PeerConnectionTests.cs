@@ -124,7 +124,9 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     [Fact]
     public async Task Accepted_messages_arrive_before_a_graceful_close()
     {
-        (Side a, Side b) = (new(_one), new(_two));
+        // A close drops the messages that are still unacknowledged when its timeout expires.
+        await using var closing = new RtcEndpoint(Loopback with { CloseTimeout = Side.WaitLimit / 2 });
+        (Side a, Side b) = (new(closing), new(_two));
         (DataChannel atA, _) = await Side.ConnectAsync(a, b);
         for (byte i = 0; i < 10; i++)
             atA.TrySend(Enumerable.Repeat(i, 50_000).ToArray(), isBinary: true);
@@ -136,6 +138,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
         await b.ClosedAsync();
         await a.ClosedAsync();
         Assert.False(atA.IsOpen);
+        Assert.Null(closing.Counters.LastFault);
     }
 
     [Fact]

@@ -166,7 +166,9 @@ public sealed class MdnsResolverTests : IMdnsTransport
     /// <summary>Lets time pass until the task is done.</summary>
     private async Task<T> Pass<T>(Task<T> task)
     {
-        for (int i = 0; i < 100_000 && !task.IsCompleted; i++)
+        // Another thread may start the timer of the second attempt, so no fixed number of steps is sure to reach it.
+        using var timeout = new CancellationTokenSource(Side.WaitLimit);
+        while (!task.IsCompleted && !timeout.IsCancellationRequested)
         {
             _time.Advance(TimeSpan.FromMilliseconds(100));
             await Task.Yield();

@@ -3,6 +3,8 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
 /// <summary>An authenticated peer that violates the protocol.</summary>
+/// <remarks>Runs without parallel tests, because it measures the heap of the whole process.</remarks>
+[CollectionDefinition(nameof(SctpAdversaryTests), DisableParallelization = true), Collection(nameof(SctpAdversaryTests))]
 public sealed class SctpAdversaryTests
 {
     private static readonly byte[] Types = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 14, 0x82, 0x84, 0xC0, 0x40, 0xC1, 0x15];
