@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
+using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Output;
@@ -33,6 +34,7 @@ internal static class HubVerb
         using IdleMemoryTrimmer memory = new(env.Time);
         await using LineWriter output = new(env.Out);
         Config overlay = ConfigOverlay.Read("hub", arguments.Config, arguments.Verbose, env.Error);
+        IActorRef watcher = ActorRefs.Nobody;
         HubServerOptions options = new()
         {
             Config = arguments.Traversal.WithFallback(overlay).WithFallback(HubTraversalArguments.Defaults),
@@ -43,7 +45,12 @@ internal static class HubVerb
                 if (arguments.Tokens is { } tokens)
                     services.AddPeerPigeonHubTokens(tokens);
             },
-            Endpoints = static endpoints => endpoints.MapPeerPigeonDashboard("/dashboard"),
+            Endpoints = endpoints =>
+            {
+                endpoints.MapPeerPigeonDashboard("/dashboard");
+                // This runs before the server listens. Peers that wait for a restarting hub connect as soon as it does.
+                watcher = StartWatcher(endpoints.ServiceProvider.GetRequiredService<ActorSystem>());
+            },
         };
         IReadOnlyList<string> urls = arguments.Listen;
         while (true)
@@ -53,7 +60,8 @@ internal static class HubVerb
             IHubView view = arguments.Json
                 ? new HubJsonView(urls, server.Gate, output, env.Time)
                 : new HubTextView(urls, server.Gate, arguments.Tokens is not null, output, env.Time);
-            Watch(server.System, view);
+            view.Ready();
+            watcher.Tell(view);
 
             await VerbLifetime.FirstAsync(output, server.System.WhenTerminated, signals.Stopping);
             bool hasTerminated = server.System.WhenTerminated.IsCompleted;
@@ -71,16 +79,20 @@ internal static class HubVerb
         }
     }
 
-    private static void Watch(ActorSystem system, IHubView view)
+    /// <summary>Subscribes a <see cref="HubWatcher"/> to the events of a hub.</summary>
+    public static IActorRef StartWatcher(ActorSystem system)
     {
         try
         {
             UndeliveredMessages.Watch(system);
-            system.EventStream.Subscribe(system.ActorOf(HubWatcher.Props(view), "watcher"), typeof(HubEvent));
+            IActorRef watcher = system.ActorOf(HubWatcher.Props(), "watcher");
+            system.EventStream.Subscribe(watcher, typeof(HubEvent));
+            return watcher;
         }
         catch (InvalidOperationException) when (CoordinatedShutdown.Get(system).ShutdownReason is not null)
         {
             // The cluster is shutting this process down already. The caller reports that when the actor system has terminated.
+            return ActorRefs.Nobody;
         }
     }
 

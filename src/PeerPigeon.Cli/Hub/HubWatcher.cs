@@ -29,17 +29,43 @@ internal interface IHubView
 }
 
 /// <summary>Passes hub events to a view. It briefly delays reporting a new session, to include the first network that it announces.</summary>
-internal sealed class HubWatcher : ReceiveActor, IWithTimers
+/// <remarks>It stashes events until it receives the <see cref="IHubView"/>, which exists only once the hub listens.</remarks>
+internal sealed class HubWatcher : ReceiveActor, IWithTimers, IWithStash
 {
     // Clients normally announce right after connecting. One that does not is reported after this timeout.
     private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly IHubView _view;
     private readonly Dictionary<PeerId, DateTimeOffset> _unannounced = [];
+    private IHubView _view = null!;
 
-    public HubWatcher(IHubView view)
+    public HubWatcher()
+    {
+        Receive<IHubView>(OnListening);
+        Receive<HubEvent>(_ => Stash.Stash());
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public IStash Stash { get; set; } = null!;
+
+    public static Props Props() => Akka.Actor.Props.Create(() => new HubWatcher());
+
+    protected override void PreRestart(Exception reason, object message)
+    {
+        // Without the view, the new instance would stash events forever.
+        Self.Tell(_view);
+        base.PreRestart(reason, message);
+    }
+
+    private void OnListening(IHubView view)
     {
         _view = view;
+        Become(Reporting);
+        Stash.UnstashAll();
+    }
+
+    private void Reporting()
+    {
         Receive<SessionOpened>(OnOpened);
         Receive<SessionEntered>(OnEntered);
         Receive<SessionClosed>(OnClosed);
@@ -48,12 +74,6 @@ internal sealed class HubWatcher : ReceiveActor, IWithTimers
         Receive<HubProcessChanged>(e => _view.Process(e.At, e.Address, Snake(e.State.ToString())));
         Receive<AnnounceTimedOut>(e => ReportOpened(e.Peer, network: null));
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    public static Props Props(IHubView view) => Akka.Actor.Props.Create(() => new HubWatcher(view));
-
-    protected override void PreStart() => _view.Ready();
 
     private static string Snake(string name) => JsonNamingPolicy.SnakeCaseLower.ConvertName(name);
 
