@@ -180,9 +180,10 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
     {
         if (listener is null || ticket is null)
             return;
-        listener.Withdraw(ticket);
+        // Abandon it first, so that a caller who has already found the ticket cannot claim it once it is withdrawn.
         if (taken is null || !ticket.Link.IsCompletedSuccessfully)
             ticket.Abandon();
+        listener.Withdraw(ticket);
     }
 
     private void Emit(SignalKind kind, SignalData data)
