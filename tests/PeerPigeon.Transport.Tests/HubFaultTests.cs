@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -16,6 +17,29 @@ public sealed class HubFaultTests
     [Fact]
     public async Task Error_reports_an_untrusted_certificate() =>
         await AssertBothAsync("wss", "does not trust its certificate", OperatingSystem.IsLinux() ? "SSL_CERT_FILE" : "its authority");
+
+    [Theory]
+    [InlineData("hub.example", 0, "its certificate is not for 127.0.0.1")]
+    [InlineData("localhost", 30, "check this machine's clock")]
+    [InlineData("localhost", -30, "check this machine's clock")]
+    public async Task Error_says_why_a_trusted_certificate_is_invalid(string host, int clockErrorDays, string expected)
+    {
+        await using WebApplication server = await StartAsync(tls: true, 404, null);
+        X509ChainPolicy trust = new()
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { server.Services.GetRequiredService<X509Certificate2>() },
+            RevocationMode = X509RevocationMode.NoCheck,
+            VerificationTime = DateTime.Now.AddDays(clockErrorDays),
+        };
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = trust } });
+        http.DefaultRequestHeaders.Host = host;
+        Uri url = new(server.Urls.First());
+
+        HttpRequestException error = await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(url).InTime());
+
+        Assert.Contains(expected, HttpFault.Cause(error, url), StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Error_reports_a_server_without_TLS() => await AssertBothAsync("wss", tls: false, "if it does not use TLS, use ws://");
@@ -41,6 +65,7 @@ public sealed class HubFaultTests
     [InlineData(
         301, "https://hub.example/p2p/",
         "answered 301 instead of opening a WebSocket; it redirects to https://hub.example/p2p/, use that address")]
+    [InlineData(400, null, "answered 400 instead of opening a WebSocket; if it requires TLS, use wss://")]
     [InlineData(502, null, "answered 502 instead of opening a WebSocket; the server behind a proxy may be down")]
     public async Task Error_gives_a_hint_when_the_response_is_not_from_a_hub(int status, string? location, string expected)
     {
@@ -78,7 +103,10 @@ public sealed class HubFaultTests
         await using WebApplication server = await StartAsync(tls, 404, null);
         UriBuilder hub = new(server.Urls.First()) { Scheme = scheme };
         foreach (string message in await BothAsync(hub.Uri))
+        {
             Assert.All(expected, part => Assert.Contains(part, message, StringComparison.Ordinal));
+            Assert.DoesNotContain("is the hub running", message, StringComparison.Ordinal);
+        }
     }
 
     private static async Task<string[]> BothAsync(Uri hub)
@@ -98,12 +126,13 @@ public sealed class HubFaultTests
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, port =>
         {
             if (tls)
-                port.UseHttps(kestrel.ApplicationServices.GetRequiredService<System.Security.Cryptography.X509Certificates.X509Certificate2>());
+                port.UseHttps(kestrel.ApplicationServices.GetRequiredService<X509Certificate2>());
         }));
         WebApplication server = builder.Build();
         server.Run(http =>
         {
             http.Response.StatusCode = status;
+            http.Response.ContentType = "text/html";
             http.Response.Headers.Location = location?.Replace("{path}", http.Request.Path, StringComparison.Ordinal)
                 .Replace("{query}", http.Request.QueryString.Value?.TrimStart('?'), StringComparison.Ordinal);
             return http.Response.WriteAsync("not here");

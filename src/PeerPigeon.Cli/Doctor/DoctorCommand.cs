@@ -51,7 +51,7 @@ internal static class DoctorCommand
                 "http           the port of the HTTP API, with --http",
                 "state, disk    the state directory, with --state",
                 "files          the open file limit",
-                $"node           whether a running peer answers, and who can read its messages, with --node or {NodeUrl.Variable}",
+                $"node           a running peer's privacy and the peers that it cannot reach, with --node or {NodeUrl.Variable}",
                 "hub, session   whether a hub answers, and how fast, with HUB-URL",
                 "clock          whether this clock and the hub's agree",
                 "ice            the STUN and TURN servers from --ice-server, --ice-server-file and the hub",
@@ -108,8 +108,8 @@ internal static class DoctorCommand
 
         if (MachineChecks.Files() is { } files)
             yield return files;
-        if (NodeChecks.IsWanted(parsed, env))
-            yield return await NodeChecks.RunAsync(parsed, env, stop);
+        foreach (Finding finding in NodeChecks.IsWanted(parsed, env) ? await NodeChecks.RunAsync(parsed, env, stop) : [])
+            yield return finding;
         Uri? hub = parsed.GetValue(Hub);
         Func<CancellationToken, ValueTask<string?>>? token = hub is null ? null : HubTokenFile.ReaderOf("doctor", parsed.GetValue(HubToken));
         HubChecks? hubChecks = hub is null ? null : new(hub, env.Time, token);

@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>Checks that a running peer responds, and reports the privacy of its network.</summary>
+/// <summary>Checks that a running peer responds, and reports the privacy of its network and the peers that it cannot reach.</summary>
 internal static class NodeChecks
 {
     private const string Check = "node";
@@ -14,20 +14,29 @@ internal static class NodeChecks
     public static bool IsWanted(ParseResult parsed, CliEnvironment env) =>
         parsed.GetValue(NodeUrl.Option) is not null || !string.IsNullOrEmpty(env.Variable(NodeUrl.Variable));
 
-    public static async Task<Finding> RunAsync(ParseResult parsed, CliEnvironment env, CancellationToken stop)
+    public static async Task<IReadOnlyList<Finding>> RunAsync(ParseResult parsed, CliEnvironment env, CancellationToken stop)
     {
         try
         {
             using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, env), env.Variable(NodeUrl.TokenVariable), stop);
             JObject status = await node.GetAsync("api/status", ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String));
-            string home = NodeJson.Text(status["originalNetworkName"]);
-            return status["privacy"] is { } privacy
-                ? Finding.Ok(Check, $"the network {home} is {NodeJson.Text(privacy)}")
-                : Finding.Warning(Check, $"the peer in {home} does not report who can read its messages: it runs version 0.1.0", "update it");
+            return [Privacy(status), .. Connectivity(status)];
         }
         catch (CliException refused)
         {
-            return Finding.Error(Check, refused.Message.Replace("pigeon doctor: ", "", StringComparison.Ordinal), "start the peer with --http, or select another peer with --node");
+            string message = refused.Message.Replace("pigeon doctor: ", "", StringComparison.Ordinal);
+            return [Finding.Error(Check, message, "start the peer with --http, or select another peer with --node")];
         }
     }
+
+    private static Finding Privacy(JObject status)
+    {
+        string home = NodeJson.Text(status["originalNetworkName"]);
+        return status["privacy"] is { } privacy
+            ? Finding.Ok(Check, $"the network {home} is {NodeJson.Text(privacy)}")
+            : Finding.Warning(Check, $"the peer in {home} does not report who can read its messages: it runs version 0.1.0", "update it");
+    }
+
+    private static IEnumerable<Finding> Connectivity(JObject status) => NodeJson.Objects(status["unreachablePeers"]).Select(peer =>
+        Finding.Warning(Check, $"no link to {NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}", NodeJson.Text(peer["remedy"])));
 }

@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Security;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 
 namespace PeerPigeon.Transport;
@@ -22,6 +24,10 @@ internal static class HttpFault
     /// <summary>The cause under an exception of <see cref="HttpClient"/>, and what to do about it where that is known.</summary>
     public static string Cause(Exception fault, Uri asked) => Innermost(fault) switch
     {
+        AuthenticationException tls when tls.Message.EndsWith($": {SslPolicyErrors.RemoteCertificateNameMismatch}", StringComparison.Ordinal) =>
+            $"its certificate is not for {asked.IdnHost}; use a host name that the certificate lists",
+        AuthenticationException tls when tls.Message.Contains(nameof(X509ChainStatusFlags.NotTimeValid), StringComparison.Ordinal) =>
+            "its certificate has expired or is not valid yet; check this machine's clock, and otherwise renew the certificate",
         AuthenticationException tls when tls.Message.Contains("certificate", StringComparison.OrdinalIgnoreCase) =>
             $"this machine does not trust its certificate ({tls.Message[(tls.Message.LastIndexOf(": ", StringComparison.Ordinal) + 1)..].Trim()});"
                 + $" check that it is for {asked.IdnHost}, and {TrustRemedy}",
@@ -62,6 +68,9 @@ internal static class HttpFault
     {
         (>= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest, { Length: > 0 } elsewhere) =>
             $"; it redirects to {(elsewhere.Length <= MaxLocation ? elsewhere : $"{elsewhere.AsSpan(0, MaxLocation)}…")}, use that address",
+        // nginx answers plain HTTP on a TLS port with an error page.
+        (HttpStatusCode.BadRequest, _) when answer.RequestMessage?.RequestUri?.Scheme is "ws" or "http"
+            && answer.Content.Headers.ContentType?.MediaType == "text/html" => "; if it requires TLS, use wss:// or https://",
         (HttpStatusCode.NotFound, _) => "; check the path in the URL",
         (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, _) => "; a proxy or gateway may be restricting access",
         (HttpStatusCode.ProxyAuthenticationRequired, _) => "; the proxy requires a user and a password, as in http_proxy=http://USER:PASSWORD@HOST:PORT",

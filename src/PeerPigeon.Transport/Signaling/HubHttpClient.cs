@@ -59,7 +59,8 @@ internal sealed class HubHttpClient : IDisposable
             catch (HttpRequestException e)
             {
                 first?.Dispose();
-                throw new SignalingException($"{Redact(url)} does not answer: {HttpFault.Cause(e, url)}{_proxy.DescribeProxyFor(url)}; is the hub running?", e);
+                string hint = e.HttpRequestError == HttpRequestError.ConnectionError ? "; is the hub running?" : "";
+                throw new SignalingException($"{Redact(url)} does not answer: {HttpFault.Cause(e, url)}{_proxy.DescribeProxyFor(url)}{hint}", e);
             }
 
             if (!ShouldTryNextUrl(answer))

@@ -52,6 +52,20 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Doctor_reports_the_peers_that_a_running_peer_cannot_reach()
+    {
+        _mesh.Change(MeshStatusChange.Peers, "no link", status => status with
+        {
+            UnreachablePeers = [new(Third, status.NetworkName, "UDP is blocked", "enable the relay")],
+        });
+
+        await RunAsync("doctor");
+
+        Assert.Contains(_out.Lines, line => line.Contains($"no link to {Third}: UDP is blocked", StringComparison.Ordinal));
+        Assert.Contains(_out.Lines, line => line.Contains("enable the relay", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Verbs_query_and_command_a_running_peer()
     {
         Assert.Equal(0, await RunAsync("status"));
