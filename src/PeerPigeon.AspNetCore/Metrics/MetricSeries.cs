@@ -5,8 +5,11 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>One instrument and the values of its series, by tags.</summary>
 internal sealed class MetricSeries
 {
-    /// <summary>The maximum number of series per instrument. Measurements for further ones are only counted in <see cref="Lost"/>.</summary>
+    /// <summary>The maximum number of series per instrument. Measurements for further ones go to one overflow series.</summary>
     public const int MaxSeries = 1000;
+
+    // The label that OpenTelemetry uses beyond its cardinality limit.
+    private const string OverflowLabels = "otel_metric_overflow=\"true\"";
 
     // For histograms without their own bucket bounds. These suit both seconds and small counts.
     private static readonly double[] DefaultBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100];
@@ -15,7 +18,6 @@ internal sealed class MetricSeries
     private readonly double[] _bounds;
     private readonly bool _isSum;
     private readonly bool _isObserved;
-    private long _lost;
 
     public MetricSeries(Instrument instrument)
     {
@@ -33,9 +35,6 @@ internal sealed class MetricSeries
     public bool IsHistogram { get; }
 
     public bool IsCounter { get; }
-
-    /// <summary>Measurements dropped because the limit on series was reached.</summary>
-    public long Lost => Interlocked.Read(ref _lost);
 
     /// <summary>The upper bounds of a histogram's buckets; the last bucket has none.</summary>
     public IReadOnlyList<double> Bounds => _bounds;
@@ -71,16 +70,11 @@ internal sealed class MetricSeries
 
     private void Record(double value, string labels)
     {
+        bool isOverflow = _points.Count >= MaxSeries && !_points.ContainsKey(labels);
+        if (isOverflow)
+            labels = OverflowLabels;
         if (!_points.TryGetValue(labels, out Point? point))
-        {
-            if (_points.Count >= MaxSeries)
-            {
-                Interlocked.Increment(ref _lost);
-                return;
-            }
-
             _points.Add(labels, point = new(new long[IsHistogram ? _bounds.Length + 1 : 0]));
-        }
 
         if (IsHistogram)
         {
@@ -90,7 +84,7 @@ internal sealed class MetricSeries
         }
         else
         {
-            point.Value = _isSum ? point.Value + value : value;
+            point.Value = _isSum || (isOverflow && _isObserved) ? point.Value + value : value;
         }
     }
 

@@ -78,6 +78,25 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
+    public void Restart_counts_as_a_return_only_during_a_fallback()
+    {
+        using MeteredMesh metered = new(_bench.View, _bench.Actors.Mesh.Counters, () => false);
+        _bench.Connect();
+
+        _bench.Actors.Fail("/user/*");
+        _bench.Actors.Time.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal((0, 0), (metered.Fallbacks, metered.Returns));
+
+        _bench.DeliverFromHub(Connected);
+        _bench.View.RaiseInline(new MeshStatusChanged(MeshStatusChange.Network, "", _bench.Mesh.GetStatus() with { IsInFallbackMode = true }));
+        Assert.Equal((1, 0), (metered.Fallbacks, metered.Returns));
+
+        _bench.Actors.Fail("/user/*");
+        _bench.Actors.Time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal((1, 1), (metered.Fallbacks, metered.Returns));
+    }
+
+    [Fact]
     public void Subscriptions_outlive_a_fault_of_the_mesh()
     {
         _bench.Connect();

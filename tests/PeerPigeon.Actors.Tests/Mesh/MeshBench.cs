@@ -10,7 +10,7 @@ public sealed class MeshBench : IDisposable
     public MeshBench(string settings = "")
     {
         Actors = new(settings);
-        var view = new MeshView(Actors.Mesh.Settings.Describe(new()
+        View = new(Actors.Mesh.Settings.Describe(new()
         {
             PeerId = Actors.Self,
             NetworkName = VirtualActors.Team,
@@ -18,8 +18,8 @@ public sealed class MeshBench : IDisposable
             AllowGlobalFallback = true,
             SignalingUrl = FakeHub.Address,
         }));
-        Mesh = new(view);
-        Actor = Actors.Start(MeshActor.Props(Actors.Mesh, view, unlisted: false));
+        Mesh = new(View);
+        Actor = Actors.Start(MeshActor.Props(Actors.Mesh, View, unlisted: false));
         Mesh.Attach(Actor, mostInFlight: 100);
         Mesh.MessageReceived += (_, message) => Received.Add(message);
         Mesh.StatusChanged += (_, change) => Changes.Add(change);
@@ -28,6 +28,8 @@ public sealed class MeshBench : IDisposable
     public VirtualActors Actors { get; }
 
     public PeerPigeonMesh Mesh { get; }
+
+    public MeshView View { get; }
 
     public IActorRef Actor { get; }
 

@@ -60,16 +60,18 @@ public sealed class PrometheusTests
         Assert.DoesNotContain("name=\"b\"", reader.Write(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Series_are_bounded()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Series_beyond_the_limit_are_combined(bool isObserved)
     {
         using Meter meter = new("PeerPigeon.Test");
-        Counter<long> counter = meter.CreateCounter<long>("test.many");
-        MetricSeries series = new(counter);
+        MetricSeries series = new(isObserved ? meter.CreateObservableCounter("test.many", () => 0L) : meter.CreateCounter<long>("test.many"));
         for (var i = 0; i < MetricSeries.MaxSeries + 3; i++)
             series.Record(1, [new("i", i)]);
 
-        Assert.Equal((MetricSeries.MaxSeries, 3), (series.Snapshot().Count, series.Lost));
+        Assert.Equal(MetricSeries.MaxSeries + 1, series.Snapshot().Count);
+        Assert.Contains("test_many_total{otel_metric_overflow=\"true\"} 3\n", PrometheusText.Write([series]), StringComparison.Ordinal);
     }
 
     [Fact]

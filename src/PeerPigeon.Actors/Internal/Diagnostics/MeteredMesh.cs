@@ -10,6 +10,7 @@ internal sealed class MeteredMesh : IDisposable
     private long _fallbacks;
     private long _returns;
     private long _hubLosses;
+    private bool _isInFallback;
 
     public MeteredMesh(MeshView view, MeshCounters counters, Func<bool> isStorageFailing)
     {
@@ -44,7 +45,8 @@ internal sealed class MeteredMesh : IDisposable
     {
         if (change.Change == MeshStatusChange.Reconnecting)
             Interlocked.Increment(ref _hubLosses);
-        else if (change.Change == MeshStatusChange.Network && change.Status.IsActive)
+        else if (change.Status.IsInFallbackMode != _isInFallback && change.Status.IsActive)
             Interlocked.Increment(ref change.Status.IsInFallbackMode ? ref _fallbacks : ref _returns);
+        _isInFallback = change.Status.IsInFallbackMode;
     }
 }
