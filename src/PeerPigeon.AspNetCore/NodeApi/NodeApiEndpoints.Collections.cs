@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
@@ -150,9 +151,18 @@ internal sealed partial class NodeApiEndpoints
     private async Task CountAsync(HttpContext http)
     {
         const long MaxAmount = (1L << 53) - 1;
-        long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? 1;
+        long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? await DefaultAmountAsync(http);
         ISharedCounter counter = _commands.Storage.Counter(NameIn(http, "counters"));
         await OkAsync(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
+    }
+
+    // Sets and maps take their value in the body, so a caller may send the amount there too. Adding 1 instead would go unnoticed.
+    private static async Task<long> DefaultAmountAsync(HttpContext http)
+    {
+        string body = Encoding.UTF8.GetString(await RequestGuard.ReadBodyAsync(http)).Trim();
+        return body is "" or "{}"
+            ? 1
+            : throw new MeshException(MeshErrors.BadCommand, $"the body is '{Printable.Brief(body)}', but a counter takes none; use ?amount=N");
     }
 
     private async Task UsageAsync(HttpContext http)

@@ -22,6 +22,10 @@ internal sealed partial class NodeApiEndpoints
         HomeOnly,
     ];
 
+    private static readonly (string, string, string) IfVersion = (
+        "ifVersion", "string",
+        "Fail with 409 unless the document has this version; empty means that it must not exist. If-Match and If-None-Match take precedence.");
+
     private static readonly (string, string)[] Preconditions =
     [
         ("If-Match", "Proceed only if the document has one of these ETags, or with * if it exists."),
@@ -122,6 +126,7 @@ internal sealed partial class NodeApiEndpoints
             [
                 ("space", "string", "private, public, shared or frozen. Default: unchanged, or private for a new document."),
                 ("ttl", "integer", "Seconds until it expires, unless it is written again. Default: no expiry."),
+                IfVersion,
                 .. Copies,
             ],
             Responses = [(200, typeof(DocumentBody), Json)],
@@ -142,7 +147,7 @@ internal sealed partial class NodeApiEndpoints
         new("DELETE", "/api/storage/{**name}", "Delete a document", DeleteDocumentAsync)
         {
             Description = "With If-Match, only that version is deleted.",
-            Query = [DocumentOwner, SpaceFilter, .. Copies],
+            Query = [DocumentOwner, SpaceFilter, IfVersion, .. Copies],
             Headers = Preconditions,
             Responses = [(200, typeof(DocumentDeletedBody), Json)],
             Problems = [400, 403, 409, 412, 504, 507],

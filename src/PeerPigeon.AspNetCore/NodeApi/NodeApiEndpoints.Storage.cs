@@ -71,14 +71,17 @@ internal sealed partial class NodeApiEndpoints
         }));
     }
 
-    // Runs a write under the request's preconditions. A conflict becomes a 412 only if the request has any.
+    // Runs a write under the request's preconditions. A conflict becomes a 412 only if they came in headers.
     private async Task GuardAsync(HttpContext http, Func<string, string?, Task> writeAsync)
     {
         string name = NameOf(http);
         VersionHeaders headers = VersionHeaders.Of(http.Request);
         try
         {
-            await writeAsync(name, headers.IsEmpty ? null : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers));
+            string? version = headers.IsEmpty
+                ? QueryOf(http).OptionalText("ifVersion")
+                : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers);
+            await writeAsync(name, version);
         }
         catch (MeshException conflict) when (conflict.Code == MeshErrors.Conflict && !headers.IsEmpty)
         {

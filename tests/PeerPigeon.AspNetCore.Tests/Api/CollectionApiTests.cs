@@ -41,7 +41,8 @@ public sealed class CollectionApiTests : IAsyncLifetime
     [InlineData("GET", "/api/maps/m?field=none", 404)]
     [InlineData("DELETE", "/api/sets/s?field=x", 400)]
     [InlineData("POST", "/api/counters/c?amount=many", 400)]
-    [InlineData("POST", "/api/counters/c?copies=0", 400)]
+    [InlineData("POST", "/api/counters/c?amount=1&copies=0", 400)]
+    [InlineData("POST", "/api/counters/c", 400)]
     [InlineData("PUT", "/api/storage/d?ttl=0", 400)]
     [InlineData("PUT", "/api/storage/d?ttl=5&space=frozen", 400)]
     [InlineData("PUT", "/api/store/blocked/nobody", 400)]
@@ -82,6 +83,21 @@ public sealed class CollectionApiTests : IAsyncLifetime
         using HttpResponseMessage answer = await _peers.Host.Http.SendAsync(request);
 
         Assert.Equal(status, (int)answer.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("PUT", "VERSION", 200, 2)]
+    [InlineData("PUT", "other", 409, 1)]
+    [InlineData("PUT", "", 409, 1)]
+    [InlineData("DELETE", "VERSION", 200, null)]
+    [InlineData("DELETE", "other", 409, 1)]
+    public async Task Version_in_the_query_makes_a_write_conditional(string method, string condition, int status, int? valueAfterwards)
+    {
+        string version = (await _peers.First.Storage.StoreAsync("d", 1)).Version;
+
+        await SendAsync(method, $"/api/storage/d?ifVersion={condition.Replace("VERSION", version, StringComparison.Ordinal)}", status, "2");
+
+        Assert.Equal(valueAfterwards, (int?)(await _peers.First.Storage.GetAsync("d"))?.Value);
     }
 
     private async Task<JToken> SendAsync(string method, string path, int status, string? body = null) =>

@@ -69,7 +69,7 @@ public sealed class OpenApiTests : IAsyncLifetime
         JToken paths = _document["paths"]!;
 
         Assert.Equal(
-            ["name", "space", "ttl", "copies", "timeout", "If-Match", "If-None-Match"],
+            ["name", "space", "ttl", "ifVersion", "copies", "timeout", "If-Match", "If-None-Match"],
             paths["/api/storage/{name}"]!["put"]!["parameters"]!.Select(parameter => (string?)parameter["name"]));
         Assert.Equal(
             ["prefix", "owner", "space", "after", "limit", "watch", "current"],
@@ -90,8 +90,8 @@ public sealed class OpenApiTests : IAsyncLifetime
     {
         IEnumerable<string> bodyFields = _document.SelectTokens("$..requestBody..properties").SelectMany(NamesOf);
 
-        // ifVersion belongs to JSON Lines. HTTP uses If-Match.
-        Assert.Equal(["ifVersion"], FieldsReadInSource().Except(bodyFields).Except(ParametersOf(_document)));
+        Assert.Contains("ifVersion", FieldsReadInSource());
+        Assert.Empty(FieldsReadInSource().Except(bodyFields).Except(ParametersOf(_document)));
     }
 
     // These routes share their option parsers, so one can accept a parameter that only another documents.
