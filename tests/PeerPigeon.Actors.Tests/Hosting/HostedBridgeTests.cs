@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -44,9 +45,9 @@ public sealed class HostedBridgeTests : IAsyncLifetime
             .WithPeerPigeonBridge("a", "b"));
         IPeerPigeonMesh atA = bridge.Services.GetRequiredKeyedService<IPeerPigeonMesh>("a");
         IPeerPigeonMesh atB = bridge.Services.GetRequiredKeyedService<IPeerPigeonMesh>("b");
-        await Task.WhenAll(Linked(ann, atA), Linked(ben, atB)).WaitAsync(HangGuard);
-        List<MeshMessage> heardByDeaf = [];
-        deaf.MessageReceived += (_, message) => heardByDeaf.Add(message);
+        await Task.WhenAll(Linked(ann, atA), Linked(atA, ann), Linked(ben, atB), Linked(atB, ben)).WaitAsync(HangGuard);
+        ConcurrentQueue<MeshMessage> heardByDeaf = [];
+        deaf.MessageReceived += (_, message) => heardByDeaf.Enqueue(message);
 
         Task<MeshMessage> atBen = Message(ben, atB), atAnn = Message(ann, atA);
         SentMessage sent = await ann.SendMessageAsync("from alpha").WaitAsync(HangGuard);

@@ -36,11 +36,14 @@ public sealed class HostedHandlerTests : IAsyncLifetime
         string name, Action<IPeerPigeonMesh, Action> subscribe, Func<IPeerPigeonMesh, IPeerPigeonMesh, Task> cause)
     {
         var told = 0;
+        var caused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var answers = new TaskCompletionSource<string[]>(TaskCreationOptions.RunContinuationsAsynchronously);
         subscribe(_other, () =>
         {
             if (Interlocked.Increment(ref told) > 1)
                 return;
+            // The calls include a disconnect, which would abort a stream that is still being sent.
+            _ = Wait(() => caused.Task);
             bool isAlone = name == "PeerDisconnected";
             answers.TrySetResult(
             [
@@ -48,10 +51,10 @@ public sealed class HostedHandlerTests : IAsyncLifetime
             ]);
         });
 
-        Task caused = cause(_one, _other);
+        await cause(_one, _other).WaitAsync(HangGuard);
+        caused.SetResult();
 
         Assert.Empty(await answers.Task.WaitAsync(HangGuard));
-        await caused.WaitAsync(HangGuard);
     }
 
     [Fact]

@@ -36,6 +36,10 @@ public sealed class HostedRelayTests
 
         await ExchangeAsync(alice, bob, "secret");
 
+        // The router learns of a link before the list of peers does, so a message can arrive first.
+        using CancellationTokenSource hung = new(HostedNetwork.HangGuard);
+        while (bob.GetPeers().Count == 0)
+            await Task.Delay(10, hung.Token);
         Assert.Equal("relay", bob.GetPeers()[0].Path);
     }
 

@@ -80,13 +80,19 @@ public sealed class PrometheusTests
         await using TwoPeers peers = await TwoPeers.StartAsync();
         await peers.LinkedAsync();
         await peers.TalkAsync();
+        // The receiver's router acknowledges a direct message without waiting for its mesh to count the delivery.
+        const string BothDelivered = "peerpigeon_mesh_messages_delivered_total{network=\"gaming\"} 2\n";
+        await Polling.UntilAsync(
+            async () => (await peers.Host.Http.GetStringAsync("/metrics")).Contains(BothDelivered, StringComparison.Ordinal) ? "counted" : null,
+            TimeSpan.FromMinutes(1),
+            "count of both deliveries");
 
         using HttpResponseMessage answer = await peers.Host.Http.GetAsync("/metrics");
         string text = await answer.Content.ReadAsStringAsync();
 
         Assert.Equal("text/plain", answer.Content.Headers.ContentType!.MediaType);
         Assert.Contains("peerpigeon_mesh_links{network=\"gaming\"} 2\n", text, StringComparison.Ordinal);
-        Assert.Contains("peerpigeon_mesh_messages_delivered_total{network=\"gaming\"} 2\n", text, StringComparison.Ordinal);
+        Assert.Contains(BothDelivered, text, StringComparison.Ordinal);
         Assert.Contains("peerpigeon_hub_sessions 2\n", text, StringComparison.Ordinal);
         Assert.Contains("peerpigeon_direct_acknowledgement_duration_seconds_count 1\n", text, StringComparison.Ordinal);
         await CheckAsync(text);

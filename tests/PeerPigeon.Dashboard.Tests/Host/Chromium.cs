@@ -23,6 +23,8 @@ public sealed class Chromium : IAsyncLifetime
     {
         if (BrowserSetup.Missing is not null)
             return;      // every test in a browser is skipped
+        // Assertions ignore the page's timeout, and their default of five seconds is too short on a busy machine.
+        Assertions.SetDefaultExpectTimeout(BrowserPage.PageTimeout);
         await NpmPackage.InstallAsync();
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new()

@@ -58,7 +58,7 @@ internal sealed class CuttableProxy : IAsyncDisposable
             {
                 near = await listener.AcceptSocketAsync();
             }
-            catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException)
+            catch (Exception stopped) when (stopped is SocketException or ObjectDisposedException or InvalidOperationException)
             {
                 return;
             }

@@ -37,6 +37,7 @@ public sealed class DocumentTests(Chromium chromium)
         await Assertions.Expect(look.Page.Locator("#document")).ToBeFocusedAsync();
         await BrowserPage.ContainsTextAsync(look.Test("pending"), "1 local change is waiting");
 
+        await EditorLoadedAsync(look);
         await value.FillAsync("{\"litres\": 3}");
         await look.UseAsync(look.Button("Save"));
         await BrowserPage.ContainsTextAsync(open, "Saved at");
@@ -46,6 +47,8 @@ public sealed class DocumentTests(Chromium chromium)
         await look.UseAsync(look.Button("Delete document"));
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Delete list/milk?");
         await look.UseAsync(look.Button("Keep it"));
+        // The server closes the dialog, and until then no control behind it can take the focus.
+        await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeHiddenAsync();
         Assert.NotNull(await stage.Mesh.Storage.GetAsync("list/milk"));
         await look.UseAsync(look.Button("Delete document"));
         await look.UseAsync(look.Button("Delete it"));
@@ -303,6 +306,9 @@ public sealed class DocumentTests(Chromium chromium)
         await BrowserPage.ContainsTextAsync(look.Page.Locator("#document"), "of work");
     }
 
+    // The editor is rendered before it gets its value. Text that is typed earlier is based on no version, so saving it is a conflict.
+    private static Task EditorLoadedAsync(BrowserPage look) => Assertions.Expect(look.Page.Locator("#document-value")).Not.ToHaveValueAsync("");
+
     private static async Task ChooseAsync(BrowserPage look, string name)
     {
         ILocator list = look.Page.GetByRole(AriaRole.List, new() { Name = "Documents" });
@@ -314,6 +320,7 @@ public sealed class DocumentTests(Chromium chromium)
     {
         BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
         await ChooseAsync(look, name);
+        await EditorLoadedAsync(look);
         return look;
     }
 }

@@ -38,8 +38,11 @@ public sealed class HistoryTests(Chromium chromium)
     public async Task History_can_be_turned_off()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(options => options.KeepsHistory = false);
+        // The member event follows the link, and the page would log it if it were raised after the page opened.
+        TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        stage.Mesh.MemberJoined += (_, _) => joined.TrySetResult();
         JoinedPeer friend = await stage.JoinAsync("gaming");
-        await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
+        await Until.HoldsAsync(() => joined.Task.IsCompleted && stage.Mesh.GetStatus().ConnectedCount == 1, "linked member");
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
         await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "No events yet");
         await friend.DisposeAsync();

@@ -41,6 +41,8 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
         async Task TookAsync(string count)
         {
             await BrowserPage.ContainsTextAsync(look.Test("connected"), $"{count} of");
+            // The page reads the status, which changes before the event handlers run.
+            await Until.HoldsAsync(() => happened.ContainsKey(count), "link event");
             double took = await look.Page.EvaluateAsync<double>("count => window.shown[count]", count) - happened[count];
             output.WriteLine($"{width} px: {count} link(s) shown {took:N0} ms after the event; promised {Promised:N0} ms");
             Assert.True(took <= Allowed, $"{took:N0} ms, {Promised:N0} promised");

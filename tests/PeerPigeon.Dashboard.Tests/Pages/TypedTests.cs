@@ -63,6 +63,8 @@ public sealed class TypedTests(Chromium chromium)
     public async Task Broken_JSON_is_kept_as_a_text_only_after_asking()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
+        // In a slow run the lone peer would fall back, and then read the record in another network than it wrote it in.
+        stage.Mesh.SetAllowGlobalFallback(false);
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
         ILocator answer = look.Page.Locator("[aria-labelledby=answer]"), value = look.Page.GetByLabel("Value, JSON or plain text");
         const string Broken = "{\"ada\": 3";

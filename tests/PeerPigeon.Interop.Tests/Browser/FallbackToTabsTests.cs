@@ -24,6 +24,7 @@ public sealed class FallbackToTabsTests(ChromiumBrowser chromium) : IClassFixtur
         {
             await gamer.Process.EventAsync("network", line => (string?)line["networkName"] == "global", BrowserTimeouts.Mesh);
             await Task.WhenAll(globalTabs.Select(tab => tab.LinkedAsync([gamer.PeerId], testbed.LinkTimeout)));
+            await gamer.LinkedAsync([.. globalTabs.Select(tab => tab.PeerId)], testbed.LinkTimeout);
         });
         await testbed.PhaseAsync("it chats with the tabs in global", async () =>
         {

@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Cli.Tests.Processes;
 using PeerPigeon.Interop.Tests.Members;
 
@@ -17,7 +18,11 @@ public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture
         NativePeer between = await testbed.NativeAsync("gaming", "webrtc", "--no-fallback");
         Tab tab = await testbed.TabAsync("gaming");
         await testbed.PhaseAsync(
-            "links", () => Task.WhenAll(between.LinkedAsync([far.PeerId], testbed.LinkTimeout), tab.LinkedAsync([between.PeerId], testbed.LinkTimeout)));
+            "links",
+            () => Task.WhenAll(
+                far.LinkedAsync([between.PeerId], testbed.LinkTimeout),
+                between.LinkedAsync([far.PeerId, tab.PeerId], testbed.LinkTimeout),
+                tab.LinkedAsync([between.PeerId], testbed.LinkTimeout)));
 
         await testbed.PhaseAsync("the tab reads what the process wrote", async () =>
         {
@@ -28,10 +33,11 @@ public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture
         await testbed.PhaseAsync("the process reads what the tab wrote", async () =>
         {
             await tab.WriteRecordAsync("answer", "hello process");
-            string? value = null;
             // Poll, because the tab is not notified when its neighbour has adopted the record.
-            for (var tries = 0; tries < 20 && value is null; tries++)
-                value = (string?)(await far.Process.CommandAsync("dhtGet", ("key", "answer")))["result"]?.SelectToken("value");
+            string value = await Polling.UntilAsync(
+                async () => (string?)(await far.Process.CommandAsync("dhtGet", ("key", "answer")))["result"]?.SelectToken("value"),
+                BrowserTimeouts.Event,
+                "record of the tab");
             Assert.Equal("hello process", value);
         });
         await testbed.PhaseAsync("they are not linked, and a key that nobody wrote is answered in time", async () =>

@@ -101,6 +101,9 @@ internal sealed class FallbackRun : IAsyncDisposable
         // One hop after the last answer everything has arrived that will. What must not come tells nobody that it does not, so that takes a while.
         string last = SentLines.Last(line => line.NetworkName == "gaming").Content;
         await B.EventAsync("message", message => (string?)message["content"] == last);
+        string lastInGlobal = SentLines.Last(line => line.NetworkName == "global").Content;
+        foreach (PigeonProcess peer in (PigeonProcess[])[C, D])
+            await peer.EventAsync("message", message => (string?)message["content"] == lastInGlobal);
         await Task.Delay(TimeSpan.FromSeconds(1));
     }
 
