@@ -14,6 +14,9 @@ internal sealed class LineWriter : IAsyncDisposable
     /// <summary>The maximum number of queued characters. A higher value absorbs larger bursts without slowing links down.</summary>
     public const int MaxPendingChars = 8_000_000;
 
+    /// <summary>How long <see cref="DrainAsync"/> waits for the stream to take another line.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(10);
+
     // A writable pipe accepts this many bytes without blocking (PIPE_BUF on Linux).
     private const int BytesWithoutBlocking = 4096;
 
@@ -32,6 +35,7 @@ internal sealed class LineWriter : IAsyncDisposable
     private TaskCompletionSource? _flushed;
     private long _pendingChars;
     private long _waits;
+    private long _dequeued;
     private long _lastWritten;
     private bool _isWriting;
     private bool _closed;
@@ -96,6 +100,25 @@ internal sealed class LineWriter : IAsyncDisposable
         }
     }
 
+    /// <summary>Closes the writer, and waits for the queue to be flushed for as long as the reader makes progress.</summary>
+    /// <returns>False if the reader stalled, so that lines remain unwritten.</returns>
+    public async Task<bool> DrainAsync(TimeProvider time, CancellationToken stop)
+    {
+        Close();
+        long before;
+        do
+        {
+            before = Interlocked.Read(ref _dequeued);
+            await Ended.WaitAsync(StallTimeout, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Ended.IsCompleted)
+                return true;
+            stop.ThrowIfCancellationRequested();
+        }
+        while (Interlocked.Read(ref _dequeued) != before);
+
+        return false;
+    }
+
     /// <summary>Releases blocked callers, and waits up to one second for the queue to be flushed.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -155,6 +178,7 @@ internal sealed class LineWriter : IAsyncDisposable
             {
                 while (batch.TryDequeue(out string? line))
                 {
+                    Interlocked.Increment(ref _dequeued);
                     _output.Write(line);
                     _output.Write('\n');
                 }

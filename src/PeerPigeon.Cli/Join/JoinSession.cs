@@ -50,6 +50,21 @@ internal sealed class JoinSession
     {
         using Prompt? prompt = !_arguments.Json && _env.IsInteractive ? Prompt.OfConsole(_env.Out, OpenHistory()) : null;
         await using LineWriter output = prompt is null ? new(_env.Out, hasRoom: _env.OutHasRoom) : new(prompt);
+        if (!await ServeAsync(output, prompt, stopping))
+            return false;
+        if (!await output.DrainAsync(_env.Time, stopping))
+        {
+            // Standard error may be the same full pipe, so a direct write could block forever.
+            await using LineWriter error = new(_env.Error);
+            error.Write($"pigeon join: output was discarded, because its reader stalled for {LineWriter.StallTimeout.TotalSeconds:0} s; "
+                + "read it to the end, or redirect it to a file");
+        }
+
+        return true;
+    }
+
+    private async Task<bool> ServeAsync(LineWriter output, Prompt? prompt, CancellationToken stopping)
+    {
         using MeshCommands commands = new(_mesh, _env.Time);
         using MeshEventLines events = new(_mesh, _env.Time, readsStreams: _arguments.Json);
         using NodeApiEndpoints api = new(_mesh, commands, events, _env.Time, new() { Token = _arguments.HttpToken });

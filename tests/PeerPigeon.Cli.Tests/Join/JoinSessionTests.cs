@@ -33,8 +33,6 @@ public sealed class JoinSessionTests : IDisposable
         await _keyboard.TypeAsync("""{"id":1,"cmd":"quit"}""");
 
         Assert.True(await session.WaitAsync(HangGuard));
-        // The session waits only one second for its output thread, so the last lines may come later.
-        await _screen.EventAsync("status", line => !(bool)line["status"]!["connected"]!);
         Assert.Equal("ready", (string?)Screen.Parse(_screen.Lines[0])["event"]);
         Assert.Equal(["connect ws://hub:1", "disconnect"], _mesh.Calls);
         Assert.False((bool)Screen.Parse(_screen.Lines[^1])["status"]!["connected"]!);
@@ -161,7 +159,7 @@ public sealed class JoinSessionTests : IDisposable
         arrived.SetResult();
 
         Assert.True(await session.WaitAsync(HangGuard));
-        await _screen.LineAsync(line => line.StartsWith("→ bbbb0000", StringComparison.Ordinal));
+        Assert.Contains(_screen.Lines, line => line.StartsWith("→ bbbb0000", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -134,6 +134,47 @@ public class LineWriterTests
         output.Write("b");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Draining_waits_for_a_slow_reader_until_it_stalls(bool stalls)
+    {
+        ManualTime time = new();
+        using SemaphoreSlim blocked = new(0), reading = new(0);
+        using SlowWriter slow = new(blocked, reading);
+        await using LineWriter output = new(slow);
+        foreach (string line in (string[])["a", "b", "c"])
+            output.Write(line);
+        Assert.True(await blocked.WaitAsync(HangGuard));
+
+        Task<bool> draining = output.DrainAsync(time, CancellationToken.None);
+        for (var i = 0; i < 2; i++)
+        {
+            reading.Release();
+            Assert.True(await blocked.WaitAsync(HangGuard));
+            time.Advance(LineWriter.StallTimeout);
+            await Polling.UntilAsync(() => time.Pending == 1, HangGuard, "further wait for the reader");
+        }
+
+        if (stalls)
+            time.Advance(LineWriter.StallTimeout);
+        else
+            reading.Release();
+
+        Assert.Equal(stalls ? (false, "a\nb\n") : (true, "a\nb\nc\n"), (await draining.WaitAsync(HangGuard), slow.ToString()));
+        reading.Release();
+    }
+
+    private sealed class SlowWriter(SemaphoreSlim blocked, SemaphoreSlim reading) : StringWriter
+    {
+        public override void Write(string? value)
+        {
+            blocked.Release();
+            reading.Wait(HangGuard);
+            base.Write(value);
+        }
+    }
+
     private sealed class StuckWriter(ManualResetEventSlim reading) : StringWriter
     {
         public TaskCompletionSource Stuck { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
