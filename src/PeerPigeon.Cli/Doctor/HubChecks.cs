@@ -21,8 +21,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     private const string SetClock = "correct the clock here or at the hub: timedatectl set-ntp true";
 
     private const string FixCertificate =
-        "trust the certificate's issuer if it is a private authority; otherwise check this machine's clock, "
-        + "and ask the hub's operator for a valid certificate for this host name, with its full chain";
+        "if that does not help, ask the hub's operator for a valid certificate for this host name, with its full chain";
     private const string FixTls = "check the scheme and port in the URL: wss:// and https:// need a port that serves TLS";
 
     // The size limit for the /health response, which normally has a few hundred bytes.

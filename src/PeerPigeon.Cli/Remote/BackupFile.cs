@@ -94,8 +94,11 @@ internal static class BackupFile
         LineReader lines = new(utf8, NodeClient.MaxAnswerBytes);
         for (var number = 1; await lines.ReadAsync(stop) is { Kind: not LineKind.End } line; number++)
         {
-            if (line.Kind == LineKind.TooLong || !Utf8.IsValid(line.Utf8))
-                throw Bad(file, $"line {number} is too long, or not UTF-8");
+            if (line.Kind == LineKind.TooLong)
+                throw Bad(file, $"line {number} is longer than {NodeClient.MaxAnswerBytes} bytes");
+            // Zero bytes are valid UTF-8, but in JSON they mean UTF-16 or UTF-32 without a byte-order mark.
+            if (!Utf8.IsValid(line.Utf8) || line.Utf8.Contains((byte)0))
+                throw Bad(file, $"line {number} is not UTF-8 (save the file as UTF-8)");
             string decoded = Encoding.UTF8.GetString(line.Utf8);
             foreach (string text in decoded.Split('\r', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
                 yield return (number, text);

@@ -129,7 +129,7 @@ internal sealed class DocumentWrites(
         if (asked is not null && asked != current)
             throw new MeshException(
                 MeshErrors.Conflict,
-                current.Length == 0 ? $"document '{name}' does not exist; write it without a version"
+                current.Length == 0 ? $"document '{name}' does not exist, or was deleted; to create it, omit the version"
                 : asked.Length == 0 ? $"document '{name}' already exists, at version {current}"
                 : $"document '{name}' is now at version {current}, not {asked}; read it again and retry");
     }
