@@ -17,18 +17,18 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
     /// <summary>Messages that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the server has to wait.</summary>
     public const int MaxUnprocessed = 256;
 
-    /// <summary>
-    /// The timeout for sending the final messages and for the server's close. Without those messages, remote peers would think we are still
-    /// connected.
-    /// </summary>
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
-
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Channel<byte[]> _outgoing = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true });
     private readonly SemaphoreSlim _receiveSlots = new(MaxUnprocessed);
     private readonly CancellationTokenSource _stop = new();
     private volatile bool _isConnected;
     private volatile bool _isEnding;
+
+    /// <summary>
+    /// The timeout for sending the final messages and for the server's close. Without those messages, remote peers would think we are still
+    /// connected.
+    /// </summary>
+    public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Messages dropped because the server reads too slowly.</summary>
     public long Dropped { get; private set; }
@@ -88,7 +88,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
     /// <inheritdoc />
     public void OnProcessed() => _receiveSlots.Release();
 
-    /// <summary>Ends it, after what is queued, within a second.</summary>
+    /// <summary>Sends the queued messages and closes, within <see cref="CloseTimeout"/>.</summary>
     public void Dispose()
     {
         if (_isEnding)

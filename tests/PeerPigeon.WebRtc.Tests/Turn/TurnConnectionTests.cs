@@ -22,7 +22,7 @@ public sealed class TurnConnectionTests : IDisposable
         byte[] message = ChannelData(100);
         for (var round = 0; round < 100; round++)
         {
-            var connection = new TurnConnection();
+            var connection = new TurnConnection { CloseTimeout = Timeout.InfiniteTimeSpan };
             Task running = connection.RunAsync((IPEndPoint)_listener.LocalEndPoint!, static _ => { }, static _ => { });
             using Socket server = await _listener.AcceptAsync().WaitAsync(Side.WaitLimit);
             connection.Send(message);
