@@ -21,7 +21,8 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     private const string SetClock = "correct the clock here or at the hub: timedatectl set-ntp true";
 
     private const string FixCertificate =
-        "if that does not help, ask the hub's operator for a valid certificate for this host name, with its full chain";
+        "if the URL and this machine's clock and trust store are correct, "
+        + "ask the hub's operator for a valid certificate for this host name, with its full chain";
     private const string FixTls = "check the scheme and port in the URL: wss:// and https:// need a port that serves TLS";
 
     // The size limit for the /health response, which normally has a few hundred bytes.

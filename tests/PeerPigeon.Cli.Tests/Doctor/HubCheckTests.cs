@@ -28,7 +28,7 @@ public class HubCheckTests
 
         Assert.Equal(["hub", "session"], found.Select(finding => finding.Check));
         Assert.All(found, finding => Assert.Contains("does not trust its certificate", finding.Message, StringComparison.Ordinal));
-        Assert.All(found, finding => Assert.Contains("for a valid certificate", finding.Remedy, StringComparison.Ordinal));
+        Assert.All(found, finding => Assert.StartsWith("if the URL and this machine's clock", finding.Remedy, StringComparison.Ordinal));
         Assert.All(found, finding => Assert.DoesNotContain("running", finding.Message, StringComparison.Ordinal));
     }
 
