@@ -80,7 +80,20 @@ public static class Capabilities
     /// <summary>A hub: relays the encrypted packets of links that have no direct path.</summary>
     public const string Relay = "relay/1";
 
+    /// <summary>Accepts links that are opened for sessions.</summary>
+    internal const string SessionLinks = "session-links/1";
+
+    /// <summary>Needs no periodic beacons or member digests on its links.</summary>
+    internal const string Quiet = "quiet/1";
+
+    /// <summary>Is a server: accepts links from many leaves.</summary>
+    internal const string Server = "server/1";
+
+    /// <summary>Is a leaf: links to servers, and forwards nothing for other members while it has such a link.</summary>
+    internal const string Leaf = "leaf/1";
+
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
-        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging);
+        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
+        SessionLinks, Quiet, Server, Leaf);
 }

@@ -49,7 +49,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.CausalDocuments,
         .. Ports.Key is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Signatures, Protocol.Capabilities.TakeOver],
         .. Ports is { Key: not null, Cipher: not null }
-            ? [Protocol.Capabilities.Hpke, Protocol.Capabilities.Messaging]
+            ? [Protocol.Capabilities.Hpke, Protocol.Capabilities.Messaging, Protocol.Capabilities.SessionLinks]
             : ImmutableArray<string>.Empty,
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
     ];

@@ -32,6 +32,9 @@ public sealed record MeshSettings(
     /// <summary>The limits of topics and requests.</summary>
     internal MessagingSettings Messaging { get => field ?? MessagingSettings.Default; init; }
 
+    /// <summary>Whether this peer is a server, a leaf or an ordinary member.</summary>
+    internal NodeType NodeType { get; init; }
+
     /// <summary>The peer scoring settings.</summary>
     public required ScoringSettings Scoring { get; init; }
 
@@ -138,6 +141,7 @@ public sealed record MeshSettings(
         {
             Bridge = BridgeAcceptance.Read(read),
             Messaging = MessagingSettings.Read(read),
+            NodeType = read.OneOf<NodeType>("node-type"),
             Stream = StreamSettings.Read(read),
             Scoring = ScoringSettings.Read(read),
             Gossip = GossipSettings.Read(read),

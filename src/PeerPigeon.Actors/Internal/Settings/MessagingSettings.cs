@@ -1,7 +1,8 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>The settings under <c>peerpigeon.messaging</c>, as documented in <c>reference.conf</c>.</summary>
-internal sealed record MessagingSettings(long BacklogBytes, TimeSpan BacklogAge, long ReceiveBytes, int PendingRequests, int Sessions)
+internal sealed record MessagingSettings(
+    long BacklogBytes, TimeSpan BacklogAge, long ReceiveBytes, int PendingRequests, int Sessions, int Links, TimeSpan LinkIdle)
 {
     private const long MinBytes = 2 * Protocol.TopicPayload.MaxBytes;
 
@@ -12,5 +13,7 @@ internal sealed record MessagingSettings(long BacklogBytes, TimeSpan BacklogAge,
         read.Time("messaging.backlog-age"),
         read.Size("messaging.receive-bytes", MinBytes, 1L << 40),
         read.Count("messaging.pending-requests", 1, 1_000_000),
-        read.Count("messaging.sessions", 1, 1_000_000));
+        read.Count("messaging.sessions", 1, 1_000_000),
+        read.Count("messaging.links", 0, 100_000),
+        read.Time("messaging.link-idle"));
 }
