@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.IO.Compression;
+using System.Xml.Linq;
 
 namespace PeerPigeon.Packages.Tests;
 
@@ -54,6 +56,15 @@ public sealed class Feed : IAsyncLifetime
     public string VersionOf(string package) => Directory.EnumerateFiles(Packages, $"{package}.*.nupkg")
         .Select(file => Path.GetFileNameWithoutExtension(file)[(package.Length + 1)..])
         .Single(version => char.IsAsciiDigit(version[0]));
+
+    /// <summary>The dependencies of all packages in the feed.</summary>
+    public IEnumerable<(string Id, string Version)> Dependencies() => Directory.EnumerateFiles(Packages, "*.nupkg").SelectMany(file =>
+    {
+        using ZipArchive package = ZipFile.OpenRead(file);
+        using Stream manifest = package.Entries.Single(entry => entry.Name.EndsWith(".nuspec", StringComparison.Ordinal)).Open();
+        return XDocument.Load(manifest).Descendants().Where(element => element.Name.LocalName == "dependency")
+            .Select(element => (element.Attribute("id")!.Value, element.Attribute("version")!.Value));
+    });
 
     /// <summary>Builds a project that references packages, and returns the path of its assembly.</summary>
     /// <param name="name">Its name.</param>

@@ -146,6 +146,15 @@ public sealed class PackageTests(Feed feed)
     }
 
     [Fact]
+    public void Packages_depend_on_exact_versions_of_each_other()
+    {
+        (string Id, string Version)[] own = [.. feed.Dependencies().Where(package => package.Id.StartsWith("PeerPigeon.", StringComparison.Ordinal))];
+
+        Assert.NotEmpty(own);
+        Assert.All(own, package => Assert.Equal($"[{feed.VersionOf(package.Id)}]", package.Version));
+    }
+
+    [Fact]
     public async Task Former_package_names_depend_on_the_current_packages()
     {
         string assembly = await feed.BuildAsync(

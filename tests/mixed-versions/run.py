@@ -1,56 +1,19 @@
 #!/usr/bin/env python3
-"""Documents in a network of this version and of 0.2.0, as real processes on loopback (docs/testing.md).
+"""Documents in a network of this version and of 0.2.0 or 0.3.0, as real processes on loopback (docs/testing.md).
 
     tests/mixed-versions/run.py OLD NEW [SEED [ROUNDS]]
 
 OLD and NEW are directories with a built pigeon.dll. It needs libfaketime. Exit 0: all members agree, and then transfer no more.
 """
-import glob
-import json
-import os
 import random
-import re
-import shutil
-import subprocess
 import sys
 import tempfile
 import time
 from typing import Any
 
-HANG_GUARD = 120
-PADDING = "." * 20_000  # so that a value which is sent again and again shows in the traffic
+from peers import HANG_GUARD, PADDING, Peer, build, start_hub, stop_all
+
 AHEAD = "+320"  # 0.2.0 refuses what is more than 300 s ahead, until its time has come
-
-
-def build(binaries: str, into: str) -> list[str]:
-    """Compiles the driver beside a version's libraries, and returns the command that runs it."""
-    shutil.copytree(binaries, into)
-    root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
-    references = glob.glob(f"{root}/packs/Microsoft.*.App.Ref/10.*/ref/net10.0/*.dll") + glob.glob(f"{into}/PeerPigeon.*.dll")
-    references += [f"{into}/{name}.dll" for name in ("Akka", "Akka.Hosting", "Newtonsoft.Json")]
-    with open(f"{into}/Usings.cs", "w", encoding="utf-8") as usings:
-        for name in ("System", "System.Linq", "System.Threading.Tasks", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting"):
-            usings.write(f"global using {name};\n")
-    subprocess.run(
-        ["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-nullable", "-warnaserror", "-nowarn:1701,1702",
-         f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), "Driver.cs")]
-        + [f"-r:{reference}" for reference in references], check=True)
-    return ["dotnet", "exec", "--runtimeconfig", f"{into}/pigeon.runtimeconfig.json", "--depsfile", f"{into}/pigeon.deps.json", f"{into}/driver.dll"]
-
-
-class Peer:
-    def __init__(self, name: str, command: list[str], clock: str | None = None) -> None:
-        faked = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": clock or "", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                 "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
-        self.name = name
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=os.environ | (faked if clock else {}))
-        processes.append(self.process)
-
-    def __call__(self, verb: str, name: str = "", value: Any = 0) -> dict[str, Any]:
-        assert self.process.stdin and self.process.stdout
-        print(json.dumps([verb, name, f"{value}{PADDING}" if isinstance(value, str) else value]), file=self.process.stdin, flush=True)
-        answer: dict[str, Any] = json.loads(self.process.stdout.readline())
-        return answer
 
 
 def meet(*group: Peer, step: str, expected: dict[str, Any] | None = None) -> None:
@@ -93,11 +56,11 @@ def act(peer: Peer, chance: random.Random, number: int) -> None:
 
 
 def play(old: list[str], new: list[str], hub: str, root: str, seed: int, rounds: int) -> None:
-    # Both have written with 0.2.0, and have the same entries when one of them upgrades.
+    # Both have written with the old version, and have the same entries when one of them upgrades.
     everybody.extend(Peer(name, old + [hub, f"{root}/{name}"]) for name in ("old", "a"))
     middle, before = everybody
     before("put", "kept", "1"), before("put", "gone", "1"), before("count", "", 40), before("add", "pear"), middle("count", "", 2)
-    meet(middle, before, step="two members of 0.2.0", expected={"counter": 42})
+    meet(middle, before, step="two old members", expected={"counter": 42})
     before.process.communicate()
     everybody[1:] = [Peer(name, new + [hub, f"{root}/{name}"]) for name in ("a", "c")]
     a, c = everybody[1:]
@@ -130,18 +93,13 @@ def play(old: list[str], new: list[str], hub: str, root: str, seed: int, rounds:
         expect_quiet(a, middle, c, fast)
 
 
-processes: list[subprocess.Popen[str]] = []
 everybody: list[Peer] = []
 quiet_windows: list[bool] = []
 if len(sys.argv) < 3:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
     try:
-        commands = [build(binaries, f"{directory}/bin{index}") for index, binaries in enumerate(sys.argv[1:3])]
-        processes.append(server := subprocess.Popen(
-            ["dotnet", f"{directory}/bin1/pigeon.dll", "hub", "--listen", "http://127.0.0.1:0", "--json"], stdout=subprocess.PIPE, text=True))
-        address = next(found.group() for line in server.stdout or [] if (found := re.search(r"127\.0\.0\.1:\d+", line)))
-        play(*commands, f"ws://{address}", directory, int((sys.argv[3:] or [1])[0]), int((sys.argv[4:] or [6])[0]))
+        commands = [build(binaries, f"{directory}/bin{index}", "Driver.cs") for index, binaries in enumerate(sys.argv[1:3])]
+        play(*commands, start_hub(sys.argv[2]), directory, int((sys.argv[3:] or [1])[0]), int((sys.argv[4:] or [6])[0]))
     finally:
-        for process in processes:
-            process.kill()
+        stop_all()

@@ -1,6 +1,6 @@
-using System.Reflection;
 using Akka.Configuration;
 using PeerPigeon.Hocon;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
@@ -66,8 +66,7 @@ public sealed record HubSettings
     internal IceServerSettings? IceServers { get; init; }
 
     /// <summary>The hub's version in <c>connected</c>.</summary>
-    public static string Version { get; } =
-        typeof(HubSettings).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
+    public static string Version => ProductVersion.Text;
 
     /// <summary>The default settings.</summary>
     public static HubSettings Default { get; } = From(ConfigurationFactory.Empty);

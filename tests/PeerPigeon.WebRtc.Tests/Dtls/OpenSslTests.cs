@@ -75,8 +75,19 @@ public sealed class OpenSslTests
 
         Assert.Contains(Path.Combine("/opt/homebrew/lib", "libssl.3.dylib"), mac);
         Assert.DoesNotContain(mac, name => name.EndsWith("libssl.dylib", StringComparison.Ordinal));
-        Assert.Contains("libssl-3.dll", OpenSslLibraries.Candidates(OSPlatform.Windows, directory: ""));
-        Assert.All(OpenSslLibraries.Candidates(OSPlatform.Linux, "mine"), name => Assert.Equal("mine", Path.GetDirectoryName(name)));
+        Assert.All(OpenSslLibraries.Candidates(OSPlatform.Linux, "mine"), name => Assert.Equal(Path.GetFullPath("mine"), Path.GetDirectoryName(name)));
+    }
+
+    [Fact]
+    public void Windows_and_macOS_never_search_the_working_directory()
+    {
+        string installed = Path.Combine(Path.GetTempPath(), "OpenSSL");
+
+        string[] windows = OpenSslLibraries.Candidates(OSPlatform.Windows, directory: "", searchPath: $".;;tools;{installed}");
+
+        Assert.Contains(Path.Combine(installed, "libssl-3-x64.dll"), windows);
+        Assert.All(windows, name => Assert.True(Path.IsPathFullyQualified(name), name));
+        Assert.All(OpenSslLibraries.Candidates(OSPlatform.OSX, directory: null), name => Assert.StartsWith("/", name, StringComparison.Ordinal));
     }
 
     [OpenSslFact]

@@ -42,15 +42,21 @@ internal static class OpenSslLibraries
     /// <summary>Where libssl is looked for, in order.</summary>
     /// <param name="platform">The operating system.</param>
     /// <param name="directory">The value of <see cref="DirectoryVariable"/>. If it is set, no other place is searched.</param>
-    public static string[] Candidates(OSPlatform platform, string? directory)
+    /// <param name="searchPath">The value of <c>PATH</c>, where Windows installers register OpenSSL.</param>
+    /// <remarks>
+    /// For a name without a directory, Windows and macOS also search the working directory, which may hold files from other members. Only the
+    /// loader of Linux does not, and only it knows the directories of its distribution.
+    /// </remarks>
+    public static string[] Candidates(OSPlatform platform, string? directory, string? searchPath = null)
     {
         // Only names with a version on macOS: its own libssl.dylib aborts the process that loads it.
         string[] names = platform == OSPlatform.Windows
             ? [.. MajorVersions.SelectMany(v => (string[])[$"libssl-{v}-x64.dll", $"libssl-{v}-arm64.dll", $"libssl-{v}.dll"])]
             : platform == OSPlatform.OSX ? [.. MajorVersions.Select(v => $"libssl.{v}.dylib")]
             : [.. MajorVersions.Select(v => $"libssl.so.{v}"), "libssl.so"];
-        string[] directories = !string.IsNullOrEmpty(directory) ? [directory]
-            : platform == OSPlatform.OSX ? ["/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib", ""]
+        string[] directories = !string.IsNullOrEmpty(directory) ? [Path.GetFullPath(directory)]
+            : platform == OSPlatform.Windows ? [.. (searchPath ?? "").Split(';').Prepend(Environment.SystemDirectory).Where(Path.IsPathFullyQualified)]
+            : platform == OSPlatform.OSX ? ["/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib"]
             : [""];
         return [.. directories.SelectMany(one => names.Select(name => Path.Combine(one, name)))];
     }
@@ -66,9 +72,9 @@ internal static class OpenSslLibraries
         foreach (string name in fileNames)
         {
             int at = name.LastIndexOf(Ssl, StringComparison.Ordinal);
-            if (!NativeLibrary.TryLoad($"{name[..at]}{Crypto}{name[(at + Ssl.Length)..]}", out nint crypto))
+            if (!TryLoadFile($"{name[..at]}{Crypto}{name[(at + Ssl.Length)..]}", out nint crypto))
                 continue;
-            if (NativeLibrary.TryLoad(name, out nint ssl))
+            if (TryLoadFile(name, out nint ssl))
                 return (crypto, ssl);
             NativeLibrary.Free(crypto);
         }
@@ -82,6 +88,12 @@ internal static class OpenSslLibraries
         if (version < Version3)
             throw new OpenSslMissingException($"{Ssl} is version {version >> 28}.{(version >> 20) & 0xFF}, older than 3.0");
     }
+
+    // The flags keep Windows from searching the working directory for the library's own dependencies.
+    private static bool TryLoadFile(string path, out nint handle) => OperatingSystem.IsWindows()
+        ? NativeLibrary.TryLoad(
+            path, Assembly.GetExecutingAssembly(), DllImportSearchPath.UseDllDirectoryForDependencies | DllImportSearchPath.System32, out handle)
+        : NativeLibrary.TryLoad(path, out handle);
 
     private static OpenSslMissingException? TryLoad()
     {
@@ -99,7 +111,8 @@ internal static class OpenSslLibraries
     private static void Load()
     {
         OSPlatform platform = OperatingSystem.IsWindows() ? OSPlatform.Windows : OperatingSystem.IsMacOS() ? OSPlatform.OSX : OSPlatform.Linux;
-        (nint crypto, nint ssl) = LoadFirst(Candidates(platform, Environment.GetEnvironmentVariable(DirectoryVariable)));
+        (nint crypto, nint ssl) = LoadFirst(
+            Candidates(platform, Environment.GetEnvironmentVariable(DirectoryVariable), Environment.GetEnvironmentVariable("PATH")));
         NativeLibrary.SetDllImportResolver(Assembly.GetExecutingAssembly(), (name, _, _) => name switch
         {
             Ssl => ssl,

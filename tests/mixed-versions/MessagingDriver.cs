@@ -1,0 +1,56 @@
+// A peer that reads one JSON command a line and answers each. messaging.py builds it against two versions, so it uses only the API of 0.3.0.
+using System.Collections.Concurrent;
+using Akka.Hosting;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+
+(Uri hub, string name, string network, string links) = (new(args[0]), args[1], args[2], args[3]);
+HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+builder.Services.AddLogging();
+builder.Services.AddAkka("driver", akka => akka
+    .AddHocon($"akka.loglevel = OFF\npeerpigeon.links = [{links}]", HoconAddMode.Prepend)
+    .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl, mesh.Name) = (network, false, hub, name)));
+using IHost host = builder.Build();
+await host.StartAsync();
+IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
+ConcurrentQueue<string> received = new();
+await using IAsyncDisposable handler = peer.Handle<string, string>("echo", (request, _) => Task.FromResult($"{name}:{request}"));
+_ = Task.Run(async () =>
+{
+    await foreach (TopicMessage<int> message in peer.SubscribeAsync<int>("numbers"))
+        received.Enqueue($"{message.FromName}:{message.Value}");
+});
+while (await Console.In.ReadLineAsync() is { } line)
+{
+    JArray command = JArray.Parse(line);
+    JToken result;
+    try
+    {
+        result = await RunAsync((string)command[0]!, (string)command[1]!, command[2]);
+    }
+    catch (MeshException refused)
+    {
+        result = $"refused: {refused.Message}";
+    }
+
+    Console.WriteLine(result.ToString(Formatting.None));
+}
+
+await host.StopAsync();
+
+async Task<JToken> RunAsync(string verb, string to, JToken value)
+{
+    switch (verb)
+    {
+        case "ask":
+            return await peer.AskAsync<string>(To.Name(to), "echo", (string)value!);
+        case "publish":
+            await peer.PublishAsync("numbers", (int)value);
+            return true;
+        case "received":
+            return new JArray(received);
+        default:
+            return peer.GetPeers().Count(link => link.Status == "connected");
+    }
+}
