@@ -61,11 +61,11 @@ public sealed class DhtBench : IDisposable
     /// <summary>The messages sent to other members since the last call.</summary>
     public IReadOnlyList<(PeerId To, RecordMessage Message)> Requests()
     {
-        IReadOnlyList<NetworkRouterProtocol.SendRouted> all = Router.All<NetworkRouterProtocol.SendRouted>();
+        IReadOnlyList<Unicast> all = Router.All<Unicast>();
         List<(PeerId, RecordMessage)> sent = [];
-        foreach (NetworkRouterProtocol.SendRouted routed in all.Skip(_read))
+        foreach (Unicast routed in all.Skip(_read))
         {
-            Assert.True(RecordMessage.TryRead(routed.Content, out RecordMessage? message, out _));
+            Assert.True(RecordMessage.TryRead(routed.Payload, out RecordMessage? message, out _));
             sent.Add((routed.To, message));
         }
 

@@ -27,7 +27,7 @@ public sealed class DhtRequestsTests : IDisposable
         Ask(Peer(1), "second");
         FallSilent();
 
-        Assert.Equal([0, 0, 1, 1, 2, 2], Sent().Select(sent => sent.Way));
+        Assert.Equal([0, 0, 1, 1, 2, 2], Sent().Select(sent => sent.Attempt));
         Assert.Equal(["first failed", "first is slow", "second failed", "second is slow"], _heard.Order(StringComparer.Ordinal));
         Assert.Single(_membership.Messages);
         Assert.False(_requests.IsReachable(Peer(1)));
@@ -86,8 +86,8 @@ public sealed class DhtRequestsTests : IDisposable
         }
     }
 
-    private IEnumerable<NetworkRouterProtocol.SendRouted> Sent() => _router.Messages.Cast<NetworkRouterProtocol.SendRouted>();
+    private IEnumerable<Unicast> Sent() => _router.Messages.Cast<Unicast>();
 
     private IEnumerable<long> Numbers() => Sent().Select(sent =>
-        RecordMessage.TryRead(sent.Content, out RecordMessage? request, out _) ? request.Request : 0);
+        RecordMessage.TryRead(sent.Payload, out RecordMessage? request, out _) ? request.Request : 0);
 }

@@ -134,9 +134,9 @@ public sealed class DhtTests : IDisposable
 
         Assert.Equal(
             [0, 1, 2],
-            _bench.Router.All<NetworkRouterProtocol.SendRouted>()
-                .Where(sent => sent.Content.ToString().Contains("\"find\"", StringComparison.Ordinal))
-                .Select(sent => sent.Way));
+            _bench.Router.All<Unicast>()
+                .Where(sent => sent.Payload.ToString().Contains("\"find\"", StringComparison.Ordinal))
+                .Select(sent => sent.Attempt));
         Assert.Equal(0, asker.Only<DhtProtocol.PutDone>().Owners);
     }
 

@@ -80,7 +80,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         _watched = new(settings, keys, background, requests, checks, clock, _log);
 
         _memberRequests = new(settings, _members, _shards, batcher, requests, checks, received, _replication, clock);
-        _frames = new(mesh, network, _members, batcher, rateLimiter, checks, requests, _memberRequests, _watched, Context.Parent);
+        _frames = new(mesh, _members, batcher, rateLimiter, checks, requests, _memberRequests, _watched);
         _disk = new(network, clock, _log);
         ticks.Register(requests, _lookups, _legacyQueries, _reads, _transfers);
     }
@@ -127,7 +127,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     protected override void PreStart()
     {
-        _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Dht, Self));
+        _router.Tell(UnicastDispatcher.ServeRecords(Self));
         _membership?.Tell(new MembersProtocol.Subscribe(Self));
         _replication.Begin();
         if (_mesh.Ports.Records is not MemoryRecordStorage memory || memory.Knows(_network))

@@ -38,7 +38,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
     /// <param name="attempt">0: over the best next hop; greater: over another one, for a retry.</param>
     public void SendUnbatched(PeerId to, RawJson message, int attempt = 0)
     {
-        router.Tell(new NetworkRouterProtocol.SendRouted(to, Subtypes.Dht, message, attempt));
+        router.Tell(new Unicast(to, UnicastKind.Record, message, attempt));
         counters.CountBytes(message.Utf8.Length);
     }
 

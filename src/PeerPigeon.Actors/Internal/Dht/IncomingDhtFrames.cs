@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Akka.Actor;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -7,8 +6,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Parses, rate-limits and authenticates incoming DHT frames, then dispatches their requests and responses.</summary>
 /// <remarks>Frames with a forged sender are dropped here.</remarks>
 internal sealed class IncomingDhtFrames(
-    MeshContext mesh, NetworkName network, DhtMembers members, DhtBatcher batcher, RequestRateLimiter rateLimiter,
-    RecordValidator checks, DhtRequests requests, MemberRequests memberRequests, WatchedKeys watched, IActorRef networkActor)
+    MeshContext mesh, DhtMembers members, DhtBatcher batcher, RequestRateLimiter rateLimiter,
+    RecordValidator checks, DhtRequests requests, MemberRequests memberRequests, WatchedKeys watched)
 {
     private const double CostWithoutRecords = 0.1;
 
@@ -123,10 +122,6 @@ internal sealed class IncomingDhtFrames(
         {
             if (message.IsAnswer)
                 requests.OnAnswer(new(message, originator));
-            else if (message is RecordMessage.Documents documents)
-                mesh.Storage?.Tell(new StorageProtocol.DocumentMessageReceived(network, from, documents.Said), ActorRefs.NoSender);
-            else if (message is RecordMessage.Signal signal)
-                networkActor.Tell(new NetworkProtocol.MeshSignalReceived(from, signal.Said), ActorRefs.NoSender);
             else if (message is RecordMessage.Changed changed)
                 NotifyWatched(changed, originator);
             else

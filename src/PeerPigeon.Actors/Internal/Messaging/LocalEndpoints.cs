@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The subscriptions and handlers that one network can reach. It announces them, and dispatches incoming messages to them.</summary>
 /// <remarks>This is where networks are isolated: the fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>
-internal sealed class LocalEndpoints(NetworkScope scope, MeshView view, ServiceDirectory directory)
+internal sealed class LocalEndpoints(NetworkContext network, MeshView view, ServiceDirectory directory) : ISessionAcceptor
 {
     private EndpointRegistry.Snapshot? _snapshot;
     private Endpoint[] _reachable = [];
@@ -15,22 +15,24 @@ internal sealed class LocalEndpoints(NetworkScope scope, MeshView view, ServiceD
     private MemberProfile? _profile;
     private bool _hasWarned;
 
-    /// <summary>Whether this peer has announced a profile, so that other members have a reason to open a session.</summary>
-    public bool IsAnnounced => _profile is not null;
+    /// <summary>Null until this peer has announced a profile, because no member has a reason to open a session before.</summary>
+    public long? Run => _profile?.Run;
 
-    public TunnelListener? Listener => scope.IsFallback ? null : view.Endpoints.Listener;
+    public TunnelListener? Listener => network.IsFallback ? null : view.Endpoints.Listener;
+
+    public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, session);
 
     public void Refresh(bool mustAnnounce)
     {
         if (ReferenceEquals(_snapshot, view.Endpoints.Current) && !mustAnnounce)
             return;
         _snapshot = view.Endpoints.Current;
-        _reachable = [.. _snapshot.Endpoints.Where(endpoint => !scope.IsFallback || endpoint.Options.InGlobal)];
+        _reachable = [.. _snapshot.Endpoints.Where(endpoint => !network.IsFallback || endpoint.Options.InGlobal)];
         (_subscriptions, _handlers) = (Index<Subscription>(), Index<RequestHandler>());
         WarnOfOpenNetwork();
         if (Describe(_snapshot.Version) is not { } profile || (profile.IsSameVersion(_profile) && !mustAnnounce))
             return;
-        scope.Announce(_profile = profile);
+        network.Announce(_profile = profile);
         directory.UpdateSelf(profile);
     }
 
@@ -40,7 +42,7 @@ internal sealed class LocalEndpoints(NetworkScope scope, MeshView view, ServiceD
         foreach (Subscription subscription in _subscriptions.Match(message.Payload.Topic))
         {
             if (subscription.Version > message.After && subscription.Version <= message.Version && subscription.StartedAt <= sentAt - message.Age)
-                subscription.Add(delivery ??= new(message.Payload, from, fromName, scope.Name, scope.Context));
+                subscription.Add(delivery ??= new(message.Payload, from, fromName, network.Name, network.Context));
         }
     }
 
@@ -49,7 +51,7 @@ internal sealed class LocalEndpoints(NetworkScope scope, MeshView view, ServiceD
         foreach (Subscription subscription in skipped.Topic.Length == 0 ? _reachable.OfType<Subscription>() : _subscriptions.Match(skipped.Topic))
         {
             subscription.AddMissed(skipped.Count);
-            scope.Context.ReportMissed(subscription.Pattern, skipped.Count, $"the connection from {sender} was too slow or interrupted");
+            network.Context.ReportMissed(subscription.Pattern, skipped.Count, $"the connection from {sender} was too slow or interrupted");
         }
     }
 
@@ -58,14 +60,14 @@ internal sealed class LocalEndpoints(NetworkScope scope, MeshView view, ServiceD
 
     private MemberProfile? Describe(long version)
     {
-        ImmutableSortedDictionary<string, string> tags = scope.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
-        if (_profile is null && scope.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null)
+        ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
+        if (_profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null)
             return null;
-        return new(view.Endpoints.Run ??= scope.Random.NextInt64(1L << 52), version)
+        return new(view.Endpoints.Run ??= network.Random.NextInt64(1L << 52), version)
         {
-            Name = scope.OwnName,
+            Name = network.OwnName,
             Tags = tags,
-            HasState = !scope.IsFallback && scope.Context.Mesh.HasState,
+            HasState = !network.IsFallback && network.Context.Mesh.HasState,
             Subscriptions = Summarize<Subscription>(),
             Handlers = Summarize<RequestHandler>(),
         };
@@ -73,10 +75,10 @@ internal sealed class LocalEndpoints(NetworkScope scope, MeshView view, ServiceD
 
     private void WarnOfOpenNetwork()
     {
-        if (_hasWarned || scope.Name.IsPrivate || Array.Find(_reachable, endpoint => endpoint is RequestHandler) is not { } handler)
+        if (_hasWarned || network.Name.IsPrivate || Array.Find(_reachable, endpoint => endpoint is RequestHandler) is not { } handler)
             return;
         _hasWarned = true;
-        MeshLog.ServingInOpenNetwork.To(scope.Context.Log, handler.Pattern, scope.Name);
+        MeshLog.ServingInOpenNetwork.To(network.Context.Log, handler.Pattern, network.Name);
     }
 
     private TopicIndex<T> Index<T>()

@@ -3,37 +3,37 @@ using static PeerPigeon.Actors.MessagingProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Answers lookups from the directory, and delays them while it may be incomplete.</summary>
-internal sealed class MemberLookups(NetworkScope scope, ServiceDirectory directory)
+internal sealed class MemberLookups(NetworkContext network, ServiceDirectory directory)
 {
     private readonly List<(Lookup Call, TimeSpan StartedAt, bool WasEmpty)> _waiting = [];
 
     public void Start(Lookup call)
     {
-        if (_waiting.Count >= scope.Context.Settings.PendingRequests)
+        if (_waiting.Count >= network.Context.Settings.PendingRequests)
         {
             call.Fail(OutgoingRequests.TooMany(_waiting.Count));
             return;
         }
 
-        (Lookup, TimeSpan, bool) lookup = (call, scope.Now, directory.Select(call.To, call.Topic).Length == 0);
+        (Lookup, TimeSpan, bool) lookup = (call, network.Now, directory.Select(call.To, call.Topic).Length == 0);
         if (!TryAnswer(lookup))
             _waiting.Add(lookup);
     }
 
     public void Review() => _waiting.RemoveAll(TryAnswer);
 
-    public void FailAll() => _waiting.ForEach(lookup => lookup.Call.Fail(OutgoingRequests.LeftNetwork(scope.Name)));
+    public void FailAll() => _waiting.ForEach(lookup => lookup.Call.Fail(OutgoingRequests.LeftNetwork(network.Name)));
 
     private bool TryAnswer((Lookup Call, TimeSpan StartedAt, bool WasEmpty) lookup)
     {
         (Lookup call, TimeSpan startedAt, bool wasEmpty) = lookup;
-        ServiceMember[] found = directory.Select(call.To, call.Topic);
+        MemberQueue[] found = directory.Select(call.To, call.Topic);
         bool isAmbiguous = directory.IsAmbiguous(call.To);
         bool isFinal = isAmbiguous || (call.To.IsSingle && found.Length > 0)
-            || scope.IsDue(wasEmpty ? directory.GraceUntil(startedAt) : directory.JoiningUntil) || scope.IsDue(startedAt + call.Timeout);
+            || network.IsDue(wasEmpty ? directory.GraceUntil(startedAt) : directory.JoiningUntil) || network.IsDue(startedAt + call.Timeout);
         if (!isFinal)
             return false;
-        TimeSpan waited = TimeSpan.FromTicks(Math.Min((scope.Now - startedAt).Ticks, call.Timeout.Ticks));
+        TimeSpan waited = TimeSpan.FromTicks(Math.Min((network.Now - startedAt).Ticks, call.Timeout.Ticks));
         if (isAmbiguous || (call.Topic is null && found.Length != 1))
             call.Fail(directory.Explain(call.To, call.Topic));
         else

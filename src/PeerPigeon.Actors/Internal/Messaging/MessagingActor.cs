@@ -44,7 +44,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
 
     protected override void PreRestart(Exception reason, object message)
     {
-        _networks.ForEach(network => network.ResetSessions());
+        _networks.ForEach(network => network.Sessions.ResetServers());
         base.PreRestart(reason, message);
     }
 
@@ -61,10 +61,10 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case INetworkCall m: OnCall(m); break;
-            case PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
-            case Handled m: m.Session.OnHandled(m.Reply); break;
-            case TunnelWritten m: m.Session.TransmitSoon(); break;
-            case OnDemandLinks m: Find(m.Network)?.OnLinks(m); break;
+            case SessionProtocol.PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
+            case Handled m: m.Server.OnHandled(m.Reply); break;
+            case SessionProtocol.TunnelWritten m: m.Session.TransmitSoon(); break;
+            case SessionProtocol.OnDemandLinks m: Find(m.Network)?.OnLinks(m); break;
             case ActorClock.Due m: m.Call(); break;
             case CancelAsk m: Find(m.Call.Network)?.Cancel(m.Call); break;
             case EndpointsChanged: OnEndpointsChanged(); break;
@@ -101,16 +101,20 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         _started[started.Network] = started;
         Context.Watch(started.Router);
         if (Find(started.Network) is not { } network)
-        {
-            NetworkScope scope = new(_context, started, _clock, _random, Self) { OwnName = started.IsFallback ? null : _view.Status.Name };
-            _networks.Add(network = new(scope, _view));
-        }
-
+            _networks.Add(network = new(new(_context, started, NewSessions(started), _clock), _view));
         network.Start();
         INetworkCall[] calls = [.. _early];
         _early.Clear();
         Array.ForEach(calls, OnCall);
     }
+
+    private SessionTable NewSessions(NetworkStarted started) => new(new(_context.Mesh, started.Network, started.Router, started.Owner, Self)
+    {
+        Clock = _clock,
+        Scheduler = new(_clock, () => _context.Now),
+        Random = _random,
+        OwnName = started.IsFallback ? null : _view.Status.Name,
+    });
 
     private void OnStopped(NetworkStarted? started)
     {
@@ -125,7 +129,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     private void OnFlush(Flush flush)
     {
         _flushes.Add(flush);
-        _networks.ForEach(network => network.FinishTunnels());
+        _networks.ForEach(network => network.Sessions.FinishTunnels());
         _clock.Once("flush", FlushTimeout, CompleteFlushes);
     }
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
@@ -67,10 +66,6 @@ internal static class MessagingProtocol
     /// <summary>To a network's members actor: announce this profile from now on.</summary>
     public sealed record SetProfile(MemberProfile Profile) : IDeadLetterSuppression;
 
-    /// <summary>From a router: a session packet arrived. <paramref name="Unverified"/> is its frame, unless the sender is already proven.</summary>
-    public sealed record PacketReceived(NetworkName Network, PeerId From, RawJson Content, GossipFrame? Unverified, InboundFrame? Inbound)
-        : IDeadLetterSuppression;
-
     /// <summary>Opens a tunnel to a member of the directory.</summary>
     public sealed record OpenTunnel(NetworkName Network, PeerId To, string Protocol) : INetworkCall
     {
@@ -82,15 +77,6 @@ internal static class MessagingProtocol
     /// <summary>To the actor of a link. If the link has just closed, the session retransmits the packet.</summary>
     public sealed record SendPacket(ReadOnlyMemory<byte> Utf8) : IDeadLetterSuppression;
 
-    /// <summary>A tunnel of the session has something to send.</summary>
-    public sealed record TunnelWritten(Session Session) : IDeadLetterSuppression;
-
-    /// <summary>To a network's actor: open a link to this member on demand, if there is room.</summary>
-    public sealed record LinkWanted(PeerId Member) : IDeadLetterSuppression;
-
-    /// <summary>From a network's streams actor: the actors of its open, sealed on-demand links.</summary>
-    public sealed record OnDemandLinks(NetworkName Network, ImmutableDictionary<PeerIdentity, IActorRef> Links) : IDeadLetterSuppression;
-
     /// <summary>A handler has finished.</summary>
-    public sealed record Handled(ServerSession Session, SessionMessage.Reply Reply) : IDeadLetterSuppression;
+    public sealed record Handled(IncomingMessages Server, SessionMessage.Reply Reply) : IDeadLetterSuppression;
 }

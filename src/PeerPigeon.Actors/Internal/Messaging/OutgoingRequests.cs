@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Gives each request of this peer exactly one outcome. It chooses the member, enforces the deadline, and fails over.</summary>
 /// <remarks>A request moves to another member only if it was never sent, was refused, or is idempotent. No member gets it twice.</remarks>
-internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory directory)
+internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory directory)
 {
     private readonly Dictionary<Ask, PendingRequest> _pending = new(ReferenceEqualityComparer.Instance);
     private long _lastId;
@@ -22,10 +22,10 @@ internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory dire
     {
         if (call.Result.Task.IsCompleted)
             return;
-        if (_pending.Count >= scope.Context.Settings.PendingRequests)
+        if (_pending.Count >= network.Context.Settings.PendingRequests)
             call.Fail(TooMany(_pending.Count));
         else
-            Review(_pending[call] = new(this, call, ++_lastId, scope.Now));
+            Review(_pending[call] = new(this, call, ++_lastId, network.Now));
     }
 
     public void Cancel(Ask call)
@@ -43,11 +43,11 @@ internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory dire
 
     public void OnReply(PendingRequest request, SessionMessage.Reply reply)
     {
-        ServiceMember member = request.Member!;
+        MemberQueue member = request.Member!;
         if (reply.Status == ReplyStatus.Ok)
         {
             _pending.Remove(request.Call);
-            scope.Context.Count(MessagingEvent.Answered);
+            network.Context.Count(MessagingEvent.Answered);
             request.Call.Result.TrySetResult(new(member.Id, member.Profile.Name, reply.Body));
             return;
         }
@@ -79,7 +79,7 @@ internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory dire
     public void FailAll()
     {
         foreach (PendingRequest request in _pending.Values.ToArray())
-            Fail(request, request.IsSent ? OutcomeUnknown(request, "this peer left the network") : request.Uncertainty ?? LeftNetwork(scope.Name));
+            Fail(request, request.IsSent ? OutcomeUnknown(request, "this peer left the network") : request.Uncertainty ?? LeftNetwork(network.Name));
     }
 
     private static MeshException OutcomeUnknown(PendingRequest request, string cause) => new(
@@ -93,12 +93,12 @@ internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory dire
     private void Review(PendingRequest request)
     {
         Ask call = request.Call;
-        bool isOverdue = scope.IsDue(request.Deadline);
+        bool isOverdue = network.IsDue(request.Deadline);
         if (request.Member is not { } member)
         {
             if (!isOverdue && Choose(request) is { } first)
                 Assign(request, first);
-            else if (isOverdue || directory.IsAmbiguous(call.To) || scope.IsDue(directory.GraceUntil(request.StartedAt)))
+            else if (isOverdue || directory.IsAmbiguous(call.To) || network.IsDue(directory.GraceUntil(request.StartedAt)))
                 Fail(request, directory.Explain(call.To, call.Payload.Topic));
         }
         else if (isOverdue)
@@ -125,19 +125,19 @@ internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory dire
             return;
         }
 
-        scope.Context.Count(MessagingEvent.FailedOver);
+        network.Context.Count(MessagingEvent.FailedOver);
         request.Member!.Withdraw(request);
         Assign(request, next);
     }
 
     // Least outstanding requests, and round robin among equals.
-    private ServiceMember? Choose(PendingRequest request) => directory.Select(request.Call.To, request.Call.Payload.Topic)
+    private MemberQueue? Choose(PendingRequest request) => directory.Select(request.Call.To, request.Call.Payload.Topic)
         .Where(member => !request.Tried.Contains(member))
-        .MinBy(member => (!IsHealthy(member), member.Load, member.LastRequest, member.Id.GetHashCode() ^ scope.Self.GetHashCode()));
+        .MinBy(member => (!IsHealthy(member), member.Load, member.LastRequest, member.Id.GetHashCode() ^ network.Self.GetHashCode()));
 
-    private static bool IsHealthy(ServiceMember member) => member is { IsResponsive: true, IsSuspected: false };
+    private static bool IsHealthy(MemberQueue member) => member is { IsResponsive: true, IsSuspected: false };
 
-    private static void Assign(PendingRequest request, ServiceMember member)
+    private static void Assign(PendingRequest request, MemberQueue member)
     {
         request.Tried.Add(member);
         request.IsSent = false;
@@ -147,7 +147,7 @@ internal sealed class OutgoingRequests(NetworkScope scope, ServiceDirectory dire
     private void Fail(PendingRequest request, MeshException error)
     {
         Cancel(request.Call);
-        scope.Context.Count(MessagingEvent.Failed);
+        network.Context.Count(MessagingEvent.Failed);
         request.Call.Fail(error);
     }
 }
@@ -168,12 +168,12 @@ internal sealed class PendingRequest(OutgoingRequests owner, Ask call, long id, 
     /// <summary>Its place in the queue of a member.</summary>
     public LinkedListNode<PendingRequest> Node => field ??= new(this);
 
-    public List<ServiceMember> Tried { get; } = [];
+    public List<MemberQueue> Tried { get; } = [];
 
     /// <summary>The processes to which it was sent. Two entries of <see cref="Tried" /> can lead to the same one.</summary>
     public ImmutableStack<(PeerId Id, long? Run)> SentTo { get; set; } = [];
 
-    public ServiceMember? Member => Tried.Count == 0 ? null : Tried[^1];
+    public MemberQueue? Member => Tried.Count == 0 ? null : Tried[^1];
 
     /// <summary>Whether the current member may have accepted it.</summary>
     public bool IsSent { get; set; }

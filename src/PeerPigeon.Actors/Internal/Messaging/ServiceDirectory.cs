@@ -6,46 +6,46 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The members of one network that announce a profile, including this peer. It resolves names, tags and topics to members.</summary>
 /// <remarks>A member that disappears is kept for <c>messaging.backlog-age</c>, so that a short outage loses none of its messages.</remarks>
-internal sealed class ServiceDirectory(NetworkScope scope)
+internal sealed class ServiceDirectory(NetworkContext network)
 {
     private const int MaxAbsent = 1024;
     private const string Restarted = "it has restarted";
     private static readonly TimeSpan FirstLinkTimeout = TimeSpan.FromSeconds(10), ExchangeTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AnnouncementTime = TimeSpan.FromMilliseconds(300);
 
-    private readonly SortedDictionary<PeerIdentity, ServiceMember> _members = [];
+    private readonly SortedDictionary<PeerIdentity, MemberQueue> _members = [];
     private ImmutableArray<MemberFact> _facts = [];
-    private TopicIndex<ServiceMember>? _subscribers;
-    private TopicIndex<ServiceMember>? _handlers;
-    private ILookup<string?, ServiceMember>? _names;
+    private TopicIndex<MemberQueue>? _subscribers;
+    private TopicIndex<MemberQueue>? _handlers;
+    private ILookup<string?, MemberQueue>? _names;
     private TimeSpan _exchangingUntil;
 
     /// <summary>Raised for another member's new profile, with the version that was known before, or 0.</summary>
-    public event Action<ServiceMember, long>? ProfileChanged;
+    public event Action<MemberQueue, long>? ProfileChanged;
 
     /// <summary>Raised after the member list has changed.</summary>
     public event Action? Changed;
 
-    public IEnumerable<ServiceMember> Members => _members.Values;
+    public IEnumerable<MemberQueue> Members => _members.Values;
 
     /// <summary>Until when this peer is still joining, and so may lack any number of members.</summary>
-    public TimeSpan JoiningUntil { get; private set; } = scope.Now + FirstLinkTimeout;
+    public TimeSpan JoiningUntil { get; private set; } = network.Now + FirstLinkTimeout;
 
     /// <summary>Until when a call that found no member should wait, because an announcement may be on its way.</summary>
     public TimeSpan GraceUntil(TimeSpan calledAt) => Later(calledAt + AnnouncementTime, Later(JoiningUntil, _exchangingUntil));
 
-    public ServiceMember? Find(PeerId id) => _members.GetValueOrDefault(id);
+    public MemberQueue? Find(PeerId id) => _members.GetValueOrDefault(id);
 
     /// <summary>The other members that subscribe to a topic, including absent ones.</summary>
-    public ServiceMember[] SubscribersOf(string topic) =>
-        (_subscribers ??= Index(member => member.Id == scope.Self ? [] : member.Profile.Subscriptions)).Match(topic);
+    public MemberQueue[] SubscribersOf(string topic) =>
+        (_subscribers ??= Index(member => member.Id == network.Self ? [] : member.Profile.Subscriptions)).Match(topic);
 
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
-    public ServiceMember[] Select(To to, string? topic)
+    public MemberQueue[] Select(To to, string? topic)
     {
         if (IsAmbiguous(to))
             return [];
-        ServiceMember[] candidates = topic is null ? [.. Members] : (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
+        MemberQueue[] candidates = topic is null ? [.. Members] : (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
         return Array.FindAll(candidates, member => member.IsPresent && member.Matches(to));
     }
 
@@ -60,58 +60,58 @@ internal sealed class ServiceDirectory(NetworkScope scope)
         {
             return new(
                 MeshErrors.AmbiguousName,
-                $"'{scope.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; use an id, or give each member its own name");
+                $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; use an id, or give each member its own name");
         }
 
-        bool isMember = matching.Length > 0 || (to.MemberId is { } id && (id.SameBytes(scope.Self) || _facts.Any(fact => fact.Id.SameBytes(id))));
+        bool isMember = matching.Length > 0 || (to.MemberId is { } id && (id.SameBytes(network.Self) || _facts.Any(fact => fact.Id.SameBytes(id))));
         if (topic is not null && (isMember || !to.IsSingle))
-            return new(MeshErrors.NoHandler, $"no {to} in '{scope.Name}' handles '{topic}'; check the topic, or start a handler for it");
+            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it");
         if (isMember)
             return new(MeshErrors.NoHandler, $"the {to} announces no services; enable remoting there");
         return new(MeshErrors.UnknownPeer, Members.Any(member => member.Matches(to))
-            ? $"the {to} has left '{scope.Name}'; try again when it is back, or enqueue the message"
-            : $"'{scope.Name}' has no {to}; check the spelling, and that the member is running");
+            ? $"the {to} has left '{network.Name}'; try again when it is back, or enqueue the message"
+            : $"'{network.Name}' has no {to}; check the spelling, and that the member is running");
     }
 
     public void OnLinkOpened(bool isFirst)
     {
-        _exchangingUntil = scope.Now + ExchangeTime;
+        _exchangingUntil = network.Now + ExchangeTime;
         if (isFirst)
-            scope.WakeAt(JoiningUntil = _exchangingUntil);
+            network.WakeAt(JoiningUntil = _exchangingUntil);
     }
 
     public void UpdateSelf(MemberProfile profile)
     {
-        Set(scope.Self, profile, incarnation: 0);
+        Set(network.Self, profile, incarnation: 0);
         Changed?.Invoke();
     }
 
     public void Update(ImmutableArray<MemberFact> facts)
     {
         // A large directory arrives in batches, one each second.
-        if (scope.Now < JoiningUntil && facts.Length - _facts.Length >= DirectoryTransfer.BatchSize / 4)
-            JoiningUntil = Later(JoiningUntil, scope.Now + ExchangeTime);
+        if (network.Now < JoiningUntil && facts.Length - _facts.Length >= DirectoryTransfer.BatchSize / 4)
+            JoiningUntil = Later(JoiningUntil, network.Now + ExchangeTime);
         _facts = facts;
-        HashSet<PeerIdentity> present = [scope.Self];
+        HashSet<PeerIdentity> present = [network.Self];
         foreach (MemberFact fact in facts)
         {
             if (fact.Profile is { } profile && present.Add(fact.Id))
                 Set(fact.Id.ToLowerCase(), profile, fact.Incarnation).IsSuspected = fact.IsSuspected;
         }
 
-        foreach (ServiceMember member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())
+        foreach (MemberQueue member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())
             SetPresent(member, isPresent: false);
-        foreach (ServiceMember member in Members.Where(member => !member.IsPresent).OrderBy(member => member.AbsentSince).SkipLast(MaxAbsent))
+        foreach (MemberQueue member in Members.Where(member => !member.IsPresent).OrderBy(member => member.AbsentSince).SkipLast(MaxAbsent))
             Remove(member, "it has left");
         Changed?.Invoke();
     }
 
     public void OnTick()
     {
-        foreach (ServiceMember member in Members.ToArray())
+        foreach (MemberQueue member in Members.ToArray())
         {
             ExpireDisplaced(member);
-            if (member.AbsentSince is { } since && scope.IsDue(since + scope.Context.Settings.BacklogAge))
+            if (member.AbsentSince is { } since && network.IsDue(since + network.Context.Settings.BacklogAge))
                 Remove(member, "it has been absent for longer than messaging.backlog-age");
             else
                 member.OnTick();
@@ -120,15 +120,15 @@ internal sealed class ServiceDirectory(NetworkScope scope)
 
     public void Stop()
     {
-        foreach (ServiceMember member in Members.ToArray())
+        foreach (MemberQueue member in Members.ToArray())
             Remove(member, "this peer left the network before they were acknowledged");
     }
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
-    private ServiceMember Set(PeerId id, MemberProfile profile, long incarnation)
+    private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation)
     {
-        ServiceMember? member = Find(id), displaced = member?.Displaced;
+        MemberQueue? member = Find(id), displaced = member?.Displaced;
         if (member is { } former && former.Profile.Run != profile.Run)
         {
             (member, displaced, former.Displaced) = (former.Displaced, former, null);
@@ -140,11 +140,11 @@ internal sealed class ServiceDirectory(NetworkScope scope)
 
             former.SetPresent(isPresent: false);
             former.Session?.Tunnels.CloseAll(notifies: true);
-            scope.WakeAt(scope.Now);
+            network.WakeAt(network.Now);
         }
 
         MemberProfile? before = member?.Profile;
-        _members[id] = member ??= new(scope, id, profile);
+        _members[id] = member ??= new(network, id, profile);
         member.Displaced = displaced;
         member.Incarnation = incarnation;
         if (before is null || !member.IsPresent)
@@ -153,31 +153,31 @@ internal sealed class ServiceDirectory(NetworkScope scope)
             return member;
         member.Profile = profile;
         Invalidate();
-        if (id != scope.Self)
+        if (id != network.Self)
             ProfileChanged?.Invoke(member, before?.Version ?? 0);
         return member;
     }
 
-    private void ExpireDisplaced(ServiceMember member)
+    private void ExpireDisplaced(MemberQueue member)
     {
         if (member.Displaced?.AbsentSince is not { } since
-            || !(member.HasAnsweredSince(since) || scope.IsDue(since + scope.Context.Settings.BacklogAge)))
+            || !(member.HasAnsweredSince(since) || network.IsDue(since + network.Context.Settings.BacklogAge)))
             return;
         member.Displaced.Close(Restarted);
         member.Displaced = null;
         Invalidate();
     }
 
-    private void SetPresent(ServiceMember member, bool isPresent)
+    private void SetPresent(MemberQueue member, bool isPresent)
     {
         Invalidate();
         member.SetPresent(isPresent);
-        scope.WakeAt(member.AbsentSince + scope.Context.Settings.BacklogAge);
-        if (member.Profile.Name is not null && member.Id != scope.Self)
-            (isPresent ? MeshLog.NamedMemberJoined : MeshLog.NamedMemberLeft).To(scope.Context.Log, member.Label, scope.Name);
+        network.WakeAt(member.AbsentSince + network.Context.Settings.BacklogAge);
+        if (member.Profile.Name is not null && member.Id != network.Self)
+            (isPresent ? MeshLog.NamedMemberJoined : MeshLog.NamedMemberLeft).To(network.Context.Log, member.Label, network.Name);
     }
 
-    private void Remove(ServiceMember member, string reason)
+    private void Remove(MemberQueue member, string reason)
     {
         _members.Remove(member.Id);
         Invalidate();
@@ -186,7 +186,7 @@ internal sealed class ServiceDirectory(NetworkScope scope)
 
     private void Invalidate() => (_subscribers, _handlers, _names) = (null, null, null);
 
-    private TopicIndex<ServiceMember> Index(Func<ServiceMember, IEnumerable<TopicInterest>> interests) =>
-        new(Members.Concat(Members.Select(member => member.Displaced).OfType<ServiceMember>())
+    private TopicIndex<MemberQueue> Index(Func<MemberQueue, IEnumerable<TopicInterest>> interests) =>
+        new(Members.Concat(Members.Select(member => member.Displaced).OfType<MemberQueue>())
             .SelectMany(interests, (member, interest) => (interest.Pattern, member)));
 }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// A subscription takes time to become known. Recent publications are therefore kept and replayed for each new pattern, and the subscriber discards
 /// those that are older than its subscription.
 /// </remarks>
-internal sealed class TopicPublisher(NetworkScope scope, ServiceDirectory directory, LocalEndpoints endpoints)
+internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory directory, LocalEndpoints endpoints)
 {
     private const long ReplayBytes = 1024 * 1024, JoiningReplayBytes = 16 * ReplayBytes;
     private static readonly TimeSpan ReplayAge = TimeSpan.FromSeconds(15);
@@ -20,12 +20,12 @@ internal sealed class TopicPublisher(NetworkScope scope, ServiceDirectory direct
 
     public void Publish(Publication publication)
     {
-        TimeSpan now = publication.PublishedAt = scope.Now;
-        scope.Context.Count(MessagingEvent.Published);
-        endpoints.Deliver(new(After: 0, long.MaxValue, TimeSpan.Zero, publication.Payload), scope.Self, scope.OwnName, now);
-        ServiceMember[] subscribers = directory.SubscribersOf(publication.Payload.Topic);
+        TimeSpan now = publication.PublishedAt = network.Now;
+        network.Context.Count(MessagingEvent.Published);
+        endpoints.Deliver(new(After: 0, long.MaxValue, TimeSpan.Zero, publication.Payload), network.Self, network.OwnName, now);
+        MemberQueue[] subscribers = directory.SubscribersOf(publication.Payload.Topic);
         publication.Hold();
-        foreach (ServiceMember member in subscribers)
+        foreach (MemberQueue member in subscribers)
             member.Publish(publication, afterVersion: 0);
         if (subscribers.Length == 0 && now < directory.JoiningUntil)
             _unclaimed.Enqueue(publication);
@@ -37,7 +37,7 @@ internal sealed class TopicPublisher(NetworkScope scope, ServiceDirectory direct
     }
 
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
-    public void Replay(ServiceMember member, long knownVersion)
+    public void Replay(MemberQueue member, long knownVersion)
     {
         TopicInterest[] added = [.. member.Profile.Subscriptions.Where(interest => interest.Version > knownVersion)];
         foreach (Publication publication in _recent)
@@ -49,17 +49,17 @@ internal sealed class TopicPublisher(NetworkScope scope, ServiceDirectory direct
 
     public void Trim()
     {
-        if (_unclaimed.Count > 0 && scope.IsDue(directory.JoiningUntil))
+        if (_unclaimed.Count > 0 && network.IsDue(directory.JoiningUntil))
             Stop();
         long maxBytes = _unclaimed.Count > 0 ? JoiningReplayBytes : ReplayBytes;
         while (_recent.TryPeek(out Publication? oldest)
-            && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + ReplayAge <= scope.Now))
+            && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + ReplayAge <= network.Now))
         {
             _recentBytes -= _recent.Dequeue().Payload.Cost;
         }
 
         if (_recent.Count > 0)
-            scope.WakeAt(_recent.Peek().PublishedAt + (2 * ReplayAge));
+            network.WakeAt(_recent.Peek().PublishedAt + (2 * ReplayAge));
     }
 
     /// <summary>Stops waiting for subscribers to become known.</summary>

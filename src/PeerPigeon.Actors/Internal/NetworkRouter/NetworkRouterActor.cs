@@ -30,6 +30,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly BeaconFlood _beacons;
     private readonly GossipRelay _gossip;
     private readonly RoutedFrames _routed;
+    private readonly UnicastSender _unicast;
+    private readonly UnicastDispatcher _dispatcher;
     private readonly LegacyEncryption _legacyEncryption;
     private readonly MessageEncryption _encryption;
     private readonly DirectMessages _direct;
@@ -66,6 +68,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, random, _clock, Context.Parent);
         _routed = new(mesh, _neighbours, _routes, _frames, _clock, Context.Parent);
+        _unicast = new(mesh, _neighbours, _frames, _routed);
+        _dispatcher = new(mesh, network, _neighbours, Context.Parent, _clock);
         _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
         _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock);
         _direct = new(mesh, _neighbours, _routes, _frames, _routed, _gossip, _backpressure, _encryption, _clock);
@@ -97,8 +101,11 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case Rest m: OnRest(m); break;
             case LinkTable m: OnLinks(m); break;
             case AttachLink or DetachLink or MarkOurs: OnLinks(_links.Apply(message)); break;
+            case Serve { Subtype: Unicast.Subtype } m: _dispatcher.Records = m.Server; break;
             case Serve m: _handlers[m.Subtype] = m.Server; break;
-            case SendRouted m: _routed.Send(m); break;
+            case Unicast m: _unicast.Send(m); break;
+            case SendRouted m: _unicast.Send(m); break;
+            case MembersProtocol.MembersChanged m: _dispatcher.Members = m.Members; break;
             case LinkRecordsReceived m: OnLinkRecords(m); break;
             case LearnRoute m: OnAnnounced(m); break;
             case ConfirmRoute m: _routes.Learn(m); break;
@@ -269,12 +276,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     {
         if (_neighbours.Find(received.From) is { IsGraylisted: true })
             Drop(DropReason.Silenced, received.Inbound);
-        else if (SessionPacket.IsPacket(received.Content) && _mesh.Messaging is { } messaging)
-            messaging.Tell(new MessagingProtocol.PacketReceived(_network, received.From, received.Content, Unverified: null, received.Inbound));
-        else if (_handlers.TryGetValue(Subtypes.Dht, out IActorRef? handler))
-            handler.Tell(received);
         else
-            received.Inbound.Release();
+            _dispatcher.Dispatch(received);
     }
 
     private void OnForeignNetwork(RouteFrame route)
@@ -421,9 +424,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
                 _routed.Forward(frame, route.Via);
             route.Inbound.Release();
         }
-        else if (frame.Subtype == Subtypes.Dht && SessionPacket.IsPacket(frame.Content) && _mesh.Messaging is { } messaging)
-            messaging.Tell(new MessagingProtocol.PacketReceived(
-                _network, frame.From, frame.Content, signature.Status == FrameStanding.Verified ? null : frame, route.Inbound));
+        else if (frame.Subtype == Unicast.Subtype)
+            _dispatcher.Dispatch(route, signature);
         else if (_handlers.ContainsKey(frame.Subtype))
             DispatchToHandler(route, signature);
         else

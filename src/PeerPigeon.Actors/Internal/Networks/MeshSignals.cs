@@ -52,7 +52,7 @@ internal sealed class MeshSignals(
         byte[] signal = SignalCodec.Encode(SignalMessage.Create(unsent.Kind, unsent.Data));
         if (topology.State.Links.Count > 0 && unsent.Kind is (SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
             && RawJson.TryParse(signal, ProtocolLimits.Default, out RawJson payload, out _))
-            router.Tell(new NetworkRouterProtocol.SendRouted(unsent.To, Subtypes.Dht, new RecordMessage.Signal(payload).Encode()));
+            router.Tell(new Unicast(unsent.To, UnicastKind.Signal, payload));
         else
             mesh.Counters.Drop(DropReason.SignalingUnavailable);
     }

@@ -56,7 +56,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _router = Context.Watch(Context.ActorOf(NetworkRouterActor.Props(mesh, network, application, memory), "router"));
         _members = Context.ActorOf(MembersActor.Props(mesh, network, _router, application), "members");
         _dht = Context.ActorOf(DhtActor.Props(mesh, network, _router, _members), "dht");
-        _streams = Context.ActorOf(StreamsActor.Props(mesh, network, application), "streams");
+        _streams = Context.ActorOf(StreamsActor.Props(mesh, network, application, _router), "streams");
 
         var clock = new ActorClock(this, Context.System.Scheduler);
         TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
@@ -88,14 +88,14 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
             case HubAvailability m: _meshSignals.OnHub(m); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
-            case MembersProtocol.MembersChanged m: OnMembers(m.Members); _streams.Tell(m); break;
+            case MembersProtocol.MembersChanged m: OnMembers(m.Members); _streams.Tell(m); _router.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
             case ToDht m: _dht.Forward(m.Command); break;
             case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;
             case SendBinaryTo m: ForwardTo(
                 m.To, new RemotePeerProtocol.SendBinary(m.Bytes), new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
             case OpenStreamTo m when !_topology.IsLinked(m.To): _streams.Forward(new TransferProtocol.OpenToMember(m.To, m.Stream)); break;
-            case MessagingProtocol.LinkWanted m: _streams.Tell(m); break;
+            case SessionProtocol.ILinkRequest m: _streams.Tell(m); break;
             case TransferProtocol.Signal m: _signals.Send(m.Peer, m.Kind, m.Data, m.ThroughMesh); break;
             case OpenStreamTo m: ForwardTo(m.To, m.Stream, NoLinkTo(m.To)); break;
             case JoinNetwork: OnResume(); break;

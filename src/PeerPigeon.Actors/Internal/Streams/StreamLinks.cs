@@ -54,7 +54,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
     public void OnPacket(NetworkRouterProtocol.LinkRecordsReceived packet, IActorRef actor)
     {
         _links.Find(link => link.Actor.Equals(actor))?.UsedAt = clock.Now;
-        mesh.Messaging?.Tell(new MessagingProtocol.PacketReceived(network, packet.From, packet.Content, Unverified: null, packet.Inbound));
+        mesh.Messaging?.Tell(SessionProtocol.PacketReceived.OnLink(network, packet));
     }
 
     public void OnSignal(TransferProtocol.Signal signal)
@@ -221,7 +221,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             clock.Cancel("links");
     }
 
-    private void PublishLinks() => mesh.Messaging?.Tell(new MessagingProtocol.OnDemandLinks(
+    private void PublishLinks() => mesh.Messaging?.Tell(new SessionProtocol.OnDemandLinks(
         network,
         _links.Where(link => link.IsSealed).DistinctBy(link => (PeerIdentity)link.Member.Id)
             .ToImmutableDictionary(link => (PeerIdentity)link.Member.Id, link => link.Actor)));

@@ -11,21 +11,22 @@ namespace PeerPigeon.Actors;
 internal sealed class StreamsActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;
+    private readonly IActorRef _router;
     private readonly IncomingTransfers _incoming;
     private readonly StreamLinks _links;
 
-    private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application)
+    private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef router)
     {
         var clock = new ActorClock(this, Context.System.Scheduler);
-        _mesh = mesh;
+        (_mesh, _router) = (mesh, router);
         _incoming = new(mesh, network, Self, application, clock);
         _links = new(mesh, network, Context, _incoming.Uses, clock);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(MeshContext mesh, NetworkName network, IActorRef application) =>
-        ActorFactory<StreamsActor>.Props(() => new StreamsActor(mesh, network, application));
+    public static Props Props(MeshContext mesh, NetworkName network, IActorRef application, IActorRef router) =>
+        ActorFactory<StreamsActor>.Props(() => new StreamsActor(mesh, network, application, router));
 
     protected override void OnReceive(object message)
     {
@@ -38,9 +39,11 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
             case TransferProtocol.Signal m: _links.OnSignal(m); break;
             case MembersProtocol.MembersChanged m: _links.Members = m.Members; break;
             case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
-            case MessagingProtocol.LinkWanted m: _links.OpenForSession(m.Member); break;
-            case NetworkRouterProtocol.LinkRecordsReceived m when SessionPacket.IsPacket(m.Content): _links.OnPacket(m, Sender); break;
-            case NetworkRouterProtocol.LinkRecordsReceived m: Drop(m.Inbound); break;
+            case SessionProtocol.LinkWanted m: _links.OpenForSession(m.Member); break;
+            case NetworkRouterProtocol.LinkRecordsReceived m when Unicast.KindOf(m.Content) == UnicastKind.Session:
+                _links.OnPacket(m, Sender);
+                break;
+            case NetworkRouterProtocol.LinkRecordsReceived m: _router.Tell(m); break;
             case RemotePeerProtocol.BinaryHeard m: Drop(m.Frame); break;
             case RemotePeerProtocol.StreamHeard m: m.Stream.Abort("this link carries only transfers"); break;
             case ActorClock.Due m: m.Call(); break;

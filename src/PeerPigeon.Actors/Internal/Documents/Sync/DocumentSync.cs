@@ -140,9 +140,8 @@ internal sealed class DocumentSync : IComparisonHost
     public void Send(PeerId to, DocumentMessage message)
     {
         long? now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves } ? _writers.Run.Now : null;
-        RawJson content = new RecordMessage.Documents((message with { Now = now }).Encode()).Encode();
-        _context.Networks.Tell(
-            new NetworkProtocol.ToRouter(_table.Network, new NetworkRouterProtocol.SendRouted(to, Subtypes.Dht, content)), ActorRefs.NoSender);
+        Unicast datagram = new(to, UnicastKind.Document, (message with { Now = now }).Encode());
+        _context.Networks.Tell(new NetworkProtocol.ToRouter(_table.Network, datagram), ActorRefs.NoSender);
     }
 
     int IComparisonHost.Take(PeerId from, DocumentMessage message)

@@ -46,20 +46,6 @@ internal sealed class RoutedFrames
     /// <summary>Raised when one of this peer's direct messages has reached its recipient, a legacy neighbour.</summary>
     public event Action<FrameId, PeerId>? Handed;
 
-    /// <summary>Sends protocol content to one member.</summary>
-    /// <remarks>
-    /// A DHT message to a neighbour on a sealed link needs no signature and no hop acknowledgement. An unanswered request is retried as a routed
-    /// frame, and a change that is lost with the link arrives when the watch is renewed.
-    /// </remarks>
-    public void Send(NetworkRouterProtocol.SendRouted command)
-    {
-        if (command is { Way: 0, Subtype: Subtypes.Dht } && _mesh.Ports.Key is not null
-            && _neighbours.Find(command.To) is { IsSealed: true } near && near.Supports(Capabilities.LinkRecords))
-            near.Send(new(new LinkControl.Records(command.Content).Encode()));
-        else
-            Send(_frames.Make(command.Subtype, command.Content, command.To), command.Way);
-    }
-
     /// <summary>Sends a frame of this peer.</summary>
     /// <param name="frame">The frame.</param>
     /// <param name="firstHopIndex">0 for the best known route; a higher number selects another first hop.</param>

@@ -4,9 +4,9 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>A two-way, ordered stream of binary messages inside a session. It never skips a message; it closes instead. Thread-safe.</summary>
-/// <param name="session">The session, which only the messaging actor touches.</param>
+/// <param name="session">The session, which only its actor touches.</param>
 /// <param name="id">The tunnel's number in that session.</param>
-/// <param name="actor">The messaging actor.</param>
+/// <param name="actor">The actor that runs the session.</param>
 internal sealed class Tunnel(Session session, long id, IActorRef actor)
 {
     private const int MaxQueuedBytes = 4 * 1024 * 1024, MessageOverhead = 32, MaxEarlyMessages = 16;
@@ -86,7 +86,7 @@ internal sealed class Tunnel(Session session, long id, IActorRef actor)
     private void Signal()
     {
         if (!_isSignalled)
-            actor.Tell(new MessagingProtocol.TunnelWritten(session), ActorRefs.NoSender);
+            actor.Tell(new SessionProtocol.TunnelWritten(session), ActorRefs.NoSender);
         _isSignalled = true;
     }
 }

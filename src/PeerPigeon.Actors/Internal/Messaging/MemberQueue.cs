@@ -3,12 +3,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>One run of a member in the <see cref="ServiceDirectory"/>: its profile, the messages that wait for it, and the session to it.</summary>
-internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile profile)
+internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfile profile) : ISessionClient
 {
     private readonly LinkedList<PendingRequest> _unsent = [];
     private readonly SortedDictionary<long, PendingRequest> _sent = [];
     private readonly Queue<long> _cancellations = [];
-    private readonly TopicBacklog _backlog = new(scope.Context, MemberLabel.Of(id, profile.Name));
+    private readonly TopicBacklog _backlog = new(network.Context, MemberLabel.Of(id, profile.Name));
     private bool _isBacklogTurn;
 
     public PeerId Id => id;
@@ -23,7 +23,7 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
     /// The run that this one replaced, kept as absent until this one has answered. If a member restarts with its clock set back, an announcement
     /// of its dead run can displace the live one for a while, whose backlog and session must survive that.
     /// </summary>
-    public ServiceMember? Displaced { get; set; }
+    public MemberQueue? Displaced { get; set; }
 
     public TimeSpan? AbsentSince { get; private set; }
 
@@ -36,6 +36,8 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
 
     /// <summary>The number of this peer's requests that the member has not answered.</summary>
     public int Load => _unsent.Count + _sent.Count;
+
+    public bool IsIdle => Load == 0 && IsFlushed;
 
     public bool AwaitsReplies => _sent.Count > 0;
 
@@ -74,7 +76,7 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
         Transmit();
     }
 
-    public void Open(MessagingProtocol.OpenTunnel call) => (Session ??= new(scope, this)).Tunnels.Open(call);
+    public void Open(MessagingProtocol.OpenTunnel call) => (Session ??= network.Sessions.Open(id, this)).Tunnels.Open(call.Protocol, call.Result);
 
     public void Add(PendingRequest request)
     {
@@ -110,35 +112,34 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
         return _isBacklogTurn ? _backlog.Take() ?? TakeRequest() : TakeRequest() ?? _backlog.Take();
     }
 
-    public void OnReply(SessionMessage.Reply reply)
+    public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
-        if (_sent.Remove(reply.Id, out PendingRequest? request))
+        if (message is SessionMessage.Reply reply && _sent.Remove(reply.Id, out PendingRequest? request))
             request.Owner.OnReply(request, reply);
     }
 
-    /// <summary>All segments up to this one were acknowledged.</summary>
     public void OnAcknowledged(long segment) => _backlog.OnAcknowledged(segment);
 
-    public void OnSessionClosed()
+    public void OnHealthChanged() => network.WakeAt(network.Now);
+
+    public void OnClosed()
     {
         Session = null;
         _sent.Clear();
         _cancellations.Clear();
         _backlog.OnSessionLost();
-        scope.WakeAt(scope.Now);
+        network.WakeAt(network.Now);
     }
 
     public void SetPresent(bool isPresent)
     {
-        AbsentSince = isPresent ? null : scope.Now;
+        AbsentSince = isPresent ? null : network.Now;
+        Session?.Wake();
         OnTick();
     }
 
     public void OnTick()
     {
-        Session?.Tunnels.ExpireOpenings();
-        if (IsPresent)
-            Session?.OnTick();
         if (!PacesPublishers)
             _backlog.StopPacing();
         if (Session is null && (Load > 0 || !_backlog.IsEmpty))
@@ -147,7 +148,7 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
 
     public void Close(string reason)
     {
-        AbsentSince ??= scope.Now;
+        AbsentSince ??= network.Now;
         Displaced?.Close(reason);
         _backlog.Discard(reason);
         Session?.Close();
@@ -161,13 +162,13 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
             (PeerId, long?) process = (id, Session?.ServerRun);
             if (request.SentTo.Contains(process))
             {
-                scope.WakeAt(scope.Now);        // the next review finds that no member awaits it
+                network.WakeAt(network.Now);        // the next review finds that no member awaits it
                 continue;
             }
 
             _sent.Add(request.Id, request);
             (request.IsSent, request.SentTo) = (true, request.SentTo.Push(process));
-            return new(request.Id, request.Deadline - scope.Now, request.Call.Payload);
+            return new(request.Id, request.Deadline - network.Now, request.Call.Payload);
         }
 
         return null;
@@ -176,6 +177,6 @@ internal sealed class ServiceMember(NetworkScope scope, PeerId id, MemberProfile
     private void Transmit()
     {
         if (IsPresent)
-            (Session ??= new(scope, this)).TransmitSoon();
+            (Session ??= network.Sessions.Open(id, this)).TransmitSoon();
     }
 }

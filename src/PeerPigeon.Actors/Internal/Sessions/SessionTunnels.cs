@@ -1,32 +1,33 @@
+using Akka.Actor;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>The tunnels of one session. The client opens them, and either end closes them.</summary>
-internal sealed class SessionTunnels(NetworkScope scope, Session session)
+internal sealed class SessionTunnels(Session session, IActorRef actor)
 {
     private const int MaxTunnels = 16, MaxControlMessages = 1024;
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(15);
 
     private readonly List<Tunnel> _open = [];
-    private readonly SortedDictionary<long, (MessagingProtocol.OpenTunnel Call, TimeSpan Deadline)> _opening = [];
+    private readonly SortedDictionary<long, (TaskCompletionSource<Tunnel> Result, TimeSpan Deadline)> _opening = [];
     private readonly Queue<SessionMessage> _control = [];
     private long _lastId;
     private int _turn;
 
     public bool IsEmpty => _open.Count + _opening.Count == 0;
 
-    public void Open(MessagingProtocol.OpenTunnel call)
+    public void Open(string protocol, TaskCompletionSource<Tunnel> result)
     {
-        _opening[++_lastId] = (call, scope.Now + OpenTimeout);
-        scope.WakeAt(scope.Now + OpenTimeout);
-        Send(new SessionMessage.TunnelOpen(_lastId, call.Protocol));
+        _opening[++_lastId] = (result, session.Now + OpenTimeout);
+        session.WakeAt(session.Now + OpenTimeout);
+        Send(new SessionMessage.TunnelOpen(_lastId, protocol));
     }
 
     /// <summary>On the server: accepts a tunnel by repeating its opening, or refuses it by closing it.</summary>
     public void Accept(SessionMessage.TunnelOpen open, TunnelListener? listener)
     {
-        var tunnel = new Tunnel(session, open.Id, scope.Actor);
+        var tunnel = new Tunnel(session, open.Id, actor);
         bool isAccepted = _open.Count < MaxTunnels && Find(open.Id) is null && listener?.Protocol == open.Protocol && listener.TryAccept(tunnel);
         if (isAccepted)
             _open.Add(tunnel);
@@ -42,9 +43,9 @@ internal sealed class SessionTunnels(NetworkScope scope, Session session)
                 if (!tunnel.Deliver(m.Bytes))
                     End(m.Id, notifies: true);
                 return true;
-            case SessionMessage.TunnelOpen m when _opening.Remove(m.Id, out (MessagingProtocol.OpenTunnel Call, TimeSpan) opening):
-                _open.Add(new(session, m.Id, scope.Actor));
-                if (!opening.Call.Result.TrySetResult(_open[^1]))
+            case SessionMessage.TunnelOpen m when _opening.Remove(m.Id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening):
+                _open.Add(new(session, m.Id, actor));
+                if (!opening.Result.TrySetResult(_open[^1]))
                     End(m.Id, notifies: true);
                 return true;
             case SessionMessage.TunnelClose m:
@@ -73,7 +74,7 @@ internal sealed class SessionTunnels(NetworkScope scope, Session session)
 
     public void ExpireOpenings()
     {
-        while (_opening.Count > 0 && _opening.First() is var (id, opening) && scope.IsDue(opening.Deadline))
+        while (_opening.Count > 0 && _opening.First() is var (id, opening) && session.IsDue(opening.Deadline))
             End(id, notifies: true, $"it did not answer within {OpenTimeout.TotalSeconds} s");
     }
 
@@ -98,8 +99,8 @@ internal sealed class SessionTunnels(NetworkScope scope, Session session)
 
     private void End(long id, bool notifies, string reason = "the session has ended")
     {
-        if (_opening.Remove(id, out (MessagingProtocol.OpenTunnel Call, TimeSpan) opening))
-            opening.Call.Fail(new(MeshErrors.PeerUnreachable, $"cannot connect to member {session.Peer}: {reason}"));
+        if (_opening.Remove(id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening))
+            opening.Result.TrySetException(new MeshException(MeshErrors.PeerUnreachable, $"cannot connect to member {session.Peer}: {reason}"));
         if (Find(id) is { } tunnel)
         {
             _open.Remove(tunnel);

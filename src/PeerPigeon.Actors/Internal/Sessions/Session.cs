@@ -10,20 +10,25 @@ internal abstract class Session
     protected static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
     private readonly SessionPacketType _dataType;
+    private SessionScheduler.Alarm? _alarm;
     private bool _isScheduled;
     private bool _isTunnelTurn;
 
-    protected Session(NetworkScope scope, PeerId peer, long id, SessionPacketType dataType)
+    protected Session(SessionTable table, PeerId peer, long id, SessionPacketType dataType)
     {
-        (Scope, Peer, Id, _dataType, ActiveAt) = (scope, peer, id, dataType, scope.Now);
+        (Table, Peer, Id, _dataType) = (table, peer, id, dataType);
+        ActiveAt = Now;
         Channel = new(TakeInTurn, Deliver);
-        Tunnels = new(scope, this);
-        scope.WakeAt(ActiveAt + IdleTimeout);
+        Tunnels = new(this, Transport.Actor);
+        WakeAt(ActiveAt + IdleTimeout);
     }
 
     public PeerId Peer { get; }
 
     public long Id { get; }
+
+    /// <summary>Monotonic time.</summary>
+    public TimeSpan Now => Transport.Scheduler.Now;
 
     /// <summary>When the session last received a packet or had a new reply to send.</summary>
     public TimeSpan ActiveAt { get; protected set; }
@@ -33,9 +38,13 @@ internal abstract class Session
     public SessionTunnels Tunnels { get; }
 
     /// <summary>Whether no tunnel is left and all data is acknowledged, or waiting for that is pointless.</summary>
-    public bool HasFinishedTunnels => IsClosed || Channel.Sender.Timeouts > 0 || (Tunnels.IsEmpty && Channel.IsDrained);
+    public virtual bool IsFlushed => Channel.Sender.Timeouts > 0 || (Tunnels.IsEmpty && Channel.IsDrained);
 
-    protected NetworkScope Scope { get; }
+    protected SessionTable Table { get; }
+
+    protected SessionTransport Transport => Table.Transport;
+
+    protected abstract ISessionHandler Handler { get; }
 
     protected ReliableChannel Channel { get; }
 
@@ -47,14 +56,14 @@ internal abstract class Session
     {
         if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span) is not { } plaintext)
             return false;
-        ActiveAt = Scope.Now;
+        ActiveAt = Now;
         if (Segment.TryRead(plaintext, out Segment segment) && Channel.Receive(segment, ActiveAt))
         {
             TransmitSoon();
             return true;
         }
 
-        Scope.Context.Mesh.Counters.Drop(DropReason.InvalidContent);
+        Transport.Mesh.Counters.Drop(DropReason.InvalidContent);
         Close();
         return true;
     }
@@ -62,7 +71,7 @@ internal abstract class Session
     public void TransmitSoon()
     {
         if (!_isScheduled)
-            Scope.TransmitSoon(this);
+            Transport.Scheduler.TransmitSoon(this);
         _isScheduled = true;
     }
 
@@ -72,15 +81,44 @@ internal abstract class Session
         _isScheduled = false;
         if (Cipher is null)
             return;
-        TimeSpan now = Scope.Now;
-        while (Channel.Poll(Scope.Buffers, now) is { } segment)
+        TimeSpan now = Now;
+        while (Channel.Poll(Transport.Buffers, now) is { } segment)
         {
-            Scope.Buffers.Segment.ResetWrittenCount();
-            segment.Write(Scope.Buffers.Segment);
-            Scope.Send(Peer, new(_dataType, Id, Cipher.Encrypt(Scope.Buffers.Segment.WrittenSpan)), segment.Number > 0 ? Channel.Sender.Timeouts : 0);
+            Transport.Buffers.Segment.ResetWrittenCount();
+            segment.Write(Transport.Buffers.Segment);
+            Transport.Send(Peer, new(_dataType, Id, Cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan)), segment.Number > 0 ? Channel.Sender.Timeouts : 0);
         }
 
-        Scope.WakeAt(Channel.Deadline);
+        WakeAt(Channel.Deadline);
+    }
+
+    /// <summary>Returns whether a deadline has passed, and otherwise sets the session's timer for it.</summary>
+    public bool IsDue(TimeSpan deadline)
+    {
+        if (deadline <= Now)
+            return true;
+        WakeAt(deadline);
+        return false;
+    }
+
+    /// <summary>Checks the session's deadlines now.</summary>
+    public void Wake() => WakeAt(Now);
+
+    public void WakeAt(TimeSpan? deadline)
+    {
+        if (deadline is not { } time || time >= _alarm?.At || IsClosed)
+            return;
+        Transport.Scheduler.Cancel(_alarm);
+        _alarm = Transport.Scheduler.Set(this, time);
+    }
+
+    /// <summary>For the scheduler: the earliest deadline has passed. The remaining ones are registered again.</summary>
+    public void OnAlarm()
+    {
+        _alarm = null;
+        Tunnels.ExpireOpenings();
+        if (!IsClosed)
+            OnTimer();
     }
 
     public void Close()
@@ -89,11 +127,13 @@ internal abstract class Session
             return;
         Cipher?.Dispose();
         (Cipher, IsClosed) = (null, true);
+        Transport.Scheduler.Cancel(_alarm);
+        Table.Remove(this);
         Tunnels.CloseAll(notifies: false);
         OnClosed();
     }
 
-    protected abstract SessionMessage? TakeNext();
+    protected abstract void OnTimer();
 
     protected abstract void OnMessage(SessionMessage message, TimeSpan sentAt);
 
@@ -105,10 +145,12 @@ internal abstract class Session
         return _isTunnelTurn ? Tunnels.TakeNext() ?? TakeNext() : TakeNext() ?? Tunnels.TakeNext();
     }
 
+    private SessionMessage? TakeNext() => Handler.TakeNext(Channel.Sender.NextNumber);
+
     private void Deliver(ReadOnlyMemory<byte> bytes, TimeSpan sentAt)
     {
         if (SessionMessage.Read(bytes) is not { } message)
-            Scope.Context.Mesh.Counters.Drop(DropReason.InvalidContent);
+            Transport.Mesh.Counters.Drop(DropReason.InvalidContent);
         else if (!IsClosed && !Tunnels.TryHandle(message))
             OnMessage(message, sentAt);
     }

@@ -1,0 +1,95 @@
+using System.Buffers.Binary;
+using System.Text;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The end of a session that opens it.</summary>
+internal sealed class ClientSession : Session
+{
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(2);
+
+    private readonly ISessionClient _client;
+    private readonly byte[] _secret = new byte[SessionCipher.SecretBytes];
+    private readonly LinkDemand _link;
+    private int _hellos;
+    private int _reportedRetries;
+    private TimeSpan _nextHelloAt;
+
+    public ClientSession(SessionTable table, PeerId server, ISessionClient client)
+        : base(table, server, table.Transport.Random.Value.NextInt64(), SessionPacketType.ClientData)
+    {
+        (_client, _link) = (client, new(Transport, server));
+        Transport.Random.Value.NextBytes(_secret);
+    }
+
+    /// <summary>How often the oldest unanswered packet has been repeated.</summary>
+    public int Retries => Cipher is null ? _hellos - 1 : Channel.Sender.Timeouts;
+
+    /// <summary>The <see cref="MemberProfile.Run"/> of the process that accepted the session; null before its welcome.</summary>
+    public long? ServerRun { get; private set; }
+
+    protected override ISessionHandler Handler => _client;
+
+    /// <summary>Handles a handshake packet whose sender is authenticated.</summary>
+    public void OnControl(SessionPacket packet)
+    {
+        if (packet is { Type: SessionPacketType.Welcome, Body.Length: SessionCipher.WelcomeBytes } && Cipher is null)
+        {
+            Cipher = new(_secret, packet.Body.ToArray(), isClient: true);
+            ServerRun = BinaryPrimitives.ReadInt64BigEndian(packet.Body.Span[SessionCipher.ServerNonceBytes..]);
+            _client.OnHealthChanged();
+            TransmitSoon();
+        }
+        else if (packet.Type == SessionPacketType.Reset && Cipher is not null)
+        {
+            Close();
+        }
+    }
+
+    public override void Transmit()
+    {
+        // Detects a member that died with a request long before the membership protocol does.
+        if (Cipher is not null && _client.AwaitsReplies && Channel.IsDrained && IsDue(ActiveAt + ProbeInterval))
+            Channel.Probe(Now);
+        base.Transmit();
+        if (IsClosed)
+            return;
+        if (!Tunnels.IsEmpty)
+            _link.OnTraffic();
+        if (Cipher is not null)
+            _client.OnAcknowledged(Channel.IsDrained ? long.MaxValue : Channel.Sender.Acknowledged);
+        else if (IsDue(_nextHelloAt))
+            SendHello();
+        if (Retries > _reportedRetries)
+            _client.OnHealthChanged();
+        _reportedRetries = Retries;
+    }
+
+    protected override void OnTimer()
+    {
+        if (!_client.IsPresent)
+            return;
+        if (IsDue(ActiveAt + IdleTimeout) && _client.IsIdle && Tunnels.IsEmpty)
+            Close();
+        else
+            Transmit();
+    }
+
+    protected override void OnMessage(SessionMessage message, TimeSpan sentAt) => _client.OnMessage(message, sentAt);
+
+    protected override void OnClosed() => _client.OnClosed();
+
+    private void SendHello()
+    {
+        MeshPorts ports = Transport.Mesh.Ports;
+        DateTimeOffset now = Transport.Clock.Now;
+        string? key = Peer == Transport.Mesh.Self ? ports.Cipher?.KeyAt(now).PublicKey : ports.PeerKeys.Encryption.Use(Peer);
+        byte[] body = [.. _secret, .. Encoding.UTF8.GetBytes(Transport.OwnName ?? "")];
+        string info = SessionCipher.Info(Transport.Mesh.Self, Peer, Transport.Network);
+        if (key is not null && ports.Cipher?.Seal(key, info, body, [], now) is { } encrypted)
+            Transport.Send(Peer, new(SessionPacketType.Hello, Id, encrypted.Encode().Utf8), _hellos);
+        WakeAt(_nextHelloAt = Now + SegmentSender.Backoff(_hellos++));
+    }
+}

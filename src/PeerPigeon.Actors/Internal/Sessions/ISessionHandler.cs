@@ -1,0 +1,56 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The protocol above one end of a session. It is called on the session's actor.</summary>
+internal interface ISessionHandler
+{
+    /// <summary>Whether it has no work in progress, so that the session may time out.</summary>
+    bool IsIdle { get; }
+
+    /// <summary>Takes the next message when the window has room. After null, call <see cref="Session.TransmitSoon"/> when there is more.</summary>
+    /// <param name="segment">The number of the segment in which the message will begin.</param>
+    SessionMessage? TakeNext(long segment);
+
+    /// <summary>Receives each message once and in order, with the local time at which it was sent.</summary>
+    void OnMessage(SessionMessage message, TimeSpan sentAt);
+
+    void OnClosed();
+}
+
+/// <summary>The protocol above a <see cref="ClientSession"/>.</summary>
+internal interface ISessionClient : ISessionHandler
+{
+    /// <summary>Whether the server is a member. Otherwise the session's timers stop until <see cref="Session.Wake"/> is called.</summary>
+    bool IsPresent { get; }
+
+    /// <summary>Whether a silent server should be probed.</summary>
+    bool AwaitsReplies { get; }
+
+    /// <summary>All segments up to this one were acknowledged.</summary>
+    void OnAcknowledged(long segment);
+
+    /// <summary>The server has accepted the session, or <see cref="ClientSession.Retries"/> has risen.</summary>
+    void OnHealthChanged();
+}
+
+/// <summary>The protocol above a <see cref="ServerSession"/>.</summary>
+internal interface ISessionServer : ISessionHandler
+{
+    /// <summary>The size of the messages that wait to be taken.</summary>
+    long QueuedBytes { get; }
+
+    /// <summary>Called at the deadlines that were given to <see cref="Session.IsDue"/>, and possibly earlier.</summary>
+    void OnTimer();
+}
+
+/// <summary>Decides whether this peer accepts sessions in a network, and what serves them.</summary>
+internal interface ISessionAcceptor
+{
+    /// <summary>The <see cref="MemberProfile.Run"/> of this process, or null if it accepts no sessions.</summary>
+    long? Run { get; }
+
+    TunnelListener? Listener { get; }
+
+    ISessionServer Serve(ServerSession session);
+}

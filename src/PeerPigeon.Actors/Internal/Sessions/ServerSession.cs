@@ -1,0 +1,83 @@
+using System.Buffers.Binary;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The end of a session that accepts it.</summary>
+internal sealed class ServerSession : Session
+{
+    private readonly ISessionAcceptor _acceptor;
+    private readonly ISessionServer _server;
+    private readonly byte[] _welcome = new byte[SessionCipher.WelcomeBytes];
+    private int _welcomes;
+
+    public ServerSession(SessionTable table, ISessionAcceptor acceptor, PeerId client, long id, byte[] secret, long run)
+        : base(table, client, id, SessionPacketType.ServerData)
+    {
+        Transport.Random.Value.NextBytes(_welcome.AsSpan(..SessionCipher.ServerNonceBytes));
+        BinaryPrimitives.WriteInt64BigEndian(_welcome.AsSpan(SessionCipher.ServerNonceBytes), run);
+        Cipher = new(secret, _welcome, isClient: false);
+        (_acceptor, _server) = (acceptor, acceptor.Serve(this));
+    }
+
+    /// <summary>The name in the client's hello, which can arrive before its announcement.</summary>
+    public string? ClientName { get; init; }
+
+    /// <summary>Whether the client has sent a message. A replayed handshake never gets that far.</summary>
+    public bool IsConfirmed { get; private set; }
+
+    /// <summary>The memory that it used after it last transmitted.</summary>
+    public long BufferedBytes { get; private set; }
+
+    public override bool IsFlushed => base.IsFlushed
+        && (Channel.Sender.Timeouts > 0 || (_server is { IsIdle: true, QueuedBytes: 0 } && Channel.Deadline is null));
+
+    protected override ISessionHandler Handler => _server;
+
+    public void SendWelcome() => Transport.Send(Peer, new(SessionPacketType.Welcome, Id, _welcome), _welcomes++);
+
+    /// <summary>The server has a new reply to send, which restarts the idle timeout.</summary>
+    public void OnReplied()
+    {
+        ActiveAt = Now;
+        TransmitSoon();
+    }
+
+    public override void Transmit()
+    {
+        base.Transmit();
+        if (!IsClosed)
+            SetBuffered(_server.QueuedBytes + Channel.BufferedBytes);
+    }
+
+    protected override void OnTimer()
+    {
+        _server.OnTimer();
+        if (IsDue(ActiveAt + (2 * IdleTimeout)) && _server.IsIdle)
+            Close();
+        else
+            Transmit();
+    }
+
+    protected override void OnMessage(SessionMessage message, TimeSpan sentAt)
+    {
+        IsConfirmed = true;
+        if (message is SessionMessage.TunnelOpen open)
+            Tunnels.Accept(open, _acceptor.Listener);
+        else
+            _server.OnMessage(message, sentAt);
+    }
+
+    protected override void OnClosed()
+    {
+        SetBuffered(0);
+        _server.OnClosed();
+    }
+
+    private void SetBuffered(long bytes)
+    {
+        long change = bytes - BufferedBytes;
+        BufferedBytes = bytes;
+        Table.OnBuffered(change);
+    }
+}

@@ -1,0 +1,69 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>Runs the sessions of one network when they have output or a deadline. It never visits the others.</summary>
+internal sealed class SessionScheduler(IActorClock clock, Func<TimeSpan> monotonicClock)
+{
+    // Deadlines that are close together share a timer.
+    private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
+
+    private readonly Queue<Session> _writable = [];
+    private readonly SortedSet<Alarm> _alarms = new(Comparer<Alarm>.Create((one, other) => (one.At, one.Order).CompareTo((other.At, other.Order))));
+    private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private long _order;
+
+    /// <summary>Monotonic time, so that setting the machine's clock moves no deadline.</summary>
+    public TimeSpan Now => monotonicClock();
+
+    /// <summary>Lets a session transmit after the messages that are already in the mailbox, so that their output shares packets.</summary>
+    public void TransmitSoon(Session session)
+    {
+        _writable.Enqueue(session);
+        if (_writable.Count == 1)
+            clock.Next(TransmitAll);
+    }
+
+    public Alarm Set(Session session, TimeSpan time)
+    {
+        Alarm alarm = new(session, time, _order++);
+        _alarms.Add(alarm);
+        Arm(time);
+        return alarm;
+    }
+
+    public void Cancel(Alarm? alarm)
+    {
+        if (alarm is not null)
+            _alarms.Remove(alarm);
+    }
+
+    private void Arm(TimeSpan time)
+    {
+        if (time >= _armedFor)
+            return;
+        _armedFor = time;
+        clock.Once(this, TimeSpan.FromTicks(Math.Max((time - Now).Ticks, Resolution.Ticks)), OnTimer);
+    }
+
+    private void OnTimer()
+    {
+        TimeSpan now = Now;
+        Alarm[] due = [.. _alarms.TakeWhile(alarm => alarm.At <= now)];
+        foreach (Alarm alarm in due)
+        {
+            if (_alarms.Remove(alarm))
+                alarm.Session.OnAlarm();
+        }
+
+        _armedFor = TimeSpan.MaxValue;
+        if (_alarms.Min is { } next)
+            Arm(next.At);
+    }
+
+    private void TransmitAll()
+    {
+        while (_writable.TryDequeue(out Session? session))
+            session.Transmit();
+    }
+
+    public sealed record Alarm(Session Session, TimeSpan At, long Order);
+}

@@ -1,0 +1,170 @@
+using System.Text;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// The sessions of one network. It passes each packet to its session, and limits the number, rate and memory of the sessions that others open.
+/// </summary>
+internal sealed class SessionTable(SessionTransport transport)
+{
+    private const int MaxPerClient = 4;
+    private const long MaxBufferedBytes = 256 * 1024 * 1024;
+
+    private readonly Dictionary<PeerIdentity, List<Session>> _byPeer = [];
+    private readonly TwoGenerationDictionary<PeerIdentity, RateLimit> _clientHandshakes = new(1024);
+    private readonly RateLimit _handshakes = new(perSecond: 500, burst: 2000);
+    private int _servers;
+    private long _bufferedBytes;
+
+    public SessionTransport Transport => transport;
+
+    public ISessionAcceptor? Acceptor { get; set; }
+
+    /// <summary>Whether every session has sent what it owes, or waiting for that is pointless.</summary>
+    public bool IsFlushed => All.All(session => session.IsFlushed);
+
+    private IEnumerable<Session> All => _byPeer.Values.SelectMany(sessions => sessions);
+
+    private IEnumerable<ServerSession> Servers => All.OfType<ServerSession>();
+
+    /// <summary>Opens a session. Its handshake starts with the first <see cref="Session.TransmitSoon"/>.</summary>
+    public ClientSession Open(PeerId server, ISessionClient client) => Add(new ClientSession(this, server, client));
+
+    public void OnPacket(SessionProtocol.PacketReceived received)
+    {
+        PeerId from = received.From.ToLowerCase();
+        if (!SessionPacket.TryRead(received.Content, out SessionPacket packet))
+        {
+            transport.Mesh.Counters.Drop(DropReason.InvalidContent);
+            return;
+        }
+
+        bool isFromClient = packet.Type is SessionPacketType.Hello or SessionPacketType.ClientData or SessionPacketType.Abort;
+        Session? session = Find(from, packet.Session, isFromClient);
+        // The session key authenticates data. Every other packet counts only with the signature of its frame.
+        if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session?.TryReceive(packet) == true)
+            return;
+        if (isFromClient && !TryTakeHandshake(from))
+            transport.Mesh.Counters.Drop(DropReason.Flood);
+        else if (isFromClient && IsAuthentic(received))
+            OnClientControl(from, packet, session as ServerSession);
+        else if (session is ClientSession client && IsAuthentic(received))
+            client.OnControl(packet);
+        // After this peer has restarted, a server would otherwise keep writing into the tunnels of the former process.
+        else if (packet.Type == SessionPacketType.ServerData && session is null && TryTakeHandshake(from) && IsAuthentic(received))
+            transport.Send(from, new(SessionPacketType.Abort, packet.Session, default));
+        else
+            transport.Mesh.Counters.Drop(DropReason.NotOpened);
+    }
+
+    /// <summary>Closes all tunnels behind their queued messages, so that the other ends learn at once that this peer is leaving.</summary>
+    public void FinishTunnels()
+    {
+        foreach (Session session in All)
+            session.Tunnels.FinishAll();
+    }
+
+    public void ResetServers() => Array.ForEach([.. Servers], Reset);
+
+    public void CloseAll() => Array.ForEach([.. All], session => session.Close());
+
+    /// <summary>For a server session: its memory has changed by this many bytes.</summary>
+    public void OnBuffered(long bytes)
+    {
+        _bufferedBytes += bytes;
+        while (bytes > 0 && _bufferedBytes > MaxBufferedBytes)
+            Reset(Servers.MaxBy(session => session.BufferedBytes)!);
+    }
+
+    /// <summary>For a session: it has closed.</summary>
+    public void Remove(Session session)
+    {
+        List<Session> sessions = _byPeer[session.Peer];
+        sessions.Remove(session);
+        if (sessions.Count == 0)
+            _byPeer.Remove(session.Peer);
+        _servers -= session is ServerSession ? 1 : 0;
+    }
+
+    private T Add<T>(T session)
+        where T : Session
+    {
+        if (!_byPeer.TryGetValue(session.Peer, out List<Session>? sessions))
+            _byPeer[session.Peer] = sessions = [];
+        sessions.Add(session);
+        _servers += session is ServerSession ? 1 : 0;
+        return session;
+    }
+
+    private Session? Find(PeerId peer, long id, bool isServer)
+    {
+        if (!_byPeer.TryGetValue(peer, out List<Session>? sessions))
+            return null;
+        foreach (Session session in sessions)
+        {
+            if (session.Id == id && session is ServerSession == isServer)
+                return session;
+        }
+
+        return null;
+    }
+
+    // The budget for packets that cost public-key operations.
+    private bool TryTakeHandshake(PeerId client)
+    {
+        if (!_clientHandshakes.TryGetValue(client, out RateLimit? limit))
+            _clientHandshakes.Set(client, limit = new(perSecond: 20, burst: 2 * SegmentSender.MaxSegments));
+        return limit.TryTake(transport.Clock.Now) && _handshakes.TryTake(transport.Clock.Now);
+    }
+
+    private bool IsAuthentic(SessionProtocol.PacketReceived received) =>
+        received.Unverified is not { } frame || transport.Mesh.Ports.Verifier.IsVerified(frame);
+
+    // A hello, an abort, or data for which there is no key.
+    private void OnClientControl(PeerId client, SessionPacket packet, ServerSession? known)
+    {
+        if (packet.Type == SessionPacketType.Abort)
+            known?.Close();
+        else if (packet.Type != SessionPacketType.Hello)
+            transport.Send(client, new(SessionPacketType.Reset, packet.Session, default));
+        else if ((known ?? Accept(client, packet)) is { } session)
+            session.SendWelcome();
+        else
+            transport.Mesh.Counters.Drop(DropReason.NotOpened);
+    }
+
+    private ServerSession? Accept(PeerId client, SessionPacket hello)
+    {
+        if (Acceptor is not { Run: { } run } acceptor || transport.Mesh.Ports.Cipher is not { } cipher
+            || !RawJson.TryParse(hello.Body, ProtocolLimits.Default, out RawJson json, out _)
+            || !SealedContent.TryRead(json, out SealedContent? encrypted)
+            || !cipher.TryOpen(encrypted, SessionCipher.Info(client, transport.Mesh.Self, transport.Network), [], out byte[]? body)
+            || body.Length < SessionCipher.SecretBytes)
+        {
+            return null;
+        }
+
+        ServerSession[] ofClient = [.. _byPeer.GetValueOrDefault(client, []).OfType<ServerSession>()];
+        if (ofClient.Length >= MaxPerClient)
+            Evict(ofClient);
+        if (_servers >= transport.Mesh.Settings.Messaging.Sessions)
+            Evict(Servers);
+        string name = Encoding.UTF8.GetString(body.AsSpan(SessionCipher.SecretBytes));
+        return Add(new ServerSession(this, acceptor, client, hello.Session, body[..SessionCipher.SecretBytes], run)
+        {
+            ClientName = Labels.ValidateName(name) is null ? name : null,
+        });
+    }
+
+    private void Evict(IEnumerable<ServerSession> sessions) => Reset(sessions.MinBy(session => (session.IsConfirmed, session.ActiveAt))!);
+
+    // A client that is not notified would find out only by losing its next request or publication.
+    private void Reset(ServerSession session)
+    {
+        if (session is { IsClosed: false, IsConfirmed: true })
+            transport.Send(session.Peer, new(SessionPacketType.Reset, session.Id, default));
+        session.Close();
+    }
+}

@@ -1,0 +1,44 @@
+using Akka.Actor;
+using Akka.Event;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The protocols that run between two members.</summary>
+internal enum UnicastKind
+{
+    Record,
+    Document,
+    Signal,
+    Session,
+}
+
+/// <summary>
+/// A datagram to one member, and the command that makes a router send it. It may be lost or reordered, so its protocol retransmits.
+/// </summary>
+/// <param name="To">The member.</param>
+/// <param name="Kind">The protocol.</param>
+/// <param name="Payload">Its message.</param>
+/// <param name="Attempt">0 for the best path. A retry passes a higher number to use another first hop.</param>
+internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int Attempt = 0) : NetworkRouterProtocol.ICommand, IDeadLetterSuppression
+{
+    /// <summary>The subtype of every unicast frame. Released members route it without reading the content.</summary>
+    public const string Subtype = Subtypes.Dht;
+
+    /// <summary>The content of the frame.</summary>
+    public RawJson Encode() => Kind switch
+    {
+        UnicastKind.Document => new RecordMessage.Documents(Payload).Encode(),
+        UnicastKind.Signal => new RecordMessage.Signal(Payload).Encode(),
+        _ => Payload,
+    };
+
+    /// <summary>Writes to a sealed link to the member, which needs no signature and no hop acknowledgement.</summary>
+    public void SendOn(IActorRef link) => link.Tell(new MessagingProtocol.SendPacket(new LinkControl.Records(Encode()).Encode()));
+
+    public static UnicastKind KindOf(RawJson content) =>
+        SessionPacket.IsPacket(content) ? UnicastKind.Session
+        : content.Utf8.Span.StartsWith("{\"kind\":\"documents\""u8) ? UnicastKind.Document
+        : content.Utf8.Span.StartsWith("{\"kind\":\"signal\""u8) ? UnicastKind.Signal
+        : UnicastKind.Record;
+}
