@@ -175,7 +175,6 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _remote.Detach();
         _probes.Stop();
         _lag.Stop();
-        _roundTrip.Stop();
         _binary.Clear();
         _output.OnLinkEnded(isReplaced);
         EndTraffic(end);
@@ -202,9 +201,17 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _probes.OnReceived();
         if (inbound.IsBinary)
             _binary.Take(inbound);
-        else if (!DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
+        else if (DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
+            OnDecoded(frame, inbound);
+        else
             OnMalformed(rejection, inbound);
-        else if (frame.Kind == DataFrameKind.Gossip)
+    }
+
+    private void OnDecoded(DataFrame frame, InboundFrame inbound)
+    {
+        if (frame.Control is not (LinkControl.Ping or LinkControl.Pong))
+            _roundTrip.OnTraffic();
+        if (frame.Kind == DataFrameKind.Gossip)
             _gossip.Take(frame.Gossip!, inbound);
         else if (frame.Control is LinkControl.Records records && _remote.Link is { IsSealed: true })
             _gossip.Take(records, inbound);
@@ -219,6 +226,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         if (_remote.IsNative)
             _lag.OnSent(bytes);
+        _roundTrip.OnTraffic();
     }
 
     private void OnPong(LinkControl.Pong pong)

@@ -4,6 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>Measures the round trip of a direct link with pings. A WebRTC link measures its own.</summary>
+/// <remarks>It pings when the link opens and then only along with other traffic, so an idle link sends nothing and needs no timer.</remarks>
 /// <param name="remote">The neighbour.</param>
 /// <param name="output">Sends the pings.</param>
 /// <param name="clock">The time.</param>
@@ -11,23 +12,25 @@ internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActor
 {
     // Above the nonces of probes, and below those of LinkLagDetector, which takes a pong as the answer to all of its lower nonces.
     private const long FirstNonce = 1L << 39;
-    private const string Timer = "round-trip";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private long _nonce = FirstNonce;
     private DateTimeOffset _sentAt;
 
-    /// <summary>Starts measuring when a link opens.</summary>
+    /// <summary>Takes the first measurement when a link opens.</summary>
     public void Start()
     {
-        if (remote.Link is not DirectLink)
-            return;
-        clock.Every(Timer, Interval, Ping);
-        Ping();
+        if (remote.Link is DirectLink)
+            Ping();
     }
 
-    public void Stop() => clock.Cancel(Timer);
+    /// <summary>Measures again if that is due. Pings and pongs must not count as traffic, or two peers would keep each other measuring.</summary>
+    public void OnTraffic()
+    {
+        if (remote.Link is DirectLink && (clock.Now - _sentAt).Duration() >= Interval)
+            Ping();
+    }
 
     public void OnPong(LinkControl.Pong pong)
     {
