@@ -27,6 +27,13 @@ public sealed record MeshMember(
     /// <summary>The tags that the member claims.</summary>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = MemberProfile.NoTags;
 
+    /// <summary>Whether the member announced itself as a server, a leaf or an ordinary member.</summary>
+    public NodeType NodeType =>
+        Capabilities.IsDefault ? NodeType.Member
+        : Capabilities.Contains(Protocol.Capabilities.Server) ? NodeType.Server
+        : Capabilities.Contains(Protocol.Capabilities.Leaf) ? NodeType.Leaf
+        : NodeType.Member;
+
     /// <summary>When the member last announced itself, by this peer's clock. Only <see cref="IPeerPigeonMesh.FindMembers"/> sets it.</summary>
     public DateTimeOffset? LastSeen { get; init; }
 }

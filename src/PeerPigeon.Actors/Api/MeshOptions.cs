@@ -114,6 +114,12 @@ public sealed class MeshOptions
     /// <summary>The serializer of topics and requests. If null (the default), it is <see cref="PayloadSerializer.NewtonsoftJson"/>.</summary>
     public PayloadSerializer? Serializer { get; set; }
 
+    /// <summary>
+    /// Whether this peer is a server, a leaf or an ordinary member. If null (the default), the HOCON setting <c>peerpigeon.node-type</c> applies,
+    /// whose default is an ordinary member.
+    /// </summary>
+    public NodeType? NodeType { get; set; }
+
     /// <summary>The maximum number of links, not counting reserve links. From 1 to 50; the default is 3.</summary>
     [Range(1, 50)]
     public int MaxPeers { get; set; } = 3;
@@ -132,6 +138,8 @@ public sealed class MeshOptions
         EffectiveMeshOptions.Of(this, PeerPreferences.Empty);
         if (MinPeers > MaxPeers)
             throw new ValidationException($"MinPeers ({MinPeers}) must be at most MaxPeers ({MaxPeers})");
+        if (NodeType is { } type && !Enum.IsDefined(type))
+            throw new ValidationException($"NodeType ({type}) must be Member, Server or Leaf");
         if (PeerId is not null && !Protocol.PeerId.TryParse(PeerId, out _))
             throw new ValidationException($"PeerId: '{PeerId}' must be {Protocol.PeerId.TextLength} hexadecimal characters");
         if (Name is not null && Protocol.Labels.ValidateName(Name) is { } badName)

@@ -16,6 +16,9 @@ public sealed record MeshStatus
     /// <summary>The tags of this peer, from <see cref="MeshOptions.Tags"/>.</summary>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = MemberProfile.NoTags;
 
+    /// <summary>Whether this peer is a server, a leaf or an ordinary member.</summary>
+    public NodeType NodeType { get; init; }
+
     /// <summary>Whether the hub connection is open and the hub has accepted this peer.</summary>
     public bool Connected { get; init; }
 

@@ -141,7 +141,8 @@ internal sealed class MeshEventLines : IDisposable
 
     private void OnMemberJoined(object? sender, MemberJoined joined) => Emit(
         "member-joined", ("peerId", joined.Member.PeerId.ToString()), ("networkName", joined.Member.NetworkName.Value),
-        ("verified", joined.Member.Verified), ("name", joined.Member.Name), ("tags", MeshJson.Of(joined.Member.Tags)));
+        ("verified", joined.Member.Verified), ("name", joined.Member.Name), ("tags", MeshJson.Of(joined.Member.Tags)),
+        ("nodeType", joined.Member.NodeType.ToText()));
 
     private void OnMemberLeft(object? sender, MemberLeft left) =>
         Emit("member-left", ("peerId", left.PeerId.ToString()), ("networkName", left.NetworkName.Value), ("name", left.Name));

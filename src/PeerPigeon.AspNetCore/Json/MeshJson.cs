@@ -36,6 +36,7 @@ internal static partial class MeshJson
         ["xorRouting"] = status.XorRouting,
         ["name"] = status.Name,
         ["tags"] = Of(status.Tags),
+        ["nodeType"] = status.NodeType.ToText(),
         ["isPrivate"] = status.OriginalNetworkName.IsPrivate,
         ["privacy"] = status.Privacy,
         ["dtls"] = status.Dtls,
@@ -63,10 +64,10 @@ internal static partial class MeshJson
         })),
     };
 
-    public static JObject Of(MeshPeer peer, string? name) => new()
+    public static JObject Of(MeshPeer peer, MeshMember? member) => new()
     {
         ["peerId"] = peer.PeerId.ToString(),
-        ["name"] = name,
+        ["name"] = member?.Name,
         ["networkName"] = peer.NetworkName.Value,
         ["status"] = peer.Status,
         ["direction"] = peer.Direction,
@@ -78,6 +79,7 @@ internal static partial class MeshJson
         ["path"] = peer.Path,
         ["rttMs"] = peer.RttMs,
         ["proven"] = peer.IsProven,
+        ["nodeType"] = member?.NodeType.ToText(),
     };
 
     public static JObject Of(MeshMembers members, IEnumerable<ListedMember> listed) => new()
@@ -92,6 +94,7 @@ internal static partial class MeshJson
         ["peerId"] = member.PeerId.ToString(),
         ["name"] = member.Name,
         ["tags"] = Of(member.Tags),
+        ["nodeType"] = member.NodeType.ToText(),
         ["path"] = path,
         ["lastSeen"] = member.LastSeen?.ToUnixTimeMilliseconds(),
         ["networkName"] = member.NetworkName.Value,

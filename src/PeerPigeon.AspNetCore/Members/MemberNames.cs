@@ -8,13 +8,14 @@ namespace PeerPigeon.AspNetCore;
 internal static class MemberNames
 {
     // A name is looked up for every message, so each immutable member list is indexed once.
-    private static readonly ConditionalWeakTable<MeshMembers, ILookup<PeerId, string?>> Indexes = [];
+    private static readonly ConditionalWeakTable<MeshMembers, ILookup<PeerId, MeshMember>> Indexes = [];
 
     /// <summary>The name that a peer claims, or null.</summary>
-    public static string? NameOf(this IPeerPigeonMesh mesh, PeerId id) => id == mesh.PeerId
-        ? mesh.GetStatus().Name
-        : Indexes.GetValue(mesh.GetMembers(), static list => list.Members.ToLookup(member => member.PeerId, member => member.Name))[id]
-            .FirstOrDefault();
+    public static string? NameOf(this IPeerPigeonMesh mesh, PeerId id) => id == mesh.PeerId ? mesh.GetStatus().Name : mesh.MemberOf(id)?.Name;
+
+    /// <summary>The member with this id, or null if it is not known.</summary>
+    public static MeshMember? MemberOf(this IPeerPigeonMesh mesh, PeerId id) =>
+        Indexes.GetValue(mesh.GetMembers(), static list => list.Members.ToLookup(member => member.PeerId))[id].FirstOrDefault();
 
     /// <summary>The name of a message's sender. An unsigned message has none, because anyone could have written it.</summary>
     public static string? SenderOf(this IPeerPigeonMesh mesh, MeshMessage message) => message.Verified ? mesh.NameOf(message.From) : null;

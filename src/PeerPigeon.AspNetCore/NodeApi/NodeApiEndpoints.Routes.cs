@@ -38,7 +38,7 @@ internal sealed partial class NodeApiEndpoints
         new("GET", "/api/peers", "List linked peers", http => OkAsync(http, _commands.Peers())) { Responses = [(200, typeof(PeerBody[]), Json)] },
         new("GET", "/api/members", "List the members of the active network", http => OkAsync(http, _commands.Members(QueryOf(http).OptionalText("search"))))
         {
-            Query = [("search", "string", "Words that must each occur in the name, a KEY=VALUE tag or the path, or begin the id. Case is ignored.")],
+            Query = [("search", "string", "Words that must each occur in the name, node type, path or a KEY=VALUE tag, or begin the id, in any case.")],
             Responses = [(200, typeof(MembersBody), Json)]
         },
         new("GET", "/api/networks", "List the hub's networks", async http => await OkAsync(http, await _commands.NetworksAsync(http.RequestAborted)))

@@ -25,6 +25,7 @@ internal sealed record StatusBody(
     [property: Description("Whether distance is the XOR of peer ids.")] bool XorRouting,
     [property: Description("This peer's name; null if it has none.")] string? Name,
     [property: Description("This peer's tags.")] Dictionary<string, string> Tags,
+    [property: Description("member, server or leaf.")] string NodeType,
     [property: Description("Whether the home network requires a key to join.")] bool IsPrivate,
     [property: Description("Who can join the home network and read its messages, as text.")] string Privacy,
     [property: Description("The DTLS implementation for WebRTC links: openssl or managed; null if WebRTC is not used.")] string? Dtls,
@@ -68,7 +69,8 @@ internal sealed record PeerBody(
     [property: Description("Bytes of frames sent.")] long BytesOut,
     [property: Description("direct, or relay while the hub or a TURN server relays the link.")] string Path,
     [property: Description("Round-trip time of the path in ms; null while it has not been measured.")] double? RttMs,
-    [property: Description("Whether the peer proved its id with its key when the link opened.")] bool Proven);
+    [property: Description("Whether the peer proved its id with its key when the link opened.")] bool Proven,
+    [property: Description("member, server or leaf; null if the peer is not a known member.")] string? NodeType);
 
 [Description("The members of the active network, including those without a link to this peer.")]
 internal sealed record MembersBody(
@@ -81,6 +83,7 @@ internal sealed record MemberBody(
     [property: Description("Its id.")] string PeerId,
     [property: Description("The name that it claims; null if it has none.")] string? Name,
     [property: Description("The tags that it claims.")] Dictionary<string, string> Tags,
+    [property: Description("member, server or leaf.")] string NodeType,
     [property: Description("direct or relay for a neighbour; forwarded if it is reached through other members.")] string Path,
     [property: Description("When it last announced itself, ms since the Unix epoch, by this peer's clock.")] long? LastSeen,
     [property: Description("Its network.")] string NetworkName,

@@ -1,4 +1,5 @@
 using System.Net;
+using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -22,6 +23,9 @@ internal sealed record JoinArguments
 
     /// <summary>True if <c>--unlisted</c> was given. Null uses the default, by which strict peers are unlisted.</summary>
     public bool? Unlisted { get; init; }
+
+    /// <summary>Null uses the setting <c>peerpigeon.node-type</c>.</summary>
+    public NodeType? NodeType { get; init; }
 
     public int MaxPeers { get; init; } = 3;
 

@@ -28,6 +28,20 @@ internal static class JoinCommand
     private static readonly Option<int?> MinPeers = CliOptions.Number(
         "--min-peers", 0, 50, "links", $"Minimum number of links to maintain, 0 to --max-peers [default: {DefaultMinPeers}, or --max-peers if less]");
 
+    private static readonly Option<string?> Type = new("--node-type")
+    {
+        Description = "server: leaves link to this peer; leaf: link to one or two servers, forward nothing and hold no records [default: node-type in --config, or member]",
+        HelpName = "server|leaf|member",
+        CompletionSources = { "server", "leaf", "member" },
+        CustomParser = result =>
+        {
+            string text = result.Tokens[^1].Value;
+            if (NodeTypeNames.Parse(text) is null)
+                result.AddError($"--node-type '{CliOptions.Shown(text)}' is not a node type; use server, leaf or member");
+            return text;
+        },
+    };
+
     private static readonly Option<string?> PeerIdText = CliOptions.Peer(
         "--peer-id", "Explicit peer id, 40 hexadecimal characters; the peer then has no key [default: the hash of the peer's key]");
 
@@ -108,7 +122,7 @@ internal static class JoinCommand
     {
         Verb verb = new("join", "Run a peer in a named network.")
         {
-            Hub, OtherHubs, HubToken, Network, ProfileOptions.Name, ProfileOptions.Tag,
+            Hub, OtherHubs, HubToken, Network, ProfileOptions.Name, ProfileOptions.Tag, Type,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
             IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, Key, Secret,
             Config, Json, Verbose,
@@ -147,6 +161,7 @@ internal static class JoinCommand
             Network = parsed.GetValue(Network),
             AllowFallback = !parsed.GetValue(NoFallback),
             Unlisted = parsed.GetValue(Unlisted) ? true : null,
+            NodeType = NodeTypeNames.Parse(parsed.GetValue(Type)),
             MaxPeers = maxPeers,
             MinPeers = parsed.GetValue(MinPeers) ?? Math.Min(DefaultMinPeers, maxPeers),
             PeerId = parsed.GetValue(PeerIdText),
@@ -200,7 +215,7 @@ internal static class JoinCommand
         [
             "pigeon join ws://127.0.0.1:3000 --network gaming",
             "pigeon join ws://127.0.0.1:3000 --network work --no-fallback --state ~/.pigeon/work",
-            "pigeon join ws://127.0.0.1:3000 --network fleet --name edge-1 --tag role=edge",
+            "pigeon join ws://127.0.0.1:3000 --network fleet --name edge-1 --tag role=edge --node-type leaf",
             "pigeon join ws://127.0.0.1:3000 --network family --network-key-file family.key",
             "pigeon join ws://127.0.0.1:3000 --network gaming --json --http 8080",
             "pigeon join http://127.0.0.1:8080 --network gaming      (the address of a member with --http: no hub is needed)",
@@ -217,7 +232,7 @@ internal static class JoinCommand
             "status             status: the response of GET /api/status",
             "network            networkName, originalNetworkName, fallbackMode, message",
             "peer-connected     peerId, networkName, link; peer-disconnected has a reason too",
-            "member-joined      peerId, networkName, name, tags, verified; member-left without the last two",
+            "member-joined      peerId, networkName, name, tags, nodeType, verified; member-left without the last three",
             "message            from, content, networkName, messageId, hops, direct, encrypted (for this peer or a group), verified,",
             "                   fromName if the sender has a name, and bridged if a bridge forwarded it;",
             "                   after subscribe also topic and missed (messages skipped before this one)",

@@ -39,6 +39,7 @@ internal static class JoinVerb
             mesh.NetworkSecret = arguments.NetworkSecret;
             mesh.NetworkKey = arguments.NetworkKey?.ToText();
             mesh.StatePath = arguments.StatePath;
+            mesh.NodeType = arguments.NodeType;
             mesh.MaxPeers = arguments.MaxPeers;
             mesh.MinPeers = arguments.MinPeers;
         });

@@ -272,8 +272,11 @@ internal sealed class TextCommands
     {
         MeshStatus status = _mesh.GetStatus();
         string hub = status.Connected ? "connected to" : status.Hub.IsOwnAddress ? "waiting for others at" : status.IsActive ? "connecting to" : "disconnected from";
+        string links = status.NodeType == NodeType.Member
+            ? $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links"
+            : $"a {status.NodeType.ToText()} with {Counted.Of(status.ConnectedCount, "link")}";
         _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
-            + $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links, peers known: {status.DiscoveredCount}");
+            + $"{links}, peers known: {status.DiscoveredCount}");
         if (status.Tags.Count > 0)
             _show($"Tags: {string.Join(", ", ListedMember.Format(status.Tags))}");
         _show($"The network is {status.Privacy}.");

@@ -12,7 +12,7 @@ internal static class MembersCommand
 {
     private static readonly Argument<string?> Search = new("SEARCH")
     {
-        Description = "Words that must each occur in a member's name, tags or path, or begin its id; case is ignored",
+        Description = "Words that must each occur in a member's name, tags, type or path, or begin its id; case is ignored",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -23,12 +23,13 @@ internal static class MembersCommand
             ["pigeon members --node http://127.0.0.1:8080", "pigeon members \"role=edge berlin\""],
             ("Columns",
             [
+                "type       member, server or leaf",
                 "path       direct or relay for a neighbour; forwarded if it is reached through other members",
                 "last seen  when it last announced itself",
             ]),
             ("With --json",
             [
-                "One member-listed line for each: peerId, name, tags, path, lastSeen (ms since 1970), networkName, agent,",
+                "One member-listed line for each: peerId, name, tags, nodeType, path, lastSeen (ms since 1970), networkName, agent,",
                 "capabilities, suspected and verified.",
             ]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("members", parsed, env, node => ListAsync(node, parsed, env)));
@@ -51,7 +52,8 @@ internal static class MembersCommand
         }
         else
         {
-            string[] lines = TextTable.Lines([["name", "peer", "path", "last seen", "tags"], .. members.Select(member => Row(member, env.Time))]);
+            string[] lines = TextTable.Lines(
+                [["name", "peer", "type", "path", "last seen", "tags"], .. members.Select(member => Row(member, env.Time))]);
             env.Out.WriteLine(env.Colors.Dim(lines[0]));
             foreach (string line in lines.Skip(1))
                 env.Out.WriteLine(line);
@@ -62,6 +64,7 @@ internal static class MembersCommand
     [
         NodeJson.Text(member["name"]) is { Length: > 0 } name ? name : "-",
         NodeJson.Text(member["peerId"]),
+        NodeJson.Text(member["nodeType"]) is { Length: > 0 } type ? type : "member",      // older versions have only members
         NodeJson.Text(member["path"]),
         Age(NodeJson.Number(member["lastSeen"]), time) + (NodeJson.Flag(member["suspected"]) ? ", may be offline" : ""),
         NodeJson.Tags(member["tags"]),

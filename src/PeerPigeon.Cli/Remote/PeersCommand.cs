@@ -20,6 +20,7 @@ internal static class PeersCommand
                 "Columns",
                 [
                     "peer       its id; pigeon dm accepts a unique prefix",
+                    "type       server, leaf or member; shown if there is a server or a leaf",
                     "network    the network of the link",
                     "link       webrtc or direct",
                     "path       direct or relay",
@@ -29,7 +30,7 @@ internal static class PeersCommand
                     "agent      the software that the peer reports; empty for JavaScript peers",
                 ]),
             ("With --json", ["One peer-listed line for each: peerId, networkName, status, link, direction, connectedAt (ms since 1970), agent, bytesIn, bytesOut,",
-                "name, path (direct or relay), rttMs (null until it is measured) and proven (whether the peer proved its id with its key)."]));
+                "name, nodeType, path (direct or relay), rttMs (null until it is measured) and proven (whether the peer proved its id with its key)."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, env, async node =>
         {
             JObject[] peers = [.. NodeJson.Objects(await node.ListAsync("api/peers"))];
@@ -58,9 +59,11 @@ internal static class PeersCommand
         int network = Math.Max("network".Length, peers.Max(peer => TextWidth.Of(Text(peer, "networkName"))));
         int widestName = peers.Max(peer => TextWidth.Of(Text(peer, "name")));
         string NameCell(string text) => widestName == 0 ? "" : $"  {TextTable.Pad(text, Math.Max("name".Length, widestName))}";
+        bool hasTypes = peers.Any(peer => Text(peer, "nodeType") is "server" or "leaf");
+        string TypeCell(string text) => hasTypes ? $"  {text,-6}" : "";
         env.Out.WriteLine(
             env.Colors.Dim(
-                $"{"peer",-40}{NameCell("name")}  {"network".PadRight(network)}"
+                $"{"peer",-40}{NameCell("name")}{TypeCell("type")}  {"network".PadRight(network)}"
                 + $"  {"status",-10}  {"link",-7}  {"path",-6}  {"rtt",7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
         foreach (JObject peer in peers)
         {
@@ -68,7 +71,8 @@ internal static class PeersCommand
             string shown = PeerId.TryParse(id, out PeerId known) ? env.Colors.Name(known) + id[known.ToShortString().Length..] : id;
             string name = Text(peer, "networkName");
             env.Out.WriteLine(
-                $"{shown}{NameCell(Text(peer, "name"))}  {TextTable.Pad(name, network)}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"
+                $"{shown}{NameCell(Text(peer, "name"))}{TypeCell(Text(peer, "nodeType"))}"
+                + $"  {TextTable.Pad(name, network)}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"
                 + $"  {Text(peer, "path"),-6}  {ProgressText.RoundTrip(NodeJson.Real(peer["rttMs"])),7}  {Text(peer, "direction"),-9}"
                 + $"  {ProgressText.Bytes(NodeJson.Number(peer["bytesIn"]) ?? 0),9}  {ProgressText.Bytes(NodeJson.Number(peer["bytesOut"]) ?? 0),9}  {Text(peer, "agent")}".TrimEnd());
         }

@@ -49,17 +49,21 @@ internal static class StatusCommand
         string connection = connected ? env.Colors.Good("connected")
             : NodeJson.Flag(hub["isOwnAddress"]) ? "waiting for others at"
             : env.Colors.Warning("not connected");
+        string type = NodeJson.Text(status["nodeType"]);
+        // The link limits apply between members, not between a server and its leaves.
+        string limits = type is "server" or "leaf" ? "" : $" of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}";
         (string Name, string Value)[] rows =
         [
             ("peer", NodeJson.Text(status["peerId"])),
             .. NodeJson.Text(status["name"]) is { Length: > 0 } own ? [("name", own)] : Array.Empty<(string, string)>(),
             .. NodeJson.Tags(status["tags"]) is { Length: > 0 } tags ? [("tags", tags)] : Array.Empty<(string, string)>(),
+            .. type is "server" or "leaf" ? [("type", type)] : Array.Empty<(string, string)>(),
             ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", in fallback from {home}" : "")),
             .. status["privacy"] is { } privacy ? [("privacy", NodeJson.Text(privacy))] : Array.Empty<(string, string)>(),
             ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeJson.Number(fallback["nextCheck"]), env.Time.GetUtcNow())}"),
             ("links", string.Create(
                 CultureInfo.InvariantCulture,
-                $"{NodeJson.Number(status["connectedCount"])} open of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
+                $"{NodeJson.Number(status["connectedCount"])} open{limits}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
             .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeJson.Text(dtls))] : Array.Empty<(string, string)>(),
             ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
             .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Colors.Warning(

@@ -91,7 +91,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
         MeshMember third = _mesh.Members.Members[0];
         _mesh.Members = _mesh.Members with { Members = [third with { Name = "edge-1" }] };
         Assert.Equal(0, await RunAsync("members", "EDGE"));
-        Assert.Equal($"edge-1  {Third}  forwarded  -", _out.Lines[1]);
+        Assert.Equal($"edge-1  {Third}  member  forwarded  -", _out.Lines[1]);
         Assert.Equal(0, await RunAsync("dm", "edge-1", "psst"));
         Assert.Contains("dm bbcc0000 \"psst\"", _mesh.Calls);
         Assert.Equal(2, await RunAsync("dm", "edge-2", "psst"));

@@ -44,6 +44,10 @@ internal sealed class MeshConfiguration
             IConfigurationSection tags = _section.GetSection(nameof(options.Tags));
             if (!string.IsNullOrEmpty(tags.Value) || tags.GetChildren().Any(tag => tag.Value is null || tag.Key == "0"))
                 throw new ValidationException($"{tags.Path} must be an object with a string for each key, such as {{ \"role\": \"edge\" }}");
+            // The binder would also accept a number or a list of names.
+            IConfigurationSection type = _section.GetSection(nameof(options.NodeType));
+            if (!string.IsNullOrEmpty(type.Value) && !Enum.GetNames<NodeType>().Contains(type.Value, StringComparer.OrdinalIgnoreCase))
+                throw new ValidationException($"{type.Path} ({type.Value}) must be Member, Server or Leaf");
             _section.Bind(options);
             options.SignalingUrls =
                 [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls)))

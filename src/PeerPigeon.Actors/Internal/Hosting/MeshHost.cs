@@ -36,6 +36,7 @@ internal sealed class MeshHost
         {
             PeerId = self,
             Name = options.Name,
+            NodeType = options.NodeType ?? NodeType.Member,
             Tags = options.Tags.ToImmutableSortedDictionary(StringComparer.Ordinal),
             NetworkName = choices.Network,
             OriginalNetworkName = choices.Network,

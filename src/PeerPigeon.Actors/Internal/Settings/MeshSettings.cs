@@ -47,9 +47,10 @@ public sealed record MeshSettings(
     public static Config Reference { get; } =
         HoconConfig.FromResource("PeerPigeon.Actors.reference.conf", typeof(MeshSettings).Assembly);
 
-    /// <summary>Copies the topology settings into a status.</summary>
+    /// <summary>Copies the node type and the topology settings into a status.</summary>
     public MeshStatus Describe(MeshStatus status) => status with
     {
+        NodeType = NodeType,
         AutoDiscovery = Topology.AutoDiscovery,
         EvictionStrategy = Topology.Eviction,
         XorRouting = Topology.XorRouting,
@@ -57,7 +58,7 @@ public sealed record MeshSettings(
 
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="root">The system's configuration; what it lacks comes from <see cref="Reference"/>.</param>
-    /// <param name="options">Provides the link limits.</param>
+    /// <param name="options">Provides the link limits, and may override the node type.</param>
     /// <exception cref="ConfigurationException">A value is out of range or two contradict each other; the message names both.</exception>
     public static MeshSettings Parse(Config root, MeshOptions options)
     {
@@ -141,7 +142,7 @@ public sealed record MeshSettings(
         {
             Bridge = BridgeAcceptance.Read(read),
             Messaging = MessagingSettings.Read(read),
-            NodeType = read.OneOf<NodeType>("node-type"),
+            NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
             Stream = StreamSettings.Read(read),
             Scoring = ScoringSettings.Read(read),
             Gossip = GossipSettings.Read(read),
