@@ -52,6 +52,25 @@ public sealed class HostConfigurationTests
     }
 
     [Fact]
+    public async Task Node_type_of_the_options_overrides_that_of_hocon()
+    {
+        IConfiguration configuration = Configuration("""{ "A": { "NodeType": "leaf" }, "B": { "NodeType": "Member" }, "C": { "MaxPeers": 4 } }""");
+        string[] names = ["A", "B", "C"];
+
+        await using WarnedHost host = await WarnedHost.StartAsync(akka =>
+        {
+            akka.AddHocon(HoconConfig.Parse("peerpigeon.node-type = server"), HoconAddMode.Prepend);
+            foreach (string name in names)
+                akka.WithPeerPigeon(name, configuration.GetSection(name));
+        });
+
+        Assert.Equal(
+            [NodeType.Leaf, NodeType.Member, NodeType.Server],
+            names.Select(name => host.Services.GetRequiredKeyedService<IPeerPigeonMesh>(name).GetStatus().NodeType));
+        Assert.Throws<ValidationException>(new MeshOptions { NodeType = (NodeType)7 }.Validate);
+    }
+
+    [Fact]
     public async Task Each_mesh_has_its_own_section_and_code_runs_after_the_configuration()
     {
         IConfiguration configuration = Configuration("""{ "A": { "NetworkName": "a", "MaxPeers": 5 }, "B": { "NetworkName": "b" } }""");
@@ -94,6 +113,9 @@ public sealed class HostConfigurationTests
     [InlineData("""{ "PeerPigeon": { "NetworkName": "payroll", "NetworkKey": { "File": "payroll.key" } } }""", "PeerPigeon:NetworkKey has keys")]
     [InlineData("""{ "PeerPigeon": { "NetworkName": "payroll", "NetworkKey": "" } }""", "NetworkKey")]
     [InlineData("""{ "PeerPigeon": { "SignalingUrls": ["hub"] } }""", "SignalingUrls")]
+    [InlineData("""{ "PeerPigeon": { "NodeType": "edge" } }""", "NodeType (edge) must be Member, Server or Leaf")]
+    [InlineData("""{ "PeerPigeon": { "NodeType": "Member, Leaf" } }""", "must be Member, Server or Leaf")]
+    [InlineData("""{ "PeerPigeon": { "node-type": "leaf" } }""", "write NodeType")]
     public void A_missing_section_or_an_unusable_option_is_refused_by_name(string json, string named)
     {
         AkkaConfigurationBuilder akka = new(new ServiceCollection(), "service");

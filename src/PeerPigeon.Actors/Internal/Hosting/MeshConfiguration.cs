@@ -20,7 +20,8 @@ internal sealed class MeshConfiguration
     {
         _section = ConfigurationSettings.SectionOf(configuration);
         Settings = new(
-            _section.GetChildren().Where(child => !IsOption(child) && !ConfigurationSettings.IsHub(child)), MeshSettings.Reference, OptionNames);
+            _section.GetChildren().Where(child => !IsOption(child) && !ConfigurationSettings.IsHub(child)), MeshSettings.Reference,
+            OptionNames.Except([nameof(MeshOptions.NodeType)]));      // it is a setting too, and so is suggested already
     }
 
     public ConfigurationSettings Settings { get; }
