@@ -64,7 +64,8 @@ public sealed class FleetSampleTests(Feed feed, ITestOutputHelper output) : IAsy
         void Start(string name, params string[] arguments) => _lab.Start(name, new("dotnet", [assembly, .. arguments])
         {
             WorkingDirectory = directory,
-            Environment = { ["PeerPigeon__NetworkKey"] = key, ["PeerPigeon__SignalingUrl"] = hub },
+            // Few links make it likely that the firmware's recipient is not a neighbour of the office.
+            Environment = { ["PeerPigeon__NetworkKey"] = key, ["PeerPigeon__SignalingUrl"] = hub, ["PeerPigeon__MaxPeers"] = "2" },
         });
     }
 }
