@@ -81,6 +81,9 @@ public partial interface IPeerPigeonMesh
     /// <summary>Gets the remote peers to which a link is open or being opened.</summary>
     IReadOnlyList<MeshPeer> GetPeers();
 
+    /// <summary>Gets the open links for busy sessions and streams, which <see cref="GetPeers"/> does not list.</summary>
+    IReadOnlyList<MeshPeer> GetOnDemandLinks() => [];
+
     /// <summary>
     /// Gets the known members of the active network, at any hop distance. This peer is not listed, and neither are legacy (PeerPigeon 1.1.3) peers,
     /// which do not announce their membership.

@@ -43,6 +43,14 @@ public sealed record MeshStatus
     /// <summary>The number of links that are open or being opened.</summary>
     public int TotalPeerCount { get; init; }
 
+    /// <summary>The number of open links for busy sessions and streams. They are not included in <see cref="ConnectedCount"/>.</summary>
+    /// <remarks>A change raises no event.</remarks>
+    public int OnDemandLinkCount { get; init; }
+
+    /// <summary>The bytes sent and received since the mesh started, for own traffic, forwarding and upkeep.</summary>
+    /// <remarks>A change raises no event.</remarks>
+    public MeshTraffic Traffic { get; init; }
+
     /// <summary>The number of links below which the mesh looks for more peers without pausing.</summary>
     public int MinPeers { get; init; }
 
@@ -149,6 +157,9 @@ public sealed record MeshPeer(
     /// impostor. Legacy peers and peers with an explicit id have no key.
     /// </summary>
     public bool IsProven { get; init; }
+
+    /// <summary>Whether the link was opened for a busy session or a stream. Such a link carries no gossip, and closes when it is idle.</summary>
+    public bool IsOnDemand { get; init; }
 
     /// <summary>The smoothed round-trip time of the path, in milliseconds; null while it has not been measured.</summary>
     public double? RttMs { get; init; }

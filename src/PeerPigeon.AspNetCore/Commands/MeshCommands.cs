@@ -30,7 +30,7 @@ internal sealed class MeshCommands : IDisposable
 
     public JObject Status() => MeshJson.Of(_mesh.GetStatus());
 
-    public JArray Peers() => new(_mesh.GetPeers().Select(peer => MeshJson.Of(peer, _mesh.MemberOf(peer.PeerId))));
+    public JArray Peers(bool includeOnDemand) => new(ListedLink.Of(_mesh, includeOnDemand).Select(row => MeshJson.Of(row.Peer, row.Member)));
 
     public JObject Members(string? search) => MeshJson.Of(_mesh.GetMembers(), ListedMember.Search(_mesh, search));
 

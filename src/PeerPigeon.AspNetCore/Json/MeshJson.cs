@@ -40,6 +40,13 @@ internal static partial class MeshJson
         ["isPrivate"] = status.OriginalNetworkName.IsPrivate,
         ["privacy"] = status.Privacy,
         ["dtls"] = status.Dtls,
+        ["onDemandLinkCount"] = status.OnDemandLinkCount,
+        ["traffic"] = new JObject
+        {
+            ["own"] = Of(status.Traffic.Own),
+            ["forwarding"] = Of(status.Traffic.Forwarding),
+            ["upkeep"] = Of(status.Traffic.Upkeep),
+        },
         ["fallback"] = new JObject
         {
             ["state"] = status.Fallback.State.ToString().ToLowerInvariant(),
@@ -64,6 +71,8 @@ internal static partial class MeshJson
         })),
     };
 
+    public static JObject Of(TrafficBytes bytes) => new() { ["sent"] = bytes.Sent, ["received"] = bytes.Received };
+
     public static JObject Of(MeshPeer peer, MeshMember? member) => new()
     {
         ["peerId"] = peer.PeerId.ToString(),
@@ -80,6 +89,7 @@ internal static partial class MeshJson
         ["rttMs"] = peer.RttMs,
         ["proven"] = peer.IsProven,
         ["nodeType"] = member?.NodeType.ToText(),
+        ["onDemand"] = peer.IsOnDemand,
     };
 
     public static JObject Of(MeshMembers members, IEnumerable<ListedMember> listed) => new()

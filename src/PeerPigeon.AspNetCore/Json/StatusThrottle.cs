@@ -65,9 +65,11 @@ internal sealed class StatusThrottle : IDisposable
     private void Show()
     {
         JObject value = _read();
-        if (JToken.DeepEquals(value, _shown))
+        // The byte counts grow all the time, so they are not a change.
+        JObject state = new(value.Properties().Where(field => field.Name != "traffic"));
+        if (JToken.DeepEquals(state, _shown))
             return;
-        _shown = value;
+        _shown = state;
         _shownAt = _time.GetTimestamp();
         _show(value);
     }

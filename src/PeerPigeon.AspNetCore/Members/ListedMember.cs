@@ -20,7 +20,8 @@ internal sealed record ListedMember(MeshMember Member, string Path)
     /// <summary>The other members that match a search, sorted by name. Unnamed ones come last.</summary>
     public static ListedMember[] Search(IPeerPigeonMesh mesh, string? search)
     {
-        ILookup<(PeerId, NetworkName), string> paths = mesh.GetPeers().Where(peer => peer.ConnectedAt is not null)
+        ILookup<(PeerId, NetworkName), string> paths = mesh.GetPeers().Concat(mesh.GetOnDemandLinks())
+            .Where(peer => peer.ConnectedAt is not null)
             .ToLookup(peer => (peer.PeerId, peer.NetworkName), peer => peer.Path);
         return
         [

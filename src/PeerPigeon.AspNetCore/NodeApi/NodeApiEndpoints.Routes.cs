@@ -35,7 +35,12 @@ internal sealed partial class NodeApiEndpoints
     private IEnumerable<ApiRoute> Routes() =>
     [
         new("GET", "/api/status", "Get the peer's status", http => OkAsync(http, _commands.Status())) { Responses = [(200, typeof(StatusBody), Json)] },
-        new("GET", "/api/peers", "List linked peers", http => OkAsync(http, _commands.Peers())) { Responses = [(200, typeof(PeerBody[]), Json)] },
+        new("GET", "/api/peers", "List linked peers", http => OkAsync(http, _commands.Peers(QueryOf(http).OptionalFlag("all"))))
+        {
+            Query = [("all", "boolean", "Also list the on-demand links of busy sessions and streams.")],
+            Responses = [(200, typeof(PeerBody[]), Json)],
+            Problems = [400],
+        },
         new("GET", "/api/members", "List the members of the active network", http => OkAsync(http, _commands.Members(QueryOf(http).OptionalText("search"))))
         {
             Query = [("search", "string", "Words that must each occur in the name, node type, path or a KEY=VALUE tag, or begin the id, in any case.")],

@@ -29,9 +29,20 @@ internal sealed record StatusBody(
     [property: Description("Whether the home network requires a key to join.")] bool IsPrivate,
     [property: Description("Who can join the home network and read its messages, as text.")] string Privacy,
     [property: Description("The DTLS implementation for WebRTC links: openssl or managed; null if WebRTC is not used.")] string? Dtls,
+    [property: Description("Open links for busy sessions and streams. They are not included in connectedCount.")] int OnDemandLinkCount,
+    [property: Description("Bytes since the peer started, by purpose.")] TrafficBody Traffic,
     [property: Description("The fallback state.")] FallbackBody Fallback,
     [property: Description("The state of the hub connection.")] HubBody Hub,
     [property: Description("Known peers to which the last attempt to link failed.")] UnreachablePeerBody[] UnreachablePeers);
+
+[Description("Bytes of frames and hub messages, without packet headers, link handshakes and transport keepalives.")]
+internal sealed record TrafficBody(
+    [property: Description("Messages, requests, records, documents and streams that this peer originates or is a recipient of.")] BytesBody Own,
+    [property: Description("Frames that it carries for others, including the onward copies of a broadcast.")] BytesBody Forwarding,
+    [property: Description("Membership, beacons, searches, frame ids, acknowledgements, comparisons and signalling.")] BytesBody Upkeep);
+
+[Description("The byte counts of one purpose.")]
+internal sealed record BytesBody([property: Description("Bytes sent.")] long Sent, [property: Description("Bytes received.")] long Received);
 
 [Description("A peer that is known, but to which no link could be opened.")]
 internal sealed record UnreachablePeerBody(
@@ -70,7 +81,8 @@ internal sealed record PeerBody(
     [property: Description("direct, or relay while the hub or a TURN server relays the link.")] string Path,
     [property: Description("Round-trip time of the path in ms; null while it has not been measured.")] double? RttMs,
     [property: Description("Whether the peer proved its id with its key when the link opened.")] bool Proven,
-    [property: Description("member, server or leaf; null if the peer is not a known member.")] string? NodeType);
+    [property: Description("member, server or leaf; null if the peer is not a known member.")] string? NodeType,
+    [property: Description("Whether the link was opened for a busy session or a stream.")] bool OnDemand);
 
 [Description("The members of the active network, including those without a link to this peer.")]
 internal sealed record MembersBody(
@@ -84,7 +96,7 @@ internal sealed record MemberBody(
     [property: Description("The name that it claims; null if it has none.")] string? Name,
     [property: Description("The tags that it claims.")] Dictionary<string, string> Tags,
     [property: Description("member, server or leaf.")] string NodeType,
-    [property: Description("direct or relay for a neighbour; forwarded if it is reached through other members.")] string Path,
+    [property: Description("direct or relay if there is a link to it; forwarded if it is reached through other members.")] string Path,
     [property: Description("When it last announced itself, ms since the Unix epoch, by this peer's clock.")] long? LastSeen,
     [property: Description("Its network.")] string NetworkName,
     [property: Description("The software that it reports; null if unknown.")] string? Agent,

@@ -149,7 +149,7 @@ internal sealed class JsonCommandLoop : IDisposable
         "binary" => await _mesh.SendBinaryAsync(fields.Peer("to"), fields.Bytes("base64"), stop),
         "stream" => await _mesh.SendFileAsync(fields.Peer("to"), fields.Text("path"), fields.OptionalFlag("confirm"), stop),
         "status" => _mesh.Status(),
-        "peers" => _mesh.Peers(),
+        "peers" => _mesh.Peers(fields.OptionalFlag("all")),
         "members" => _mesh.Members(fields.OptionalText("search")),
         "networks" => await _mesh.NetworksAsync(stop),
         "connect" => await _mesh.ConnectAsync(fields.OptionalHub("url"), stop),

@@ -276,13 +276,16 @@ internal sealed class TextCommands
             ? $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links"
             : $"a {status.NodeType.ToText()} with {Counted.Of(status.ConnectedCount, "link")}";
         _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
-            + $"{links}, peers known: {status.DiscoveredCount}");
+            + $"{links}{(status.OnDemandLinkCount > 0 ? $", {status.OnDemandLinkCount} more on demand" : "")}, peers known: {status.DiscoveredCount}");
         if (status.Tags.Count > 0)
             _show($"Tags: {string.Join(", ", ListedMember.Format(status.Tags))}");
         _show($"The network is {status.Privacy}.");
+        _show($"Sent and received: own {Both(status.Traffic.Own)}; forwarding {Both(status.Traffic.Forwarding)}; upkeep {Both(status.Traffic.Upkeep)}");
         foreach (UnreachablePeer peer in status.UnreachablePeers.DistinctBy(peer => peer.PeerId))
             _show($"{Label(peer.PeerId)} cannot be reached: {Printable.Of(peer.Cause)}. To fix it, {peer.Remedy}.");
     }
+
+    private static string Both(TrafficBytes bytes) => $"{ProgressText.Bytes(bytes.Sent)}, {ProgressText.Bytes(bytes.Received)}";
 
     /// <summary>Splits a line into its first word and the remainder.</summary>
     internal static (string Word, string Remainder) Split(string line)

@@ -24,7 +24,7 @@ internal static class MembersCommand
             ("Columns",
             [
                 "type       member, server or leaf",
-                "path       direct or relay for a neighbour; forwarded if it is reached through other members",
+                "path       direct or relay if there is a link to it; forwarded if it is reached through other members",
                 "last seen  when it last announced itself",
             ]),
             ("With --json",

@@ -10,6 +10,10 @@ namespace PeerPigeon.Cli.Remote;
 /// <summary><c>pigeon status</c>: prints the status of a running peer.</summary>
 internal static class StatusCommand
 {
+    private const int MaxUnreachable = 5;
+
+    private static readonly string[] Purposes = ["own", "forwarding", "upkeep"];
+
     // Caps the displayed wait, because the peer's clock may be arbitrarily wrong.
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
@@ -23,7 +27,7 @@ internal static class StatusCommand
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("status", "Show the status of a running peer: network, fallback, links, hub.") { NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("status", "Show the status of a running peer: network, fallback, links, hub, traffic.") { NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
             ["pigeon status --node http://127.0.0.1:8080", "PIGEON_NODE=http://127.0.0.1:8080 pigeon status --json"],
             ("With --json", ["One status line, the same as in join --json: {\"event\":\"status\",\"timestamp\":…,\"peer\":…,\"status\":{…}}"]));
@@ -52,6 +56,8 @@ internal static class StatusCommand
         string type = NodeJson.Text(status["nodeType"]);
         // The link limits apply between members, not between a server and its leaves.
         string limits = type is "server" or "leaf" ? "" : $" of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}";
+        string onDemand = NodeJson.Number(status["onDemandLinkCount"]) is > 0 and var extra ? $", {extra} more on demand" : "";
+        JObject[] unlinked = [.. NodeJson.Objects(status["unreachablePeers"])];
         (string Name, string Value)[] rows =
         [
             ("peer", NodeJson.Text(status["peerId"])),
@@ -63,15 +69,22 @@ internal static class StatusCommand
             ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeJson.Number(fallback["nextCheck"]), env.Time.GetUtcNow())}"),
             ("links", string.Create(
                 CultureInfo.InvariantCulture,
-                $"{NodeJson.Number(status["connectedCount"])} open{limits}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
+                $"{NodeJson.Number(status["connectedCount"])} open{limits}{onDemand}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
             .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeJson.Text(dtls))] : Array.Empty<(string, string)>(),
             ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
-            .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Colors.Warning(
+            .. status["traffic"] is JObject traffic ? [("sent", Traffic(traffic, "sent")), ("received", Traffic(traffic, "received"))]
+                : Array.Empty<(string, string)>(),
+            .. unlinked.Take(MaxUnreachable).Select(peer => ("no link", env.Colors.Warning(
                 $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),
         ];
+        if (unlinked.Length > MaxUnreachable)
+            rows = [.. rows, ("no link", env.Colors.Warning($"{unlinked.Length - MaxUnreachable} more; --json lists them all"))];
         foreach ((string name, string value) in rows)
             env.Out.WriteLine($"{env.Colors.Dim($"{name,-9}")} {value}");
     }
+
+    private static string Traffic(JObject traffic, string direction) => string.Join(", ", Purposes.Select(
+        purpose => $"{purpose} {ProgressText.Bytes(NodeJson.Number((traffic[purpose] as JObject)?[direction]) ?? 0)}"));
 
     private static string Next(long? at, DateTimeOffset now)
     {

@@ -88,7 +88,8 @@ internal static class StatusText
     /// <summary>Bytes, roughly.</summary>
     public static string Bytes(long bytes) => bytes < 10_000 ? $"{bytes} B"
         : bytes < 10_000_000 ? string.Create(CultureInfo.InvariantCulture, $"{bytes / 1000.0:0.#} kB")
-        : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1_000_000.0:0.#} MB");
+        : bytes < 10_000_000_000 ? string.Create(CultureInfo.InvariantCulture, $"{bytes / 1_000_000.0:0.#} MB")
+        : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e9:0.#} GB");
 
     private static string Clock(long milliseconds, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(milliseconds), zone).ToString("HH:mm", CultureInfo.InvariantCulture);

@@ -38,7 +38,7 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
     /// <summary>Width and height of the picture.</summary>
     public const double Size = 640;
 
-    /// <summary>The maximum number of peers drawn. Neighbours have priority.</summary>
+    /// <summary>The maximum number of peers drawn. Neighbours have priority, and leaves come after other members.</summary>
     public const int MaxPeers = 256;
 
     private const double Radius = 250;
@@ -49,6 +49,9 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
 
     /// <summary>Lines to the members that would otherwise look cut off, because this peer does not know their links.</summary>
     public ImmutableArray<RingChord> Forwarded { get; private init; } = [];
+
+    /// <summary>The number of known peers that are not drawn.</summary>
+    public int Omitted { get; private init; }
 
     public static RingPlan Of(IPeerPigeonMesh mesh, IReadOnlyDictionary<string, IPeerPigeonMesh> neighbourhood)
     {
@@ -67,6 +70,8 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
         PeerId[] ids = [
             .. known.OrderByDescending(peer => peer.Key == mesh.PeerId)
             .ThenByDescending(peer => peer.Value.Link is not null)
+            .ThenBy(peer => peer.Value.Member?.NodeType == NodeType.Leaf)
+            .ThenBy(peer => peer.Key.ToString()[^8..], StringComparer.Ordinal)      // a stable sample from all around the ring
             .Take(MaxPeers)
             .Select(peer => peer.Key)
             .Order()];
@@ -85,6 +90,7 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
             Math.Clamp(260.0 / ids.Length, 3.4, 9),
             ids.Length <= MaxNames)
         {
+            Omitted = known.Count - ids.Length,
             Forwarded =
             [
                 .. peers.Where(peer => peer.Member is { IsSuspected: false } && peer.Network == status.NetworkName.Value && !linked.Contains(peer.Id))
@@ -123,7 +129,7 @@ internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<R
         foreach (MeshMember member in mesh.GetMembers().Members)
         {
             Known? before = known.GetValueOrDefault(member.PeerId);
-            if (before?.Member is null && known.Count < MaxPeers * 2)
+            if (before?.Member is null && (own || known.Count < MaxPeers * 2))
                 known[member.PeerId] = (before ?? new(member.NetworkName.Value)) with { Member = member };
         }
 

@@ -60,11 +60,15 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Handles a direct message. By default it is acknowledged immediately.</summary>
     public Func<PeerId, JToken, CancellationToken, Task<SentDirectMessage>>? OnDirect { get; set; }
 
+    public List<MeshPeer> OnDemand { get; } = [];
+
     public List<MeshPeer> Linked { get; } = [];
 
     public MeshStatus GetStatus() => _status;
 
     public MeshMembers GetMembers() => Members;
+
+    public IReadOnlyList<MeshPeer> GetOnDemandLinks() => OnDemand;
 
     public IReadOnlyList<MeshPeer> GetPeers() => Linked;
 

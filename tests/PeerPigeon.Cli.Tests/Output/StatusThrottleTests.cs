@@ -30,6 +30,18 @@ public class StatusThrottleTests
     }
 
     [Fact]
+    public void Growing_byte_counts_are_not_a_change()
+    {
+        using StatusThrottle throttle = new(_time, () => new() { ["traffic"] = ++_value }, status => _shown.Add((int)status["traffic"]!));
+
+        throttle.Changed();
+        _time.Advance(TimeSpan.FromSeconds(1));
+        throttle.Changed();
+
+        Assert.Equal([1], _shown);
+    }
+
+    [Fact]
     public void Unchanged_value_is_not_emitted_again()
     {
         using StatusThrottle throttle = Make();

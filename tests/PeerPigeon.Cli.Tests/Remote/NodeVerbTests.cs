@@ -102,6 +102,42 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Status_of_a_server_shows_its_type_and_traffic()
+    {
+        _mesh.Change(MeshStatusChange.Peers, "busy", status => status with
+        {
+            NodeType = NodeType.Server, ConnectedCount = 500, OnDemandLinkCount = 2, Traffic = new(new(1500, 2), new(3, 4), new(5, 6_000_000)),
+        });
+
+        Assert.Equal(0, await RunAsync("status"));
+
+        Assert.Contains("type      server", _out.Lines);
+        Assert.Contains(_out.Lines, line => line.StartsWith("links     500 open, 2 more on demand", StringComparison.Ordinal));
+        Assert.Contains("sent      own 1.5 kB, forwarding 3 B, upkeep 5 B", _out.Lines);
+        Assert.Contains("received  own 2 B, forwarding 4 B, upkeep 6.0 MB", _out.Lines);
+    }
+
+    [Fact]
+    public async Task Many_links_have_totals_and_can_be_searched()
+    {
+        MeshPeer link = _mesh.Linked[0];
+        PeerId[] leaves = [.. Enumerable.Range(0, 12).Select(number => PeerId.Parse($"cc{number:x38}"))];
+        _mesh.Linked.AddRange(leaves.Select(id => link with { PeerId = id, Path = id == leaves[3] ? "relay" : "direct" }));
+        _mesh.OnDemand.Add(link with { PeerId = Third, IsOnDemand = true });
+        MeshMember leaf = _mesh.Members.Members[0] with { Capabilities = ["leaf/1"] };
+        _mesh.Members = _mesh.Members with { Members = [.. leaves.Select((id, number) => leaf with { PeerId = id, Name = $"shop-{number}" })] };
+
+        Assert.Equal(0, await RunAsync("peers"));
+        Assert.Equal("13 links: 1 relayed, 12 to leaves", _out.Lines[^1]);
+        Assert.Equal(0, await RunAsync("peers", "leaf relay"));
+        Assert.StartsWith($"{leaves[3]}  shop-3  leaf  ", Assert.Single(_out.Lines.Skip(1)), StringComparison.Ordinal);
+        Assert.Equal(0, await RunAsync("peers", "on-demand"));
+        Assert.Equal(["no link matches 'on-demand'"], _out.Lines);
+        Assert.Equal(0, await RunAsync("peers", "--all", "on-demand", "--json"));
+        Assert.Equal(Third.ToString(), (string?)Screen.Parse(Assert.Single(_out.Lines))["peerId"]);
+    }
+
+    [Fact]
     public async Task With_json_each_answer_is_one_event()
     {
         foreach ((string[] arguments, string name, string path) in (((string[], string, string)[])

@@ -33,6 +33,21 @@ internal sealed class PassiveMesh : IPeerPigeonMesh
                     all[(number + step) % all.Length], network, "connected", "outgoing", "memory", 0, "peerpigeon-actors/0.1.0", 0, 0))];
     }
 
+    private PassiveMesh(PeerId[] all) : this(0, all)
+    {
+        _status = _status with
+        {
+            Name = "office", NodeType = NodeType.Server, ConnectedCount = all.Length - 1, IsActive = true, OnDemandLinkCount = 1,
+            Traffic = new(new(12_300_000, 45_600_000), new(78_900, 0), new(2_100_000, 1_900_000)),
+        };
+        _members = _members with
+        {
+            Members = [.. _members.Members.Select((member, index) => member with { Name = $"shop-{index + 1:000}", Capabilities = ["leaf/1"] })],
+        };
+        MeshPeer link = _peers[0] with { Link = "webrtc", ConnectedAt = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), RttMs = 38 };
+        _peers = [.. all[1..].Select((id, index) => link with { PeerId = id, Path = index % 10 == 0 ? "relay" : "direct" })];
+    }
+
     public event EventHandler<MeshStatusChanged>? StatusChanged { add { } remove { } }
 
     public event EventHandler<MeshMessage>? MessageReceived { add { } remove { } }
@@ -62,16 +77,13 @@ internal sealed class PassiveMesh : IPeerPigeonMesh
     /// <summary>Creates peers that all know each other and have three links each.</summary>
     public static Dictionary<string, IPeerPigeonMesh> Crowd(int count)
     {
-        Random random = new(7);
-        PeerId[] ids = [.. Enumerable.Range(0, count).Select(_ =>
-        {
-            byte[] bytes = new byte[20];
-            random.NextBytes(bytes);
-            return PeerId.Parse(Convert.ToHexStringLower(bytes));
-        })];
+        PeerId[] ids = Ids(count);
         return Enumerable.Range(0, count).ToDictionary(
             number => $"peer {number}", IPeerPigeonMesh (number) => new PassiveMesh(number, ids), StringComparer.Ordinal);
     }
+
+    /// <summary>Creates a server that is linked with each of its leaves. Every tenth link is relayed.</summary>
+    public static IPeerPigeonMesh Server(int leaves) => new PassiveMesh(Ids(leaves + 1));
 
     public void SetNetworkName(string name) => throw Idle();
 
@@ -80,6 +92,9 @@ internal sealed class PassiveMesh : IPeerPigeonMesh
     public MeshStatus GetStatus() => _status;
 
     public IReadOnlyList<MeshPeer> GetPeers() => _peers;
+
+    public IReadOnlyList<MeshPeer> GetOnDemandLinks() =>
+        [.. _peers.TakeLast(_status.OnDemandLinkCount).Select(link => link with { IsOnDemand = true })];
 
     public MeshMembers GetMembers() => _members;
 
@@ -100,6 +115,17 @@ internal sealed class PassiveMesh : IPeerPigeonMesh
     public Task<SentStream> SendStreamAsync(
         PeerId to, Stream content, StreamOptions? options = null, IProgress<StreamProgress>? progress = null,
         CancellationToken cancellationToken = default) => throw Idle();
+
+    private static PeerId[] Ids(int count)
+    {
+        Random random = new(7);
+        return [.. Enumerable.Range(0, count).Select(_ =>
+        {
+            byte[] bytes = new byte[20];
+            random.NextBytes(bytes);
+            return PeerId.Parse(Convert.ToHexStringLower(bytes));
+        })];
+    }
 
     private static InvalidOperationException Idle() => new("a bystander does nothing");
 }

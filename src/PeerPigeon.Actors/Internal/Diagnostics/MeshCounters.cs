@@ -26,6 +26,12 @@ public sealed class MeshCounters
     /// <summary>The counters of topics and requests.</summary>
     internal MessagingCounters Messaging { get; } = new();
 
+    /// <summary>The bytes sent and received, by purpose.</summary>
+    internal TrafficCounters Traffic { get; } = new();
+
+    /// <summary>The open links for busy sessions and streams.</summary>
+    internal OnDemandLinkList OnDemandLinks { get; } = new();
+
     /// <summary>The DHT counters.</summary>
     public DhtCounters Dht { get; } = new();
 

@@ -39,6 +39,15 @@ public static class MeshMeters
         Tagged(
             Mesh, "peerpigeon.mesh.links.paths", "{link}", "Open links, by path", "path", Paths, isCounter: false,
             mesh => path => mesh.Peers.Count(peer => peer.Path == Paths[path]));
+        Tagged(
+            Mesh, "peerpigeon.mesh.links.on_demand", "{link}", "Open links for busy sessions and streams, by path", "path", Paths, isCounter: false,
+            mesh => path => mesh.Counters.OnDemandLinks.Open.Count(entry => entry.Link!.IsRelayed == (Paths[path] == MeshPeer.RelayPath)));
+        Tagged(
+            Mesh, "peerpigeon.mesh.traffic.sent", "By", "Bytes of frames and hub messages sent, by purpose", "purpose", Names<TrafficPurpose>(),
+            isCounter: true, mesh => purpose => mesh.Counters.Traffic[(TrafficPurpose)purpose].Sent);
+        Tagged(
+            Mesh, "peerpigeon.mesh.traffic.received", "By", "Bytes of frames and hub messages received, by purpose", "purpose",
+            Names<TrafficPurpose>(), isCounter: true, mesh => purpose => mesh.Counters.Traffic[(TrafficPurpose)purpose].Received);
         Mesh.CreateObservableGauge("peerpigeon.mesh.links.rtt", RoundTrips, "s", "Round-trip time of the slowest open link, by path");
         Gauge("peerpigeon.mesh.backlog", "By", "Broadcast bytes queued for slow neighbours", mesh => mesh.Counters.Gossip.BacklogBytes);
         Gauge("peerpigeon.mesh.peers.unreachable", "{peer}", "Known peers to which no link could be opened", mesh => mesh.Status.UnreachablePeers.Length);

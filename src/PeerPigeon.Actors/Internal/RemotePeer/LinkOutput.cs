@@ -134,7 +134,14 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     public void SendGoodbye(string reason)
     {
         if (remote.IsNative)
-            remote.Link?.TrySend(new(new LinkControl.Goodbye(reason).Encode(), IsBinary: false));
+            SendLast(new LinkControl.Goodbye(reason).Encode());
+    }
+
+    /// <summary>Sends the last frame of a link, bypassing the queues.</summary>
+    public void SendLast(byte[] utf8)
+    {
+        if (remote.Link?.TrySend(new(utf8, IsBinary: false)) == SendOutcome.Sent)
+            mesh.Counters.Traffic.CountSent(TrafficPurpose.Upkeep, utf8.Length);
     }
 
     /// <summary>Drops the queued frames when the link has closed.</summary>
@@ -200,6 +207,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (outcome == SendOutcome.Sent)
         {
             _unsent += message.Bytes.Length;      // the next Observe counts any decrease as sent
+            mesh.Counters.Traffic.CountSent(
+                message.Header is null ? FramePurpose.OfSent(message.Bytes.Span) : TrafficPurpose.Own,
+                message.Bytes.Length + (message.Header?.Length ?? 0));
             if (!isControl && message.Header is null)
                 Sent?.Invoke(message.Bytes.Length);
         }

@@ -33,6 +33,8 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly OutgoingTransfers _transfers;
     private readonly TransferFrames _transferFrames;
     private readonly BinaryFrames _binary;
+    private readonly bool _isOnDemand;
+    private LinkEntry? _listed;
 
     /// <summary>Creates the actor without a handshake or a link.</summary>
     public RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) : this(mesh, network, peer, router, ActorRefs.Nobody)
@@ -44,6 +46,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         IActorRef parent = Context.Parent, self = Self;
         var clock = new ActorClock(this, Context.System.Scheduler);
         _mesh = mesh;
+        _isOnDemand = router.Equals(parent) && streams.Equals(parent);      // such a link has no router, so its owner takes all frames
         _remote = new(peer, network);
         _handshakes = new(mesh, _remote, Self, parent, _log);
         _output = new(mesh, _remote, router, clock, EndLink);
@@ -143,6 +146,8 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         opened.Link.Start(new LinkCallbacks(Self, opened.Attempt));
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
         _roundTrip.Start();
+        if (_isOnDemand)
+            _mesh.Counters.OnDemandLinks.Add(_listed = new(_remote.Id, Self, opened.Link, isOutgoing, Context.System.Scheduler.Now));
     }
 
     private void OnClosed(LinkCallbacks.Closed closed)
@@ -153,10 +158,10 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
     private void OnCloseLink(CloseLink command)
     {
-        if (_remote.Link is not { } link)
+        if (_remote.Link is null)
             return;
         if (command.Notify)
-            link.TrySend(new(new EvictionNotice(_mesh.Self, command.Reason).Encode(), IsBinary: false));
+            _output.SendLast(new EvictionNotice(_mesh.Self, command.Reason).Encode());
         else
             _output.SendGoodbye(command.Reason);
         EndLink(new(command.Reason, OnPurpose: true));
@@ -183,6 +188,9 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
     private void EndTraffic(LinkEnding end)
     {
+        if (_listed is not null)
+            _mesh.Counters.OnDemandLinks.Remove(_listed);
+        _listed = null;
         _gossip.Flush();
         _incoming.BreakAll(end.Reason);
         _outgoing.BreakAll(end.Reason);
@@ -200,15 +208,22 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
         _probes.OnReceived();
         if (inbound.IsBinary)
-            _binary.Take(inbound);
+            OnBinary(inbound);
         else if (DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
             OnDecoded(frame, inbound);
         else
             OnMalformed(rejection, inbound);
     }
 
+    private void OnBinary(InboundFrame inbound)
+    {
+        _mesh.Counters.Traffic.CountReceived(TrafficPurpose.Own, inbound.Payload.Length);
+        _binary.Take(inbound);
+    }
+
     private void OnDecoded(DataFrame frame, InboundFrame inbound)
     {
+        _mesh.Counters.Traffic.CountReceived(FramePurpose.OfReceived(frame, _mesh.Self), inbound.Payload.Length);
         if (frame.Control is not (LinkControl.Ping or LinkControl.Pong))
             _roundTrip.OnTraffic();
         if (frame.Kind == DataFrameKind.Gossip)
@@ -276,6 +291,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
     private void OnMalformed(Rejection rejection, InboundFrame inbound)
     {
+        _mesh.Counters.Traffic.CountReceived(TrafficPurpose.Upkeep, inbound.Payload.Length);
         _mesh.Counters.Drop(DropReason.Malformed);
         Context.Parent.Tell(new ScoringProtocol.Misbehaved(_remote.Id, Misbehaviour.Malformed));
         _log.Debug("Frame of {Bytes} bytes from {Peer} refused: {Reason}", inbound.Payload.Length, _remote.Id, rejection.Detail);

@@ -1,0 +1,43 @@
+using Microsoft.Playwright;
+using PeerPigeon.Dashboard.Ring;
+using PeerPigeon.Dashboard.Tests.ByHand;
+using PeerPigeon.Dashboard.Tests.Host;
+using PeerPigeon.Interop.Tests.Browser;
+
+namespace PeerPigeon.Dashboard.Tests.Pages;
+
+[Collection(InBrowser.Name)]
+[Trait("Category", "Long")]
+public sealed class FleetTests(Chromium chromium)
+{
+    [BrowserFact]
+    public async Task Server_with_500_leaves_shows_its_traffic_and_bounded_lists_that_can_be_paged_and_searched()
+    {
+        await using DashboardRig rig = await DashboardRig.StartAsync(options => options.Mesh = PassiveMesh.Server(leaves: 500));
+        await using BrowserPage look = await (await chromium.OpenAsync($"{rig.Url}/network")).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "500 as a server");
+        await BrowserPage.ContainsTextAsync(look.Test("traffic").Locator("tr").Nth(1), "78.9 kB");
+
+        await look.Tab("Members").ClickAsync();
+        await HasRowsAsync(look.Test("members"), 50);
+        await look.Button("Next").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("page"), "51 to 100 of 500");
+        await BrowserPage.ContainsTextAsync(look.Test("members"), "shop-051");
+        await look.Page.GetByLabel("Search members").FillAsync("leaf shop-49");
+        await HasRowsAsync(look.Test("members"), 10);
+
+        await look.Tab("Mesh").ClickAsync();
+        await HasRowsAsync(look.Test("links"), 20);
+        await BrowserPage.ContainsTextAsync(look.Test("link-counts"), "501 links: 50 relayed, 1 on demand");
+        await BrowserPage.ContainsTextAsync(look.Test("omitted"), $"{501 - RingPlan.MaxPeers} more peers");
+        await look.Button("Next").ClickAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("page"), "21 to 40 of 501");
+        await look.Page.GetByLabel("Search links").FillAsync("on-demand");
+        await HasRowsAsync(look.Test("links"), 1);
+        await BrowserPage.ContainsTextAsync(look.Test("links"), "shop-500");
+        Assert.Empty(look.Errors);
+    }
+
+    private static Task HasRowsAsync(ILocator body, int rows) =>
+        Assertions.Expect(body.Locator("tr")).ToHaveCountAsync(rows, new() { Timeout = BrowserPage.PageTimeout });
+}
