@@ -34,8 +34,7 @@ internal sealed class Chromium : IAsyncDisposable
 
     /// <summary>The program on the PATH, or where its installer puts it; null if there is none.</summary>
     public static string? Find() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-        .SelectMany(directory => Names.Select(name => Path.Combine(directory, name)))
+        Names.Select(name => InstalledProgram.Find(name))
         .Concat(InstalledPaths())
         .FirstOrDefault(File.Exists);
 

@@ -22,7 +22,8 @@ internal static class OwnProgram
         bool isHost = Path.GetFileNameWithoutExtension(host).Equals("dotnet", StringComparison.OrdinalIgnoreCase);
         string start = program ?? (isHost ? Path.Combine(AppContext.BaseDirectory, "pigeon.dll") : host);
         bool isLibrary = Path.GetExtension(start).Equals(".dll", StringComparison.OrdinalIgnoreCase);
-        return new(isLibrary ? isHost ? host : "dotnet" : start, [.. isLibrary ? [start] : Array.Empty<string>(), .. arguments])
+        string file = !isLibrary ? start : isHost ? host : InstalledProgram.PathOf("dotnet");
+        return new(file, [.. isLibrary ? [start] : Array.Empty<string>(), .. arguments])
         {
             UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
 

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -111,7 +110,7 @@ internal sealed class Telemetry : IDisposable
 
     // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override these values.
     private static ResourceBuilder Resource() => ResourceBuilder.CreateEmpty()
-        .AddService("pigeon", serviceVersion: Assembly.GetExecutingAssembly().GetName().Version!.ToString(3))
+        .AddService("pigeon", serviceVersion: Transport.ProductVersion.Text)
         .AddTelemetrySdk()
         .AddEnvironmentVariableDetector();
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
+using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Lab.Routers;
 
@@ -70,7 +71,7 @@ internal sealed class LabMachines : IAsyncDisposable
     {
         foreach ((int index, string part) in new[] { "netns", "exec", LabNamespaces.Of(Of(process)), start.FileName }.Index())
             start.ArgumentList.Insert(index, part);
-        start.FileName = "ip";
+        start.FileName = InstalledProgram.PathOf("ip");
         foreach (string variable in ProxyVariables)
             start.Environment.Remove(variable);
     }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Lab.Machines;
 
@@ -19,12 +20,13 @@ internal static class NetworkTool
     /// <exception cref="LabException">The tool is missing or failed.</exception>
     public static async Task<string> PipeAsync(string tool, IReadOnlyList<string> arguments, string text)
     {
-        ProcessStartInfo start = new(tool, arguments)
+        ProcessStartInfo start = new("", arguments)
         {
             UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true
         };
         try
         {
+            start.FileName = InstalledProgram.PathOf(tool);
             using Process process = Process.Start(start)!;
             Task<string> output = process.StandardOutput.ReadToEndAsync(), errors = process.StandardError.ReadToEndAsync();
             await using (StreamWriter input = process.StandardInput)

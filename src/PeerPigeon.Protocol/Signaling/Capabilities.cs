@@ -92,8 +92,11 @@ public static class Capabilities
     /// <summary>Is a leaf: links to servers, and forwards nothing for other members while it has such a link.</summary>
     internal const string Leaf = "leaf/1";
 
+    /// <summary>To a hub: needs exact <c>network-counts</c> only while its home network is small.</summary>
+    internal const string CoarseCounts = "coarse-counts/1";
+
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts);
 }

@@ -38,7 +38,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     internal FaultFlag Fault { get; init; } = new();
 
     /// <summary>The agent string that this build sends in announcements.</summary>
-    public static string Agent { get; } = $"peerpigeon-actors/{typeof(MeshContext).Assembly.GetName().Version!.ToString(3)}";
+    public static string Agent { get; } = $"peerpigeon-actors/{ProductVersion.Text}";
 
     /// <summary>The capabilities that this mesh announces.</summary>
     public ImmutableArray<string> Capabilities { get; } =
