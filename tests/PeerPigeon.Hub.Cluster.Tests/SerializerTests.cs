@@ -80,11 +80,21 @@ public sealed class SerializerTests : IDisposable
     [Fact]
     public void Messages_are_read_as_they_were_written_also_with_fields_of_a_later_version() => Assert.All(Known, known =>
     {
-        byte[] later = [.. Convert.FromHexString(known.Bytes), 1, 2, 3];
+        byte[] later = [.. Convert.FromHexString(known.Bytes), 0, 2, 3];      // 0: an optional last field has its default
         object read = Serializer.FromBinary(later, known.Manifest);
         Assert.IsType(known.Message.GetType(), read);
         Assert.Equal(known.Bytes, Convert.ToHexStringLower(Serializer.ToBinary(read)));
     });
+
+    [Fact]
+    public void Node_type_and_coarse_counts_reach_the_other_process()
+    {
+        NetworkMessages.Join join = new(A, Announced with { Role = MemberRole.Leaf }, IsRejoin: false);
+        NetworkMessages.AddPresence presence = new(A, Gaming, Work, WantsCounts: true, IsRejoin: false) { TakesCoarseCounts = true };
+
+        Assert.Equal(MemberRole.Leaf, ((NetworkMessages.Join)Serializer.FromBinary(Serializer.ToBinary(join), "join")).Announcement.Role);
+        Assert.Equal(presence, Serializer.FromBinary(Serializer.ToBinary(presence), "seat"));
+    }
 
     [Fact]
     public void Truncated_or_unknown_message_is_refused_with_an_explanation()

@@ -157,7 +157,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
 
         // A member whose home is another network gets its counts from that network's entity.
         HomeCountsProtocol.Placed place = presence.Home == network
-            ? new(session, presence.Active, network, presence.WantsCounts)
+            ? new(session, presence.Active, network, presence.WantsCounts, presence.TakesCoarseCounts)
             : new(session, network, network, WantsCounts: false);
         if (_unsettled is null)
             _counts.Tell(place);

@@ -27,7 +27,10 @@ internal static class NetworkMessages
     public sealed record Relay(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame, long Number) : IClusterMessage;
 
     /// <summary>Adds a peer to the network's counts, because it is in the network or has its home there.</summary>
-    public sealed record AddPresence(PeerId Peer, NetworkName Active, NetworkName Home, bool WantsCounts, bool IsRejoin) : IClusterMessage;
+    public sealed record AddPresence(PeerId Peer, NetworkName Active, NetworkName Home, bool WantsCounts, bool IsRejoin) : IClusterMessage
+    {
+        public bool TakesCoarseCounts { get; init; }
+    }
 
     /// <summary>Removes a peer from the network's counts.</summary>
     public sealed record RemovePresence(PeerId Peer) : IClusterMessage;

@@ -151,7 +151,11 @@ internal sealed class PresenceActor : UntypedActor, IWithTimers
     }
 
     private void Tell(NetworkName name, HomeCountsProtocol.Placed place, bool isRejoin) => _entities.Tell(new NetworkMessages.ToNetwork(
-        name, new NetworkMessages.AddPresence(place.Session.Peer, place.Active, place.Home, place.WantsCounts, isRejoin)));
+        name,
+        new NetworkMessages.AddPresence(place.Session.Peer, place.Active, place.Home, place.WantsCounts, isRejoin)
+        {
+            TakesCoarseCounts = place.TakesCoarseCounts,
+        }));
 
     private static NetworkName[] NamesOf(HomeCountsProtocol.Placed? place) => place is null ? [] : [place.Active, place.Home];
 }

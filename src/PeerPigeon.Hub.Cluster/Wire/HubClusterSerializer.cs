@@ -91,7 +91,10 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
             "begun" => new NetworkMessages.Acknowledged(wire.ReadNetwork()),
             "join" => new NetworkMessages.Join(wire.ReadPeer(), ReadAnnouncement(ref wire), wire.ReadFlag()),
             "leave" => new NetworkMessages.Leave(wire.ReadPeer(), wire.ReadFlag() ? wire.ReadBytes() : (ReadOnlyMemory<byte>?)null),
-            "seat" => new NetworkMessages.AddPresence(wire.ReadPeer(), wire.ReadNetwork(), wire.ReadNetwork(), wire.ReadFlag(), wire.ReadFlag()),
+            "seat" => new NetworkMessages.AddPresence(wire.ReadPeer(), wire.ReadNetwork(), wire.ReadNetwork(), wire.ReadFlag(), wire.ReadFlag())
+            {
+                TakesCoarseCounts = wire.HasMore && wire.ReadFlag(),
+            },
             "unseat" => new NetworkMessages.RemovePresence(wire.ReadPeer()),
             "roster" => new NetworkMessages.Roster(ReadAll(ref wire, static (ref WireReader wire) => wire.ReadPeer())),
             "claim" => new IdMessages.Claim(wire.ReadPeer(), wire.ReadNumber(), wire.ReadFlag(), wire.ReadNumber(), wire.ReadFlag()),
@@ -137,7 +140,7 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
             NetworkMessages.Acknowledged m => wire.Add(m.Network),
             NetworkMessages.Join m => Add(wire.Add(m.Peer), m.Announcement).Add(m.IsRejoin),
             NetworkMessages.Leave m => m.Goodbye is { } goodbye ? wire.Add(m.Peer).Add(true).Add(goodbye) : wire.Add(m.Peer).Add(false),
-            NetworkMessages.AddPresence m => wire.Add(m.Peer).Add(m.Active).Add(m.Home).Add(m.WantsCounts).Add(m.IsRejoin),
+            NetworkMessages.AddPresence m => Add(wire, m),
             NetworkMessages.RemovePresence m => wire.Add(m.Peer),
             NetworkMessages.Roster m => AddAll(wire, m.Peers, static (wire, peer) => wire.Add(peer)),
             IdMessages.Claim m => wire.Add(m.Peer).Add(m.Number).Add(m.IsSettled).Add(m.SentAt).Add(m.IsRepeated),
@@ -175,6 +178,12 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
         return (IClusterMessage)FromBinary(wire.ReadBytes().ToArray(), manifest);
     }
 
+    private static WireWriter Add(WireWriter wire, NetworkMessages.AddPresence presence)
+    {
+        wire.Add(presence.Peer).Add(presence.Active).Add(presence.Home).Add(presence.WantsCounts).Add(presence.IsRejoin);
+        return presence.TakesCoarseCounts ? wire.Add(true) : wire;
+    }
+
     // Length-prefixed, so that fields can be appended although other data follows.
     private static WireWriter Add(WireWriter wire, Announcement announcement)
     {
@@ -182,6 +191,8 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
         part.Add(announcement.Network).Add(announcement.Home is not null).Add(announcement.Home ?? announcement.Network)
             .Add(announcement.Unlisted).Add(announcement.IsHub).Add(announcement.IsNative).Add(announcement.WantsCounts)
             .Add(announcement.Public.Utf8);
+        if (announcement.Role != MemberRole.Member)
+            part.Add((long)announcement.Role);
         return wire.Add(part.ToArray());
     }
 
@@ -191,7 +202,10 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
         NetworkName network = wire.ReadNetwork();
         bool hasHome = wire.ReadFlag();
         NetworkName home = wire.ReadNetwork();
-        return new(network, hasHome ? home : null, wire.ReadFlag(), wire.ReadFlag(), wire.ReadFlag(), wire.ReadFlag(), ReadJson(ref wire));
+        return new(network, hasHome ? home : null, wire.ReadFlag(), wire.ReadFlag(), wire.ReadFlag(), wire.ReadFlag(), ReadJson(ref wire))
+        {
+            Role = wire.HasMore ? (MemberRole)wire.ReadNumber() : MemberRole.Member,
+        };
     }
 
     private delegate T Read<T>(ref WireReader wire);

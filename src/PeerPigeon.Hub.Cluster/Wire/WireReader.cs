@@ -10,6 +10,9 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _rest = bytes;
 
+    /// <summary>Whether more follows. An older process omits the fields that were appended later.</summary>
+    public readonly bool HasMore => !_rest.IsEmpty;
+
     public PeerId ReadPeer() =>
         PeerId.TryParse(Take(PeerId.TextLength), out PeerId peer) ? peer : throw new SerializationException("an id is not 40 hexadecimal characters");
 

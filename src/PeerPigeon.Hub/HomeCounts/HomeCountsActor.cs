@@ -43,7 +43,7 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
     {
         bool wasPushed = Publish(_populations.Place(placed)).Contains(placed.Home);
         if (placed.WantsCounts && !wasPushed && _populations.Find(placed.Home) is { } home)
-            Send(placed.Session, Encode(home));      // a joining session always gets the current counts
+            Send(home, [home.Receivers[placed.Session.Peer]]);      // a joining session always gets the current counts
     }
 
     private ImmutableArray<NetworkName> Publish(ImmutableArray<NetworkPopulation> changed)
@@ -72,11 +72,8 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
             Timers.Cancel(network.Name);
         network.IsWaiting = false;
         network.PushedAt = Now;
-        if (network.Receivers.Count == 0)
-            return;
-        byte[] frame = Encode(network);
-        foreach (HubSession session in network.Receivers.Values)
-            Send(session, frame);
+        if (network.Receivers.Count > 0)
+            Send(network, network.Receivers.Values);
     }
 
     private void Postpone(NetworkPopulation network, TimeSpan wait)
@@ -94,11 +91,15 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
             Push(network);
     }
 
-    private void Send(HubSession session, byte[] frame)
+    private void Send(NetworkPopulation network, IEnumerable<CountsReceiver> receivers)
     {
-        _context.Counters.AddCountsPushed();
-        session.Send(frame);
+        NetworkCountsData counts = network.Count();
+        byte[] frame = HubFrames.NetworkCounts(network.Name, counts, Now.ToUnixTimeMilliseconds());
+        foreach (CountsReceiver receiver in receivers.Where(receiver => receiver.Needs(counts)))
+        {
+            receiver.Sent = counts;
+            _context.Counters.AddCountsPushed();
+            receiver.Session.Send(frame);
+        }
     }
-
-    private static byte[] Encode(NetworkPopulation network) => HubFrames.NetworkCounts(network.Name, network.Count(), Now.ToUnixTimeMilliseconds());
 }

@@ -12,7 +12,8 @@ internal static class HomeCountsProtocol
     /// <param name="Active">The network that it is in.</param>
     /// <param name="Home">The network that is counted as its home.</param>
     /// <param name="WantsCounts">It declared the capability <see cref="Capabilities.Counts"/>.</param>
-    public sealed record Placed(HubSession Session, NetworkName Active, NetworkName Home, bool WantsCounts);
+    /// <param name="TakesCoarseCounts">It declared the capability <see cref="Capabilities.CoarseCounts"/>.</param>
+    public sealed record Placed(HubSession Session, NetworkName Active, NetworkName Home, bool WantsCounts, bool TakesCoarseCounts = false);
 
     /// <summary>Restores many sessions at once, so that no intermediate count is pushed.</summary>
     public sealed record AllPlaced(IReadOnlyCollection<Placed> Places);

@@ -12,7 +12,7 @@ internal sealed class NetworkPopulation(NetworkName name)
     public SortedSet<PeerId> Away { get; } = [];
 
     /// <summary>Sessions whose home it is and that declared the capability.</summary>
-    public SortedDictionary<PeerId, HubSession> Receivers { get; } = [];
+    public SortedDictionary<PeerId, CountsReceiver> Receivers { get; } = [];
 
     /// <summary>When the last push to all receivers was.</summary>
     public DateTimeOffset? PushedAt { get; set; }

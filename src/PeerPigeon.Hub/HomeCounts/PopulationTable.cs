@@ -38,7 +38,7 @@ internal sealed class PopulationTable
         {
             NetworkPopulation network = Get(name);
             if (now is { WantsCounts: true } && now.Home == name)
-                network.Receivers[peer] = now.Session;
+                network.Receivers[peer] = new(now.Session, now.TakesCoarseCounts);
             else
                 network.Receivers.Remove(peer);
             if (SetRole(network, peer, RoleIn(now, name)) != RoleIn(before, name))

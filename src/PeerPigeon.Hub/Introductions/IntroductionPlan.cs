@@ -70,6 +70,17 @@ internal sealed class IntroductionPlan(SortedIds everyone, SortedIds native)
         return chosen;
     }
 
+    /// <summary>Selects up to <paramref name="count"/> random ids other than <paramref name="member"/>.</summary>
+    public static List<PeerId> RandomOf(SortedIds ids, PeerId member, int count, Random random)
+    {
+        List<PeerId> chosen = [];
+        if (ids.Count <= count)
+            Take(ids, 0, ids.Count, member, count, chosen);
+        else
+            Draw(ids, 0, ids.Count, member, count, chosen, random);
+        return chosen;
+    }
+
     // Random ranks in [from, to). Where most of the range is chosen already, a walk from a random rank finds the rest.
     private static void Draw(SortedIds ids, int from, int to, PeerId newcomer, int count, List<PeerId> chosen, Random random)
     {

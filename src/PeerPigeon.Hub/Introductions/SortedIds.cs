@@ -14,6 +14,8 @@ internal sealed class SortedIds
 
     public PeerId this[int rank] => rank < Count ? _ids[rank] : throw new ArgumentOutOfRangeException(nameof(rank));
 
+    public IEnumerable<PeerId> All => _ids.Take(Count);
+
     public bool Add(PeerId id)
     {
         int at = RankOf(id);

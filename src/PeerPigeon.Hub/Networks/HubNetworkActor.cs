@@ -13,11 +13,8 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
     private readonly NetworkName _network;
     private readonly HubContext _context;
     private readonly IntroductionRules _rules;
-    private readonly Random _random;
     private readonly Dictionary<PeerId, Member> _members = [];
-    private readonly SortedIds _everyone = new();
-    private readonly SortedIds _native = new();
-    private readonly IntroductionPlan _plan;
+    private readonly NetworkRoster _roster;
     private readonly IntroductionBatcher _batcher;
     private readonly Queue<(Member Member, DateTimeOffset Due)> _rounds = new();
 
@@ -36,8 +33,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         _network = network;
         _context = context;
         _rules = context.Settings.Introductions;
-        _random = new Random(seed);
-        _plan = new IntroductionPlan(_everyone, _native);
+        _roster = new(_rules, new Random(seed));
         _batcher = new IntroductionBatcher(wait => Timers.StartSingleTimer("post", BatchDue.Instance, wait));
     }
 
@@ -62,31 +58,40 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
     private void OnJoin(NetworkProtocol.Join join)
     {
         // The hub has already removed an earlier session with this id. A repeated announce updates the published data.
-        if (!_members.TryGetValue(join.Session.Peer, out Member? member) || member.Session != join.Session)
-        {
-            member = new Member(join.Session, join.Announcement);
-            _members[member.Peer] = member;
-            _everyone.Add(member.Peer);
-        }
+        bool wasServer = false;
+        if (_members.TryGetValue(join.Session.Peer, out Member? member) && member.Session == join.Session)
+            wasServer = member.Role == MemberRole.Server;
+        else
+            _members[join.Session.Peer] = member = new Member(join.Session, join.Announcement);
 
         member.Announcement = join.Announcement;
-        if (!join.IsRejoin)
-            member.ToppedUp = 0;
-        if (join.Announcement.IsNative)
-            _native.Add(member.Peer);
-        else
-            _native.Remove(member.Peer);
-
+        _roster.Add(member.Peer, join.Announcement);
         member.Session.Actor.Tell(new SessionProtocol.Entered(_network, Self));
         if (!join.IsRejoin)
-        {
-            foreach (PeerId id in _plan.Sample(member.Peer, join.Announcement.IsNative, _rules, _random))
-                Introduce(member, _members[id]);
-        }
-
+            IntroduceNewcomer(member, wasServer);
         member.SendIntroductions();      // the joining member has no links yet, so it does not wait for the batch
+        if (wasServer && member.Role != MemberRole.Server)
+            OnServerGone();
         _batcher.Deliver(Now);
         AwaitRound(member);
+    }
+
+    private void IntroduceNewcomer(Member member, bool wasServer)
+    {
+        member.ToppedUp = 0;
+        if (IsServed(member))
+        {
+            foreach (PeerId server in _roster.ServersFor(member.Peer))
+                IntroduceServer(member, _members[server]);
+            return;
+        }
+
+        foreach (PeerId id in _roster.Sample(member.Peer, member.Announcement))
+            Introduce(member, _members[id]);
+        if (member.Role != MemberRole.Server || wasServer)
+            return;
+        foreach (PeerId leaf in _roster.Leaves)
+            IntroduceServer(_members[leaf], member);
     }
 
     private void OnLeave(NetworkProtocol.Leave leave)
@@ -95,10 +100,11 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
             return;
 
         _members.Remove(member.Peer);
-        _everyone.Remove(member.Peer);
-        _native.Remove(member.Peer);
+        _roster.Remove(member.Peer);
         long now = Now.ToUnixTimeMilliseconds();
-        foreach (Member other in member.Contacts)
+        // A cluster forgets contacts when a network moves to another process, and a leaf must still learn that its server is gone.
+        bool isServer = member.Role == MemberRole.Server;
+        foreach (Member other in isServer ? member.Contacts.Union(_roster.Leaves.Select(leaf => _members[leaf])) : member.Contacts)
         {
             if (leave.Goodbye is { } goodbye)
                 other.Send(goodbye);
@@ -107,6 +113,36 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
         member.RemoveAllContacts();
         member.Introductions.Clear();      // it may already be in another network, and must get nothing more from this one
+        if (!isServer)
+            return;
+        OnServerGone();
+        _batcher.Deliver(Now);
+    }
+
+    // Leaves get a replacement, or after the last server, the introductions of ordinary members.
+    private void OnServerGone()
+    {
+        HashSet<(PeerId, PeerId)> introduced = [];
+        foreach (Member leaf in _roster.Leaves.Select(id => _members[id]))
+        {
+            if (_roster.HasServer)
+            {
+                int known = leaf.Contacts.Count(contact => contact.Role == MemberRole.Server);
+                List<PeerId> servers = _roster.ServersFor(leaf.Peer);
+                foreach (PeerId server in servers.Where(id => !leaf.Knows(id)).Take(servers.Count - known))
+                    IntroduceServer(leaf, _members[server]);
+                continue;
+            }
+
+            foreach (PeerId id in _roster.Sample(leaf.Peer, leaf.Announcement).Where(id => !introduced.Contains((id, leaf.Peer))))
+            {
+                introduced.Add((leaf.Peer, id));
+                Introduce(leaf, _members[id]);
+            }
+
+            leaf.ToppedUp = 0;
+            AwaitRound(leaf);
+        }
     }
 
     private void OnRelay(NetworkProtocol.Relay relay)
@@ -137,9 +173,9 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         {
             Member member = _rounds.Dequeue().Member;
             member.AwaitsTopUp = false;
-            if (!IsMember(member))
+            if (!IsMember(member) || IsServed(member))
                 continue;
-            foreach (PeerId id in _plan.TopUp(member.Peer, _rules.TopUp, member.Knows, _random))
+            foreach (PeerId id in _roster.TopUp(member.Peer, member.Knows))
             {
                 member.ToppedUp++;
                 Introduce(member, _members[id]);
@@ -155,7 +191,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     private void AwaitRound(Member member)
     {
-        if (member.AwaitsTopUp || _rules.TopUp == 0 || member.SignaledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
+        if (member.AwaitsTopUp || IsServed(member) || _rules.TopUp == 0 || member.SignaledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
             return;
         member.AwaitsTopUp = true;
         _rounds.Enqueue((member, Now + _rules.TopUpInterval));
@@ -170,6 +206,13 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         QueueIntroduction(right, left);
     }
 
+    // One direction is enough, because the leaf makes the offer.
+    private void IntroduceServer(Member leaf, Member server)
+    {
+        AddContact(leaf, server);
+        QueueIntroduction(leaf, server);
+    }
+
     private void QueueIntroduction(Member listener, Member subject)
     {
         _context.Counters.AddIntroduced();
@@ -181,6 +224,8 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         for (int i = Member.AddContact(left, right, _rules.Contacts); i > 0; i--)
             _context.Counters.AddContactForgotten();
     }
+
+    private bool IsServed(Member member) => member.Role == MemberRole.Leaf && _roster.HasServer;
 
     private bool IsMember(Member member) => _members.TryGetValue(member.Peer, out Member? current) && current == member;
 }

@@ -63,7 +63,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
 
         Placement placement = new(session, announcement, HomeOf(announcement), now);
         AddPlacement(placement);
-        homeCounts.Tell(new HomeCountsProtocol.Placed(session, active, placement.Home, announcement.WantsCounts));
+        homeCounts.Tell(new HomeCountsProtocol.Placed(session, active, placement.Home, announcement.WantsCounts, announcement.TakesCoarseCounts));
         ActorOf(active).Tell(new NetworkProtocol.Join(session, announcement));
         return isMove;
     }

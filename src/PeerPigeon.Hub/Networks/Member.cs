@@ -8,10 +8,13 @@ internal sealed class Member(HubSession session, Announcement announcement)
 {
     private readonly List<Contact> _contacts = [];
 
-    private sealed class Contact(Member other)
+    // Both members hold the same object, so it can be looked up in the shorter list: a server has a contact for each of its leaves.
+    private sealed class Contact(Member left, Member right)
     {
-        public readonly Member Other = other;
-        public bool Sent;        // this member has signalled to the other
+        public Member? FirstSender;
+        public bool IsMutual;
+
+        public Member OtherThan(Member member) => member == left ? right : left;
     }
 
     public HubSession Session { get; } = session;
@@ -19,6 +22,8 @@ internal sealed class Member(HubSession session, Announcement announcement)
     public PeerId Peer => Session.Peer;
 
     public Announcement Announcement { get; set; } = announcement;
+
+    public MemberRole Role => Announcement.Role;
 
     /// <summary>The number of peers with which it has exchanged signals in both directions.</summary>
     public int SignaledWith { get; private set; }
@@ -31,7 +36,7 @@ internal sealed class Member(HubSession session, Announcement announcement)
     /// <summary>The introductions that <see cref="IntroductionBatcher"/> has queued for it.</summary>
     public Queue<ReadOnlyMemory<byte>> Introductions { get; } = [];
 
-    public ImmutableArray<Member> Contacts => [.. _contacts.Select(a => a.Other)];
+    public ImmutableArray<Member> Contacts => [.. _contacts.Select(contact => contact.OtherThan(this))];
 
     /// <summary>Sends a frame, after the queued introductions, because it may refer to one of those peers.</summary>
     public void Send(ReadOnlyMemory<byte> frame)
@@ -46,7 +51,7 @@ internal sealed class Member(HubSession session, Announcement announcement)
             Session.Send(frame);
     }
 
-    public bool Knows(PeerId peer) => _contacts.Exists(a => a.Other.Peer == peer);
+    public bool Knows(PeerId peer) => _contacts.Exists(contact => contact.OtherThan(this).Peer == peer);
 
     /// <summary>Makes two members contacts, after an introduction or a signal between them.</summary>
     /// <returns>The number of oldest contacts that were evicted to make room: zero, one or two.</returns>
@@ -55,48 +60,49 @@ internal sealed class Member(HubSession session, Announcement announcement)
         if (left.Find(right) is not null)
             return 0;
         int forgotten = left.MakeRoom(capacity) + right.MakeRoom(capacity);
-        left._contacts.Add(new(right));
-        right._contacts.Add(new(left));
+        Contact contact = new(left, right);
+        left._contacts.Add(contact);
+        if (right != left)
+            right._contacts.Add(contact);
         return forgotten;
     }
 
     /// <summary>Records that this member sent a signal to its contact <paramref name="target"/>.</summary>
     public void SignaledTo(Member target)
     {
-        if (Find(target) is not { Sent: false } mine)
+        if (Find(target) is not { IsMutual: false } contact || (contact.FirstSender ??= this) == this)
             return;
-        mine.Sent = true;
-        if (target.Find(this) is not { Sent: true })
-            return;
+        contact.IsMutual = true;
         SignaledWith++;
         target.SignaledWith++;
     }
 
     public void RemoveAllContacts()
     {
-        foreach (Contact known in _contacts)
-            known.Other.Drop(this);
+        foreach (Contact known in _contacts.Where(known => known.OtherThan(this) != this))
+            known.OtherThan(this)._contacts.Remove(known);
         _contacts.Clear();
     }
 
     private int MakeRoom(int capacity)
     {
-        if (_contacts.Count < capacity)
+        // The contacts of a server are bounded by the size of its network.
+        if (_contacts.Count < capacity || Role == MemberRole.Server)
             return 0;
-        Member oldest = _contacts[0].Other;
+        Contact oldest = _contacts[0];
         _contacts.RemoveAt(0);
-        oldest.Drop(this);
+        oldest.OtherThan(this)._contacts.Remove(oldest);
         return 1;
     }
 
-    private void Drop(Member other) => _contacts.RemoveAll(a => a.Other == other);
-
     private Contact? Find(Member other)
     {
+        if (other._contacts.Count < _contacts.Count)
+            return other.Find(this);
         // Search from the end, because the newest contact is the most likely to be signaling.
         for (int i = _contacts.Count - 1; i >= 0; i--)
         {
-            if (_contacts[i].Other == other)
+            if (_contacts[i].OtherThan(this) == other)
                 return _contacts[i];
         }
 

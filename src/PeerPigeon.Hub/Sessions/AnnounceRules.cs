@@ -48,7 +48,11 @@ internal static class AnnounceRules
                 isHub,
                 data is { Agent: not null } or { Capabilities.Length: > 0 },
                 data?.Capabilities.Contains(Capabilities.Counts) == true,
-                AnnounceFilter.Publish(message.Data, self, isHub));
+                AnnounceFilter.Publish(message.Data, self, isHub))
+            {
+                Role = RoleOf(data),
+                TakesCoarseCounts = data?.Capabilities.Contains(Capabilities.CoarseCounts) == true,
+            };
             int frameLength = HubFrames.PeerDiscovered(announcement.Public, network, self, AnyTime).Length;
             if (frameLength > limits.MessageBytes)
             {
@@ -61,6 +65,11 @@ internal static class AnnounceRules
 
         return announcement is not null;
     }
+
+    private static MemberRole RoleOf(AnnounceData? data) =>
+        data?.Capabilities.Contains(Capabilities.Server) == true ? MemberRole.Server
+        : data?.Capabilities.Contains(Capabilities.Leaf) == true ? MemberRole.Leaf
+        : MemberRole.Member;
 
     // 1.1.3 takes an announce without data.
     private static bool TryRead(RawJson raw, out AnnounceData? data, out Rejection rejection)

@@ -11,4 +11,10 @@ namespace PeerPigeon.Hub;
 /// <param name="WantsCounts">It declared the capability to read the counts of its home.</param>
 /// <param name="Public">The data of <c>peer-discovered</c>.</param>
 internal sealed record Announcement(
-    NetworkName Network, NetworkName? Home, bool Unlisted, bool IsHub, bool IsNative, bool WantsCounts, RawJson Public);
+    NetworkName Network, NetworkName? Home, bool Unlisted, bool IsHub, bool IsNative, bool WantsCounts, RawJson Public)
+{
+    public MemberRole Role { get; init; }
+
+    /// <summary>It declared <see cref="Capabilities.CoarseCounts"/>.</summary>
+    public bool TakesCoarseCounts { get; init; }
+}

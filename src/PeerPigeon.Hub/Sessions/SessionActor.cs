@@ -12,6 +12,9 @@ internal sealed class SessionActor : UntypedActor
 {
     public static Props Props(HubSession session, HubContext context) => Akka.Actor.Props.Create<SessionActor>(session, context);
 
+    // A server is introduced to every leaf, so a client must not be able to join as one many times a second.
+    private const int ServerAnnounceCost = 500;
+
     // Waiting: the id is not granted yet. Entering: an announce is being processed. In both phases messages are queued, to keep their order.
     private enum Phase
     {
@@ -224,6 +227,8 @@ internal sealed class SessionActor : UntypedActor
             return;
         }
 
+        if (_entering.Role == MemberRole.Server)
+            Charge(now, ServerAnnounceCost);
         _phase = Phase.Entering;
         // The home network needs admission too, because its counts reveal member ids.
         if (_session.Ticket is { } ticket && NetworksToAdmit(_entering) is [_, ..] networks)

@@ -24,6 +24,10 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
     /// <summary>Whether this peer has announced itself on this connection.</summary>
     public bool IsAnnounced => _announced is not null;
 
+    // A leaf's line may be metered, and with such thresholds no decision depends on the exact size of a large network.
+    private bool TakesCoarseCounts =>
+        mesh.Settings.NodeType == NodeType.Leaf && mesh.Settings.Fallback.Rules.ReturnThreshold <= ProtocolLimits.MaxPeerList;
+
     /// <summary>Whether the hub has not refused anything for this reason before.</summary>
     public bool IsNewRefusal(string reason) => _refusals.Count < MaxRefusals && _refusals.Add(reason);
 
@@ -36,7 +40,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         var data = new AnnounceData(mesh.Self)
         {
             Agent = MeshContext.Agent,
-            Capabilities = mesh.Capabilities,
+            Capabilities = counts && TakesCoarseCounts ? [.. mesh.Capabilities, Capabilities.CoarseCounts] : mesh.Capabilities,
             Unlisted = wanted.Unlisted,
             // A native hub uses this only for counting; a 1.1.3 hub would reveal it to all peers.
             HomeNetwork = isAway && Hub is not null ? wanted.Home : null,
