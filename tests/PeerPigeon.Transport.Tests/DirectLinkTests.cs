@@ -239,6 +239,27 @@ public sealed class DirectLinkTests
         await atB.Closed.InTime();
     }
 
+    [Fact]
+    public async Task Pings_between_frames_are_not_delivered_and_damage_none()
+    {
+        var eager = new DirectLinkOptions { KeepAliveInterval = TimeSpan.FromMilliseconds(1), KeepAliveTimeout = Guard.Limit };
+        await using var pair = new DirectPair(eager, eager);
+        (ILink a, ILink b) = await pair.OpenAsync();
+        Inbox atA = new(), atB = new();
+        a.Start(atA);
+        b.Start(atB);
+
+        for (var length = 0; length < 30; length++)
+        {
+            Assert.Equal(SendOutcome.Sent, a.TrySend(new(new byte[length % 3], IsBinary: true)));
+            await Task.Delay(3);
+        }
+
+        a.Close("done");
+        Assert.Equal("done", await atB.Closed.InTime());
+        Assert.Equal((30, 30), (((DirectLink)b).FramesIn, ((DirectLink)b).BytesIn));
+    }
+
     [LinuxFact("/proc")]
     public async Task Two_hundred_links_opened_and_closed_leave_no_socket_behind()
     {

@@ -7,8 +7,6 @@ namespace PeerPigeon.Hub;
 /// <summary>Accepts relay connections. They pass the same bans and admission as sessions, and have connection limits of their own.</summary>
 internal sealed class RelayEndpoint(Func<HubGate> gate, AdmissionFilter filter)
 {
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(30);
-
     public static bool Matches(HttpContext http) =>
         http.Request.Query.ContainsKey(RelayFrame.QueryParameter) && http.Request.Query[RelayFrame.QueryParameter] == "1"
         && WebSocketUpgrade.IsUpgrade(http);
@@ -53,7 +51,7 @@ internal sealed class RelayEndpoint(Func<HubGate> gate, AdmissionFilter filter)
 
         try
         {
-            OpenSocket socket = await WebSocketUpgrade.AcceptAsync(http, KeepAlive, KeepAlive);
+            OpenSocket socket = await WebSocketUpgrade.AcceptAsync(http);
             SocketChannel channel = new(socket.Socket, socket.Stream, RelaySession.Limits, relay.Time);
             await relay.ServeAsync(new(relay, channel, lease, hub.RelayAccessOf(address, peer, ticket)));
         }

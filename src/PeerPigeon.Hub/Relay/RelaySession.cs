@@ -16,9 +16,12 @@ internal sealed record RelayAccess(Func<NetworkName, Task<HubVerdict>> AdmitAsyn
 internal sealed class RelaySession(RelayServer server, SocketChannel socket, RelayLimiter.Lease lease, RelayAccess access) : ISocketReceiver
 {
     /// <summary>Bounds of the socket. A receive window of 0 stops reading until the current frame is released.</summary>
-    public static readonly SocketChannelLimits Limits = new(RelayFrame.MaxBytes, SendLimit: 512 << 10, ReceiveWindow: 0, TimeSpan.FromSeconds(2));
+    public static readonly SocketChannelLimits Limits = new(RelayFrame.MaxBytes, SendLimit: 512 << 10, ReceiveWindow: 0, TimeSpan.FromSeconds(2))
+    {
+        // Most connections only stand by, and their peers check them before use. Pings merely free the dead ones.
+        KeepAlive = new(Idle: TimeSpan.FromMinutes(10), Timeout: TimeSpan.FromSeconds(30)) { WhileSending = TimeSpan.FromSeconds(30) },
+    };
 
-    private const int MaxChannels = 256;
     private const int PolicyViolation = 1008;
 
     // The minimum charge per frame, because small frames cost more CPU than bandwidth. A bind is sent to every process of a cluster.
@@ -102,8 +105,8 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
             case RelayFrameType.Data:
                 await ForwardAsync(frame);
                 break;
-            case RelayFrameType.Bind when _keys.Count >= MaxChannels:
-                Refuse(Refusal.RelayProtocol, $"more than {MaxChannels} channels");
+            case RelayFrameType.Bind when _keys.Count >= RelayFrame.MaxChannels:
+                Refuse(Refusal.RelayProtocol, $"more than {RelayFrame.MaxChannels} channels");
                 break;
             case RelayFrameType.Bind:
                 _keys.Add(EndOf(frame).Key);

@@ -38,6 +38,7 @@ internal sealed class SessionActor : UntypedActor
     private NetworkName? _home;
     private IActorRef? _networkActor;
     private bool _isHub;
+    private bool _isNative;
     private bool _hasEnded;
     private DateTimeOffset? _resumeAt;
     private int _misses;
@@ -52,6 +53,9 @@ internal sealed class SessionActor : UntypedActor
     }
 
     private HubLimits Limits => _context.Settings.Limits;
+
+    // A native peer pings within a minute, which takes the place of the hub's first ping. A shorter keep-alive is meant for a proxy, and stays.
+    private bool IsPingingItself => _isNative && _context.Settings is { KeepAliveMisses: > 1, KeepAlive.TotalSeconds: >= 30 };
 
     private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
@@ -256,6 +260,7 @@ internal sealed class SessionActor : UntypedActor
         _network = entered.Network;
         _networkActor = entered.Actor;
         _isHub = _entering is { IsHub: true };
+        _isNative = _entering is { IsNative: true };
         _home = _entering?.Home;
         _entering = null;
         if (!_announced.Contains(entered.Network))
@@ -295,7 +300,7 @@ internal sealed class SessionActor : UntypedActor
         _misses = _session.TakeActivity() || _resumeAt is not null ? 0 : _misses + 1;
         if (_misses > _context.Settings.KeepAliveMisses)
             Drop(Refusal.Unresponsive, 1008, $"No answer to {_context.Settings.KeepAliveMisses} pings");
-        else if (_misses > 0)
+        else if (_misses > (IsPingingItself ? 1 : 0))
             _session.Socket.Ping();
     }
 

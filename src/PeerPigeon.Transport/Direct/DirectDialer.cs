@@ -75,7 +75,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
         OpenSocket? socket = null;
         try
         {
-            OpenSocket open = await WebSocketUpgrade.ConnectAsync(_http, url, options.KeepAliveInterval, options.KeepAliveTimeout, stop);
+            OpenSocket open = await WebSocketUpgrade.ConnectAsync(_http, url, stop);
             socket = open;
             (DirectLink? link, DirectRefusal? refusal) = await handshaker.ConnectAsync(open, handshake, token, stop);
             return (link, $"{url.Authority}: {refusal}", refusal is DirectRefusal.WrongProof or DirectRefusal.MissingProof or DirectRefusal.NoMember);

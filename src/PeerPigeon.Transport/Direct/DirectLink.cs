@@ -14,7 +14,7 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
         OpenSocket socket, LinkHandshake handshake, bool isProven, LinkCipher? seal,
         DirectLinkOptions options, TimeProvider time, DirectLinkCounters counters)
     {
-        _channel = new(socket.Socket, socket.Stream, options.Limits, time, seal);
+        _channel = new(socket.Socket, socket.Stream, options.LimitsOf(isListener: socket.IsServer), time, seal);
         _counters = counters;
         Local = handshake.Local;
         Remote = handshake.Remote;

@@ -36,10 +36,10 @@ public sealed record DirectLinkOptions
     /// <summary>How long a close may take before the connection is cut. Default 2 s.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often a silent remote is pinged. Default 5 s.</summary>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(5);
+    /// <summary>How often an idle link is pinged. Default 25 s. While frames are sent, a silent remote is pinged after 5 s at the latest.</summary>
+    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(25);
 
-    /// <summary>How long to wait for a pong; together with the interval, a dead remote is detected within 15 s. Default 7 s.</summary>
+    /// <summary>How long to wait for a pong. Default 7 s.</summary>
     /// <remarks>If the receive window stays full for this long, the link counts as dead too, because pongs are not read.</remarks>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
@@ -64,5 +64,9 @@ public sealed record DirectLinkOptions
     /// <summary>Replaces the listener's guard, whose warnings reach no log.</summary>
     internal OpenFileGuard? OpenFiles { get; init; }
 
-    internal SocketChannelLimits Limits => new(MaxFrameBytes, SendLimit, ReceiveWindow, CloseTimeout);
+    // The listener waits a little longer, so that only the dialer pings.
+    internal SocketChannelLimits LimitsOf(bool isListener) => new(MaxFrameBytes, SendLimit, ReceiveWindow, CloseTimeout)
+    {
+        KeepAlive = new(KeepAliveInterval * (isListener ? 1.1 : 1), KeepAliveTimeout),
+    };
 }

@@ -126,7 +126,7 @@ internal sealed class DirectListener : IAsyncDisposable
         try
         {
             LinkSockets.LimitUnsent(context.Features.Get<IConnectionSocketFeature>()?.Socket);
-            OpenSocket socket = await WebSocketUpgrade.AcceptAsync(context, _options.KeepAliveInterval, _options.KeepAliveTimeout);
+            OpenSocket socket = await WebSocketUpgrade.AcceptAsync(context);
             return await _handshaker.AcceptAsync(socket, ticket);
         }
         catch (Exception e) when (ConnectionFault.Is(e))

@@ -13,7 +13,7 @@ internal sealed record NatTraversalOptions(bool UsesRelay, bool UsesIceServers, 
 /// <summary>Applies what the hub of one local peer offers (STUN, TURN, its relay) to that peer's WebRTC links. Thread-safe.</summary>
 internal sealed class NatTraversal : IDisposable
 {
-    private readonly Dictionary<NetworkName, RelayClient> _relays = [];
+    private readonly Dictionary<NetworkName, RelayPool> _relays = [];
     private readonly Lock _gate = new();
     private readonly PeerId _self;
     private readonly PeerEndpoints? _endpoints;
@@ -66,7 +66,7 @@ internal sealed class NatTraversal : IDisposable
         {
             isRejoin = _hub is not null;
             (_hub, _hubHasRelay) = (hub, description?.Capabilities.Contains(Capabilities.Relay) == true);
-            foreach (RelayClient relay in _relays.Values)
+            foreach (RelayPool relay in _relays.Values)
                 relay.UseHub(_hubHasRelay ? hub : null);
         }
 
@@ -100,9 +100,9 @@ internal sealed class NatTraversal : IDisposable
         {
             if (!_options.UsesRelay || _isDisposed)
                 return null;
-            if (!_relays.TryGetValue(network, out RelayClient? relay))
+            if (!_relays.TryGetValue(network, out RelayPool? relay))
             {
-                _relays.Add(network, relay = new(_connector, _self, network, _time));
+                _relays.Add(network, relay = new(() => new(_connector, _self, network, _time)));
                 relay.UseHub(_hubHasRelay ? _hub : null);
             }
 
@@ -115,7 +115,7 @@ internal sealed class NatTraversal : IDisposable
     {
         lock (_gate)
         {
-            RelayClient? relay = _relays.GetValueOrDefault(network);
+            RelayPool? relay = _relays.GetValueOrDefault(network);
             UdpStatus udp = _options.IsRelayOnly ? UdpStatus.RelayOnly
                 : _endpoints?.IsMapped == true ? UdpStatus.Works
                 : _provided.Servers.IsEmpty ? UdpStatus.Unknown
@@ -135,7 +135,7 @@ internal sealed class NatTraversal : IDisposable
         lock (_gate)
         {
             _isDisposed = true;
-            foreach (RelayClient relay in _relays.Values)
+            foreach (RelayPool relay in _relays.Values)
                 relay.Dispose();
         }
     }
@@ -170,7 +170,7 @@ internal sealed class NatTraversal : IDisposable
     {
         lock (_gate)
         {
-            foreach (RelayClient relay in _relays.Values)
+            foreach (RelayPool relay in _relays.Values)
                 relay.Verify(hasNetworkChanged);
         }
 

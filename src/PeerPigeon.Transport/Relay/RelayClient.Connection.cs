@@ -16,9 +16,16 @@ internal sealed partial class RelayClient
         // The current connection comes last: a clustered hub delivers to the process through which an end sent most recently.
         public void Send(ReadOnlySpan<byte> datagrams, int segment)
         {
+            Connection? active = client._active;
+            if (active is null)
+                client.Prepare(isUrgent: true);
+            else
+                client.MarkNeeded();
             Send(Former, datagrams, segment);
-            Send(client._active, datagrams, segment);
+            Send(active, datagrams, segment);
         }
+
+        public void Prepare(bool isUrgent) => client.Prepare(isUrgent);
 
         public void Dispose() => client.Close(key);
 
@@ -41,6 +48,13 @@ internal sealed partial class RelayClient
         public volatile bool IsAwaitingPong;
         public volatile bool IsSuspect;
         public volatile bool HasReceived;
+
+        private long _receivedAt = client._time.GetTimestamp();
+
+        /// <summary>The time that the hub has to answer the last ping.</summary>
+        public TimeSpan PongTimeout { get; set; }
+
+        public TimeSpan Silence => client._time.GetElapsedTime(Volatile.Read(ref _receivedAt));
 
         public void Start() => socket.Start(this);
 
@@ -69,6 +83,7 @@ internal sealed partial class RelayClient
                 return;
             }
 
+            Volatile.Write(ref _receivedAt, client._time.GetTimestamp());
             IsAwaitingPong = IsSuspect = false;
             if (!IsAccepted)
             {

@@ -12,7 +12,8 @@ internal sealed record RelayFault(string Reason, bool IsFull);
 
 /// <summary>
 /// One peer's connection to the relay of its hub, for one network. It stays open while any link has a channel, so that a link whose direct path fails
-/// needs no handshake first. Channels outlive connections: they are bound again on the next one, also at another hub.
+/// needs no handshake first. While no link needs it, it is neither pinged nor reopened. Channels outlive connections: they are bound again on the
+/// next one, also at another hub.
 /// </summary>
 /// <remarks>
 /// The two peers of a link change hubs at different times. So the connection to the former hub stays open, and a channel sends through both hubs
@@ -28,8 +29,13 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     private static readonly TimeSpan PongTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
 
-    // Longer than a link survives without traffic, so a former connection that was silent for this long carries none.
-    private static readonly TimeSpan FormerIdle = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RoutinePongTimeout = TimeSpan.FromSeconds(7);
+
+    // A NAT or a proxy may have dropped a connection that was silent for longer.
+    private static readonly TimeSpan TrustedSilence = TimeSpan.FromSeconds(20);
+
+    // Longer than a link survives without traffic, so a connection that was unused for this long carries none.
+    private static readonly TimeSpan UnusedAfter = TimeSpan.FromSeconds(40);
 
     private readonly ConcurrentDictionary<UInt128, Channel> _channels = new();
     private readonly List<Connection> _former = [];
@@ -37,6 +43,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     private readonly IRelayConnector _connector;
     private readonly PeerId _self;
     private readonly NetworkName _network;
+    private readonly TimeProvider _time;
     private readonly ITimer _retryTimer;
     private readonly ITimer _pongTimer;
     private readonly ITimer _lingerTimer;
@@ -46,12 +53,13 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     private CancellationTokenSource? _dialing;
     private Uri? _hub;
     private TimeSpan _backoff = InitialBackoff;
+    private long _neededAt;
     private bool _isBackingOff;
     private bool _isDisposed;
 
     public RelayClient(IRelayConnector connector, PeerId self, NetworkName network, TimeProvider time)
     {
-        (_connector, _self, _network) = (connector, self, network);
+        (_connector, _self, _network, _time) = (connector, self, network, time);
         _retryTimer = NewTimer(time, Resume);
         _pongTimer = NewTimer(time, OnPongOverdue);
         _lingerTimer = NewTimer(time, OnLingerOver);
@@ -63,6 +71,10 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     /// <summary>Whether the hub has accepted the current connection.</summary>
     public bool IsConnected => _active is { IsAccepted: true };
+
+    public int ChannelCount => _channels.Count;
+
+    private bool IsNeeded => !_channels.IsEmpty && _time.GetElapsedTime(Volatile.Read(ref _neededAt)) < UnusedAfter;
 
     /// <summary>Uses the relay of this hub from now on; null if the hub has none.</summary>
     public void UseHub(Uri? hub)
@@ -98,13 +110,9 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
                 _backoff = InitialBackoff;
             }
 
+            MarkNeeded();
             if (_active is { } active)
-            {
-                active.IsAwaitingPong = true;
-                active.Send(RelayFrame.Ping);
-                _pongTimer.Change(hasNetworkChanged ? InitialBackoff : PongTimeout, Timeout.InfiniteTimeSpan);
-            }
-
+                Ping(active, hasNetworkChanged ? InitialBackoff : PongTimeout);
             Resume();
         }
     }
@@ -116,7 +124,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
         {
             _channels[key] = channel;
             _active?.SendControl(RelayFrame.Bind(key));
-            Resume();
+            _isBackingOff = false;
+            Prepare(isUrgent: true);
         }
 
         return channel;
@@ -145,6 +154,29 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
                 due();
         },
         null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+    private void MarkNeeded() => Volatile.Write(ref _neededAt, _time.GetTimestamp());
+
+    private void Prepare(bool isUrgent)
+    {
+        lock (_gate)
+        {
+            MarkNeeded();
+            if (_active is { } active && active.Silence > TrustedSilence)
+                Ping(active, isUrgent ? PongTimeout : RoutinePongTimeout);
+            DialIfNeeded();
+        }
+    }
+
+    // A ping that is under way keeps an earlier deadline, so that a series of requests cannot postpone it.
+    private void Ping(Connection connection, TimeSpan timeout)
+    {
+        if (connection.IsAwaitingPong && connection.PongTimeout <= timeout)
+            return;
+        (connection.IsAwaitingPong, connection.PongTimeout) = (true, timeout);
+        connection.Send(RelayFrame.Ping);
+        _pongTimer.Change(timeout, Timeout.InfiniteTimeSpan);
+    }
 
     private void Close(UInt128 key)
     {
@@ -181,7 +213,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     private void DialIfNeeded()
     {
-        if (_isDisposed || _isBackingOff || _dialing is not null || _hub is null || _channels.IsEmpty || _active is { IsSuspect: false })
+        if (_isDisposed || _isBackingOff || _dialing is not null || _hub is null || !IsNeeded || _active is { IsSuspect: false })
             return;
         _dialing = new();
         _ = DialAsync(_hub, _dialing);
@@ -263,7 +295,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
         active.HasReceived = true;      // the next check may be due at once
         _former.Add(active);
         if (_former.Count == 1)
-            _formerTimer.Change(FormerIdle, Timeout.InfiniteTimeSpan);
+            _formerTimer.Change(UnusedAfter, Timeout.InfiniteTimeSpan);
     }
 
     private void CloseIdleFormer()
@@ -276,7 +308,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
         }
 
         if (_former.Count > 0)
-            _formerTimer.Change(FormerIdle, Timeout.InfiniteTimeSpan);
+            _formerTimer.Change(UnusedAfter, Timeout.InfiniteTimeSpan);
     }
 
     private void CloseFormer(Connection former, string reason)

@@ -36,6 +36,9 @@ internal static class RelayFrame
     /// <summary>The hub forwards whole frames, so a longer one would add its transmission time to the latency of a slow line.</summary>
     public const int MaxBytes = 16 * 1024;
 
+    /// <summary>The channels that a hub accepts on one connection.</summary>
+    public const int MaxChannels = 256;
+
     private const int KeyFrameBytes = 1 + 16;
 
     public static ReadOnlyMemory<byte> Ping { get; } = new[] { (byte)RelayFrameType.Ping };

@@ -15,8 +15,11 @@ public sealed record WebSocketSignalingOptions
     /// <summary>How long a close may take before the connection is cut. Default 2 s.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often a silent hub is pinged. Default 5 s.</summary>
-    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// How often an idle hub connection is pinged. Default 50 s, because many proxies close it after a minute. After a message was sent, a silent hub
+    /// is pinged after 5 s at the latest.
+    /// </summary>
+    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(50);
 
     /// <summary>How long to wait for a pong. Default 7 s.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(7);
@@ -39,15 +42,16 @@ public sealed record WebSocketSignalingOptions
     /// <summary>The proxy; null for the environment's.</summary>
     internal IWebProxy? Proxy { get; init; }
 
-    internal SocketChannelLimits Limits => new(MaxMessageBytes, SendLimit, ReceiveWindow, CloseTimeout);
+    internal SocketChannelLimits Limits => new(MaxMessageBytes, SendLimit, ReceiveWindow, CloseTimeout)
+    {
+        KeepAlive = KeepAliveInterval > TimeSpan.Zero && KeepAliveTimeout > TimeSpan.Zero ? new(KeepAliveInterval, KeepAliveTimeout) : null,
+    };
 }
 
 /// <summary>Reaches hubs over WebSockets (docs/wire-protocol.md, "The hub connection"). One instance serves all meshes of a process.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayConnector, IDisposable
 {
-    // Most relay connections only stand by, so they are pinged rarely. A link that needs one verifies it at once.
-    private static readonly TimeSpan RelayKeepAlive = TimeSpan.FromSeconds(20);
     private const long RelaySendLimit = 2 << 20;
 
     private readonly WebSocketSignalingOptions _options;
@@ -90,27 +94,27 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     private async Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, HubTokenSource? tokens, CancellationToken stop)
     {
         Check(hub);
-        OpenSocket socket = await OpenAsync(
-            hub, HubAddress.WithPeer(hub, self), (_options.KeepAliveInterval, _options.KeepAliveTimeout), tokens, stop);
+        OpenSocket socket = await OpenAsync(hub, HubAddress.WithPeer(hub, self), tokens, stop);
         return new WebSocketSignalingConnection(new(socket.Socket, socket.Stream, _options.Limits, _time));
     }
 
     private async Task<SocketChannel> ConnectToRelayAsync(Uri hub, PeerId self, HubTokenSource? tokens, CancellationToken stop)
     {
         Check(hub);
-        OpenSocket socket = await OpenAsync(hub, HubAddress.RelayOf(hub, self), (RelayKeepAlive, RelayKeepAlive), tokens, stop);
-        return new(socket.Socket, socket.Stream, _options.Limits with { MaxMessageBytes = RelayFrame.MaxBytes, SendLimit = RelaySendLimit }, _time);
+        OpenSocket socket = await OpenAsync(hub, HubAddress.RelayOf(hub, self), tokens, stop);
+        // RelayClient pings when a link needs the connection.
+        SocketChannelLimits limits = _options.Limits with { MaxMessageBytes = RelayFrame.MaxBytes, SendLimit = RelaySendLimit, KeepAlive = null };
+        return new(socket.Socket, socket.Stream, limits, _time);
     }
 
-    private async Task<OpenSocket> OpenAsync(
-        Uri hub, Uri address, (TimeSpan Interval, TimeSpan Timeout) keepAlive, HubTokenSource? tokens, CancellationToken stop)
+    private async Task<OpenSocket> OpenAsync(Uri hub, Uri address, HubTokenSource? tokens, CancellationToken stop)
     {
         using var timeout = new CancellationTokenSource(_options.ConnectTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         try
         {
             string? token = tokens is null ? null : await tokens.ReadAsync(hub, either.Token);
-            return await WebSocketUpgrade.ConnectAsync(_http, address, keepAlive.Interval, keepAlive.Timeout, either.Token, token);
+            return await WebSocketUpgrade.ConnectAsync(_http, address, either.Token, token);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

@@ -8,14 +8,16 @@ namespace PeerPigeon.Transport;
 /// </summary>
 /// <remarks>
 /// The WebSocket serialises its writes, pings included. While <see cref="DeferFlush"/> is set, flushes are ignored; the caller must then send another
-/// frame, whose flush writes everything. A WebSocket whose keep-alive fails disposes the stream
-/// under a pending read; disposing Kestrel's stream does not end that read, aborting its request does.
+/// frame, whose flush writes everything. Disposing Kestrel's stream does not end a pending read; aborting its request does.
 /// </remarks>
 internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 {
     private const int ReadBufferBytes = 16 * 1024;
     private const int WriteBufferBytes = 64 * 1024;
     private const int BytesPerYield = 64 * 1024;
+
+    private const byte FinalBinaryFrame = 0x82;
+    private const byte PingFrame = 0x89;
 
     private readonly byte[] _read = GC.AllocateUninitializedArray<byte>(ReadBufferBytes);
     private byte[]? _write;
@@ -25,12 +27,22 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     private int _held;
     private volatile bool _deferFlush;
     private volatile bool _isOver;
+    private volatile bool _isPingNext;
 
     public bool DeferFlush
     {
         get => _deferFlush;
         set => _deferFlush = value;
     }
+
+    /// <summary>Is notified of every read. The WebSocket does not report pings and pongs.</summary>
+    public SocketKeepAlive? KeepAlive { get; set; }
+
+    /// <summary>
+    /// Turns the next binary message, which must be empty, into a ping. .NET's WebSocket cannot ping on demand, and this way it still orders the
+    /// frame among its own.
+    /// </summary>
+    public void MakeNextMessageAPing() => _isPingNext = true;
 
     /// <summary>Marks the closing handshake as complete, so that disposing closes gracefully and written data is still sent.</summary>
     public void Finish() => _isOver = true;
@@ -78,6 +90,8 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
             return WriteThroughAsync(buffer, cancellationToken);
         _write ??= ArrayPool<byte>.Shared.Rent(WriteBufferBytes);
         buffer.Span.CopyTo(_write.AsSpan(_held));
+        if (_isPingNext && buffer.Span is [FinalBinaryFrame, ..])
+            (_write[_held], _isPingNext) = (PingFrame, false);
         _held += buffer.Length;
         return ValueTask.CompletedTask;
     }
@@ -135,6 +149,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 
         int count = await inner.ReadAsync(buffer, cancellationToken);
         _readSinceYield += count;
+        KeepAlive?.OnReceived();
         return count;
     }
 

@@ -19,7 +19,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     /// <summary>Policy violation (RFC 6455 §7.4.1): a message that the other end did not seal.</summary>
     public const int NotSealedCode = 1008;
 
-    private static readonly TimeSpan StallCheck = TimeSpan.FromSeconds(1);   // a keep-alive may end the socket while nobody reads
+    private static readonly TimeSpan StallCheck = TimeSpan.FromSeconds(1);   // a failed write may end the socket while nobody reads
     private const int NotStarted = 0, Started = 1, ClosedBeforeStart = 2;
 
     private readonly ConcurrentQueue<LinkFrame> _queue = new();
@@ -36,6 +36,8 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     private volatile CloseInfo? _close;
     private volatile bool _closing;
     private volatile bool _remoteClosed;
+    private volatile bool _isPingDue;
+    private volatile bool _isUnresponsive;
     private int _closeCalls;
     private int _startState;
     private int _draining;
@@ -83,6 +85,8 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         switch (Interlocked.CompareExchange(ref _startState, Started, NotStarted))
         {
             case NotStarted:
+                if (_limits.KeepAlive is { } times)
+                    _stream.KeepAlive = new(times, _time, Ping, OnUnresponsive);
                 _ = ReceiveAsync(receiver);
                 break;
             case ClosedBeforeStart:
@@ -112,6 +116,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         }
 
         _queue.Enqueue(frame);
+        _stream.KeepAlive?.OnSending();
         ScheduleDrain();
         return SendOutcome.Sent;
     }
@@ -136,6 +141,18 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => _ = DrainAsync();
 
+    private void Ping()
+    {
+        _isPingDue = true;
+        ScheduleDrain();
+    }
+
+    private void OnUnresponsive()
+    {
+        _isUnresponsive = true;
+        Abort();
+    }
+
     private void ScheduleDrain()
     {
         if (Interlocked.Exchange(ref _draining, 1) == 0)
@@ -148,8 +165,13 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         {
             do
             {
+                if (_isPingDue && !_closing)
+                    await SendPingAsync();
                 while (!_remoteClosed && _queue.TryDequeue(out LinkFrame frame))
                 {
+                    // A ping does not wait behind the queue, which a slow line may never empty.
+                    if (_isPingDue)
+                        await SendPingAsync();
                     _stream.DeferFlush = !_queue.IsEmpty;
                     if (_seal is null)
                         await SendAsync(frame.Payload, frame.IsBinary);
@@ -168,7 +190,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
                 Interlocked.Exchange(ref _draining, 0);
             }
-            while ((!_queue.IsEmpty || _closing) && Interlocked.Exchange(ref _draining, 1) == 0);
+            while ((!_queue.IsEmpty || _closing || _isPingDue) && Interlocked.Exchange(ref _draining, 1) == 0);
         }
         catch (Exception e) when (ConnectionFault.Is(e))
         {
@@ -183,6 +205,13 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         isBinary ? WebSocketMessageType.Binary : WebSocketMessageType.Text,
         WebSocketMessageFlags.EndOfMessage | WebSocketMessageFlags.DisableCompression,
         CancellationToken.None);
+
+    private ValueTask SendPingAsync()
+    {
+        _isPingDue = _stream.DeferFlush = false;
+        _stream.MakeNextMessageAPing();
+        return SendAsync(ReadOnlyMemory<byte>.Empty, isBinary: true);
+    }
 
     private async ValueTask SendSealedAsync(LinkCipher seal, LinkFrame frame)
     {
@@ -212,11 +241,12 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         }
         catch (Exception e) when (ConnectionFault.Is(e))
         {
-            end.Reason = $"connection lost: {e.Message}";
+            end.Reason = $"connection lost: {(_isUnresponsive ? "no answer to a ping" : e.Message)}";
         }
         finally
         {
             _closing = true;
+            _stream.KeepAlive?.Dispose();
             if (_closeTimer is { } closeTimer)
                 await closeTimer.DisposeAsync();
             _reader.Return();

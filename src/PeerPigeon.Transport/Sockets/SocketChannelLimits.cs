@@ -5,7 +5,11 @@ namespace PeerPigeon.Transport;
 /// <param name="SendLimit">Bytes that may wait to be sent, <see cref="LinkCost"/> included.</param>
 /// <param name="ReceiveWindow">Bytes delivered and unreleased at which reading stops, <see cref="LinkCost"/> included.</param>
 /// <param name="CloseTimeout">How long a close may take before the connection is cut.</param>
-internal sealed record SocketChannelLimits(int MaxMessageBytes, long SendLimit, long ReceiveWindow, TimeSpan CloseTimeout);
+internal sealed record SocketChannelLimits(int MaxMessageBytes, long SendLimit, long ReceiveWindow, TimeSpan CloseTimeout)
+{
+    /// <summary>When to ping; null for never.</summary>
+    public KeepAliveTimes? KeepAlive { get; init; }
+}
 
 /// <summary>Receives the messages of a <see cref="SocketChannel"/>, one call at a time.</summary>
 internal interface ISocketReceiver

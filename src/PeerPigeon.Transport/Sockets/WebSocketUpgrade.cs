@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace PeerPigeon.Transport;
 
 /// <summary>An open WebSocket and the stream under it.</summary>
-internal readonly record struct OpenSocket(WebSocket Socket, CoalescingStream Stream)
+internal readonly record struct OpenSocket(WebSocket Socket, CoalescingStream Stream, bool IsServer)
 {
     public void Abort()
     {
@@ -33,8 +33,7 @@ internal static class WebSocketUpgrade
     /// <summary>Opens a WebSocket to a ws, wss, http or https address.</summary>
     /// <exception cref="WebSocketException">The server did not take the upgrade.</exception>
     /// <exception cref="HttpRequestException">The server could not be reached.</exception>
-    public static async Task<OpenSocket> ConnectAsync(
-        HttpMessageInvoker http, Uri address, TimeSpan keepAlive, TimeSpan keepAliveTimeout, CancellationToken stop, string? token = null)
+    public static async Task<OpenSocket> ConnectAsync(HttpMessageInvoker http, Uri address, CancellationToken stop, string? token = null)
     {
         string key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(16));
         // With these schemes a proxy is asked for a tunnel; few pass an upgrade on.
@@ -62,7 +61,7 @@ internal static class WebSocketUpgrade
             if (!response.Headers.TryGetValues("Sec-WebSocket-Accept", out IEnumerable<string>? accept) || !accept.SequenceEqual([Accept(key)]))
                 throw new WebSocketException(
                     $"{address.GetLeftPart(UriPartial.Authority)} gave a wrong Sec-WebSocket-Accept; it is not a WebSocket server");
-            return Open(await response.Content.ReadAsStreamAsync(stop), abort: null, isServer: false, keepAlive, keepAliveTimeout);
+            return Open(await response.Content.ReadAsStreamAsync(stop), abort: null, isServer: false);
         }
         catch
         {
@@ -79,13 +78,13 @@ internal static class WebSocketUpgrade
         && context.Request.Headers.SecWebSocketVersion == "13"
         && context.Request.Headers.SecWebSocketKey.ToString() is { Length: 24 };
 
-    public static async Task<OpenSocket> AcceptAsync(HttpContext context, TimeSpan keepAlive, TimeSpan keepAliveTimeout)
+    public static async Task<OpenSocket> AcceptAsync(HttpContext context)
     {
         context.Response.Headers.Connection = "Upgrade";
         context.Response.Headers.Upgrade = "websocket";
         context.Response.Headers.SecWebSocketAccept = Accept(context.Request.Headers.SecWebSocketKey.ToString());
         Stream stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();
-        return Open(stream, () => Abort(context), isServer: true, keepAlive, keepAliveTimeout);
+        return Open(stream, () => Abort(context), isServer: true);
     }
 
     // A link's last timer may fire after the server has already ended the request.
@@ -107,11 +106,11 @@ internal static class WebSocketUpgrade
         Port = address.IsDefaultPort ? -1 : address.Port,
     }.Uri;
 
-    private static OpenSocket Open(Stream network, Action? abort, bool isServer, TimeSpan keepAlive, TimeSpan keepAliveTimeout)
+    private static OpenSocket Open(Stream network, Action? abort, bool isServer)
     {
         var stream = new CoalescingStream(network, abort);
-        var options = new WebSocketCreationOptions { IsServer = isServer, KeepAliveInterval = keepAlive, KeepAliveTimeout = keepAliveTimeout };
-        return new(WebSocket.CreateFromStream(stream, options), stream);
+        var options = new WebSocketCreationOptions { IsServer = isServer, KeepAliveInterval = TimeSpan.Zero };      // see SocketKeepAlive
+        return new(WebSocket.CreateFromStream(stream, options), stream, isServer);
     }
 
 #pragma warning disable CA5350 // SHA-1 is what RFC 6455 §4.2.2 asks for; nothing rests on its strength.

@@ -77,8 +77,12 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         else if (!_session.Ice.Local.SameAs(local))
             _session.Ice.Restart(local, _session.Ice.IsControlling);
         _engine.Register(this, local.Ufrag);
+        ImmutableArray<IceCandidate> candidates = _engine.Candidates(now);
+        // A native peer reads candidates from the answer. One signal instead of many lets a server answer all its leaves within the hub's rate limit.
+        if (!_hasOpened && remote is { IsRoaming: true })
+            sdp = SdpWriter.WithCandidates(sdp, candidates.Where(candidate => _session.Ice.AddLocal(now, candidate with { Ufrag = local.Ufrag })));
         Observer.Notify(observer => observer.OnDescription(isOffer, sdp));
-        SetLocalCandidates(now, _engine.Candidates(now));
+        SetLocalCandidates(now, candidates, onlyPortsChanged: false);
         if (remote is not null)
             SetRemoteDescription(now, remote);
     }
@@ -100,8 +104,12 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     }
 
     /// <summary>Takes all current candidates of the other side.</summary>
-    public void ReplaceCandidates(long now, IEnumerable<string> candidates) =>
+    public void ReplaceCandidates(long now, IEnumerable<string> candidates)
+    {
+        _engine.RefreshCandidates();
+        Relay?.Prepare();
         _session?.Ice.ReplaceRemotes(now, [.. candidates.Select(line => IceCandidate.TryParse(line)).OfType<IceCandidate>()]);
+    }
 
     public void OnRelayReady(long now) => _session?.Ice.OnPacketRelayReady(now);
 
@@ -113,13 +121,13 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     }
 
     /// <summary>Sets the local candidates. New ones are trickled during the handshake; an open, roaming connection checks again.</summary>
-    public void SetLocalCandidates(long now, ImmutableArray<IceCandidate> candidates)
+    public void SetLocalCandidates(long now, ImmutableArray<IceCandidate> candidates, bool onlyPortsChanged)
     {
         if (_session is null || _isOver)
             return;
         if (_hasOpened && _session.Ice.IsRoaming)
         {
-            _session.Ice.ReplaceLocals(now, candidates);
+            _session.Ice.ReplaceLocals(now, candidates, onlyPortsChanged);
             return;
         }
 
@@ -164,7 +172,11 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
             _engine.Post(_applyRelease);
     }
 
-    public bool Receive(long now, IcePath path, Span<byte> datagram) => _session?.Receive(now, path, datagram) ?? false;
+    public bool Receive(long now, IcePath path, Span<byte> datagram)
+    {
+        Relay?.OnLinkTraffic(now);
+        return _session?.Receive(now, path, datagram) ?? false;
+    }
 
     public void EndReceive(long now) => _session?.EndReceive(now);
 
@@ -190,11 +202,15 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     {
         if (_session is not { Ice: { Selected: not null } ice } || _isOver)
             return;
+        if (ice.IsRecovering && _path is not { IsRecovering: true })
+            Relay?.Prepare();
         UpdatePathStatus(ice);
         if (ice.TakePathSilent())
             _engine.OnPathSilent(now);
-        if (_hasOpened && ice.TakeAnnouncement())
-            _roaming!.Announce(ice.Local.Ufrag, [.. ice.LocalCandidates.Select(candidate => candidate.ToString())]);
+        if (!_hasOpened || !ice.TakeAnnouncement())
+            return;
+        _engine.RefreshCandidates();
+        _roaming!.Announce(ice.Local.Ufrag, [.. ice.LocalCandidates.Select(candidate => candidate.ToString())]);
     }
 
     /// <summary>Closes the connection after the queued messages.</summary>

@@ -12,6 +12,10 @@ internal interface IRelayChannel : IDisposable
 {
     /// <summary>Sends, or drops, consecutive datagrams of <paramref name="segment"/> bytes each; the last may be shorter.</summary>
     void Send(ReadOnlySpan<byte> datagrams, int segment);
+
+    /// <summary>The channel may be needed, so the transport under it must be checked or reopened. Otherwise an unused one is left silent.</summary>
+    /// <param name="isUrgent">Whether the path in use is failing.</param>
+    void Prepare(bool isUrgent);
 }
 
 /// <summary>Receives from one end of a relayed channel. Called on any thread; must not block.</summary>

@@ -76,7 +76,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _channels?.Remote = remote;
         Ice.SetRemote(now, remote.Ice);
         if (isFirst && remote.IsRoaming)
-            Ice.BeginRoaming(now, hasPacketRelay);
+            Ice.BeginRoaming(now, hasPacketRelay, remote.HasKeepAlive);
         foreach (string line in remote.Candidates)
             AddCandidate(now, line, null);
         if (_records is null)

@@ -7,10 +7,16 @@ namespace PeerPigeon.WebRtc;
 /// <summary>A connection's channel on the packet relay. Moves what arrives to the endpoint's thread.</summary>
 internal sealed class RelayPath : IRelayReceiver, IDisposable
 {
+    // A connection that receives this many datagrams in a period is busy. The relay is then kept ready, which adds little to its traffic.
+    private const int BusyDatagrams = 16;
+    private const long Period = 25_000_000;
+
     private readonly RtcEngine _engine;
     private readonly ConnectionDriver _connection;
     private readonly IRelayChannel _channel;
     private long _queuedBytes;
+    private long _periodEnds;
+    private long _datagrams;
 
     public RelayPath(RtcEngine engine, ConnectionDriver connection, IPacketRelay relay, IceSession session)
     {
@@ -28,6 +34,18 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
     }
 
     public void Send(ReadOnlySpan<byte> datagrams, int segment) => _channel.Send(datagrams, segment);
+
+    /// <summary>One side searches for another path.</summary>
+    public void Prepare() => _channel.Prepare(isUrgent: true);
+
+    /// <summary>The connection received a datagram on any path.</summary>
+    public void OnLinkTraffic(long now)
+    {
+        if (now >= _periodEnds)
+            (_periodEnds, _datagrams) = (now + Period, 0);
+        if (++_datagrams == BusyDatagrams)
+            _channel.Prepare(isUrgent: false);
+    }
 
     public void Dispose() => _channel.Dispose();
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.WebRtc;
 internal sealed class SessionChannels : IDataChannelObserver
 {
     /// <summary>
-    /// ICE consent checks already test liveness every five seconds. SCTP heartbeats only sample the round trip and trim idle buffers.
+    /// ICE consent checks already test liveness. SCTP heartbeats only sample the round trip and trim idle buffers.
     /// </summary>
     private const long HeartbeatMicros = 20_000_000;
 
@@ -30,7 +30,10 @@ internal sealed class SessionChannels : IDataChannelObserver
         RtcOptions options, RemoteParameters remote, RandomFill random, IPeerSessionObserver observer, Action connected, Action<string> ended)
     {
         (Remote, _observer, _connected, _ended) = (remote, observer, connected, ended);
-        SctpOptions sctp = SctpOptionsOf(options) with { RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits };
+        SctpOptions sctp = SctpOptionsOf(options) with
+        {
+            RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits, SendsHeartbeats = !remote.HasKeepAlive,
+        };
         if (remote.IsRoaming)
             sctp = sctp with { SilenceLimit = Math.Max(sctp.SilenceLimit, RoamingSilenceMicros), MaxRetransmissions = RoamingRetransmissions };
         _opensAtOnce = remote.SctpInits is not null;

@@ -95,6 +95,14 @@ internal sealed class IceServers : IDisposable
         Update(now);
     }
 
+    /// <summary>A connection looks for a path, and needs a public address whose NAT mapping has not expired.</summary>
+    public void Refresh(long now)
+    {
+        foreach (StunServer stun in _stuns)
+            stun.Probe?.Refresh(now);
+        UpdateDeadline();
+    }
+
     /// <summary>Our address may have changed: asks the STUN servers again, and replaces allocations that no longer work.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="hasNetworkChanged">Whether a change was observed, in which case failed servers are retried too.</param>

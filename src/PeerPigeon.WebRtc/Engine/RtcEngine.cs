@@ -40,6 +40,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     private readonly DtlsContext _dtls;
     private List<ConnectionDriver> _dirty = [];
     private List<ConnectionDriver> _flushing = [];
+    private HashSet<UdpAddress> _announced = [];      // without the ports that a NAT chose
     private long _now;
     private long _nextSilenceAt;
     private int _connectionCount;
@@ -141,6 +142,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     public PeerSession NewSession(IceCredentials local, bool isControlling, ConnectionDriver connection)
     {
         _servers.Start();
+        RefreshCandidates();
         return new(
             Options,
             new(new() { AllowLoopback = _hosts.AllowLoopback }, local, isControlling, Random),
@@ -166,8 +168,11 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         _hosts.Invalidate();
         _hosts.Current(now);
         _servers.Verify(now, hasNetworkChanged: true);
-        Announce(now);
+        Announce(now, hasNetworkChanged: true);
     }
+
+    /// <inheritdoc cref="IceServers.Refresh" />
+    public void RefreshCandidates() => _servers.Refresh(_now);
 
     /// <summary>A path went silent. A NAT can change its public address unannounced, so query the STUN and TURN servers again.</summary>
     public void OnPathSilent(long now)
@@ -230,13 +235,19 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
 
     void IIceServerHost.OnRelayedDatagram(IcePath path, Span<byte> datagram) => Dispatch(path, datagram);
 
+    void IIceServerHost.Announce(long now) => Announce(now, hasNetworkChanged: false);
+
     /// <summary>Gives every connection our current candidates.</summary>
-    public void Announce(long now)
+    private void Announce(long now, bool hasNetworkChanged)
     {
         ImmutableArray<IceCandidate> candidates = Candidates(now);
+        HashSet<UdpAddress> addresses =
+            [.. candidates.Select(one => one.Type == IceCandidateType.ServerReflexive ? one.Address with { Port = 0 } : one.Address)];
+        bool onlyPortsChanged = !hasNetworkChanged && addresses.SetEquals(_announced);
+        _announced = addresses;
         foreach (ConnectionDriver connection in _connections.All)
         {
-            connection.SetLocalCandidates(now, candidates);
+            connection.SetLocalCandidates(now, candidates, onlyPortsChanged);
             MarkDirty(connection);
         }
     }

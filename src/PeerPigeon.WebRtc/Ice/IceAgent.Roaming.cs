@@ -7,7 +7,11 @@ namespace PeerPigeon.WebRtc;
 /// </content>
 internal sealed partial class IceAgent
 {
+    /// <summary>Microseconds for which a search counts as running, so that a new public port restarts it.</summary>
+    private const long SearchDuration = 3_000_000;
+
     private readonly IceSearchSchedule _searches;
+    private long _searchingUntil;
     private bool _mustAnnounce;
     private bool _wentSilent;
 
@@ -24,13 +28,18 @@ internal sealed partial class IceAgent
 
     public IReadOnlyList<IceCandidate> LocalCandidates => _locals.All;
 
+    private bool HasKeepAlive => _consent.KeepAlive is not null;
+
     private long SearchDue => IsRoaming ? _searches.Due(State, _selection.InUse) : WebRtc.Deadline.None;
 
     /// <summary>Turns roaming on, right after the first <see cref="SetRemote"/>.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="hasPacketRelay">Whether <see cref="IcePath.PacketRelay"/> is worth checking.</param>
-    public void BeginRoaming(long now, bool hasPacketRelay)
+    /// <param name="hasKeepAlive">Whether both sides agreed on <see cref="IceKeepAlive"/>.</param>
+    public void BeginRoaming(long now, bool hasPacketRelay, bool hasKeepAlive)
     {
+        _consent.KeepAlive = hasKeepAlive ? new() : null;
+        _searches.BacksOffWhenIdle = hasKeepAlive;
         _selection.IsRoaming = _consent.IsRoaming = true;
         _searches.Restart(now);
         if (hasPacketRelay)
@@ -39,14 +48,21 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>Replaces our candidates with the current ones, and searches for the best path.</summary>
-    public void ReplaceLocals(long now, IEnumerable<IceCandidate> candidates)
+    /// <param name="now">Microseconds.</param>
+    /// <param name="candidates">All current candidates.</param>
+    /// <param name="onlyPortsChanged">Whether only the ports of server-reflexive candidates differ.</param>
+    public void ReplaceLocals(long now, IEnumerable<IceCandidate> candidates, bool onlyPortsChanged = false)
     {
         _locals.Clear();
         foreach (IceCandidate candidate in candidates)
             AddLocal(now, candidate);
         _pairs.RemoveWhere(path => path.Relay != 0 && _locals.Best(path) is null, _selection.Selected);
         _pairs.UpdatePriority();
-        _searches.Restart(now);
+        // A NAT picks another port whenever its mapping to the STUN server has expired. That does not concern a path that works.
+        if (onlyPortsChanged && State == IceState.Connected && !IsRecovering && now >= _searchingUntil)
+            return;
+        if (!onlyPortsChanged)
+            _searches.Restart(now);
         Search(now);
         _mustAnnounce = true;
     }
@@ -83,6 +99,14 @@ internal sealed partial class IceAgent
     /// <summary>Whether the path in use went silent, which may mean that our own address changed. True once for each time.</summary>
     public bool TakePathSilent() => Take(ref _wentSilent);
 
+    private bool OnKeepAlive(long now, IcePath from, in StunReader message)
+    {
+        if (_pairs.Find(from) is not { } pair || !_responder.HandleKeepAlive(from, message))
+            return false;
+        _liveness.OnAsked(now, pair);
+        return true;
+    }
+
     private static bool Take(ref bool flag)
     {
         bool wasSet = flag;
@@ -108,6 +132,7 @@ internal sealed partial class IceAgent
     private void Search(long now)
     {
         _isDeadlineStale = true;
+        _searchingUntil = now + SearchDuration;
         if (State == IceState.Disconnected)
         {
             _selection.RecheckAll();

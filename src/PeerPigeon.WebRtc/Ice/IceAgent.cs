@@ -189,7 +189,11 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>Application data went out, so an answer of some kind is expected: silence is noticed sooner.</summary>
-    public void OnSent(long now) => _deadline = Math.Min(_deadline, _consent.OnSent(now));
+    public void OnSent(long now)
+    {
+        _deadline = Math.Min(_deadline, _consent.OnSent(now));
+        _isDeadlineStale |= _searches.OnSent();
+    }
 
     /// <summary>Handles expired timers. Calling it early is harmless.</summary>
     public void OnDeadline(long now)
@@ -215,7 +219,7 @@ internal sealed partial class IceAgent
     public bool Receive(long now, IcePath from, ReadOnlySpan<byte> datagram)
     {
         if (State == IceState.Closed || !StunReader.TryParse(datagram, out var message)
-            || !message.HasFingerprint || message.Method != StunMethod.Binding
+            || !(message.HasFingerprint || HasKeepAlive) || message.Method != StunMethod.Binding
             || !TryHandle(now, from, message))
         {
             Counters.IgnoredMessages++;
@@ -242,11 +246,11 @@ internal sealed partial class IceAgent
             return IceMessages.WriteResponse(datagram, answer);
         }
 
-        if (NextCheck(now) is not { } pair)
+        if (NextCheck(now, out bool isKeepAlive) is not { } pair)
             return 0;
         _isDeadlineStale = true;
         to = pair.Path;
-        return WriteCheck(now, pair, datagram);
+        return WriteCheck(now, pair, isKeepAlive, datagram);
     }
 
     private void ResetSession()
@@ -256,6 +260,7 @@ internal sealed partial class IceAgent
         _pairs.Clear();
         _remotes.Clear();
         _selection.IsRoaming = _consent.IsRoaming = false;
+        _consent.EndKeepAlive();
         _isDeadlineStale = true;
     }
 
@@ -270,6 +275,7 @@ internal sealed partial class IceAgent
 
     private bool TryHandle(long now, IcePath from, in StunReader message) => message.Class switch
     {
+        StunClass.Request when !message.HasFingerprint => OnKeepAlive(now, from, message),
         StunClass.Request => OnRequest(now, from, message),
         StunClass.Success or StunClass.Error => OnResponse(now, from, message),
         _ => true,
@@ -307,7 +313,7 @@ internal sealed partial class IceAgent
 
         if (PairOf(check) is not { } pair)
             return;
-        _liveness.OnReceived(now, pair);
+        _liveness.OnAsked(now, pair);
         bool isNominated = check.UseCandidate && !IsControlling && !IsRoaming;
         if (pair.State != IcePairState.Succeeded)
         {
@@ -405,26 +411,29 @@ internal sealed partial class IceAgent
             $"no pair of {_locals.All.Count} local and {_remotes.Known.Count} remote candidates worked within {seconds} s; a TURN server may help");
     }
 
-    private IcePair? NextCheck(long now)
+    private IcePair? NextCheck(long now, out bool isKeepAlive)
     {
+        isKeepAlive = false;
         if (_checks.NextTriggered() is { } triggered)
             return triggered;
         if (State is IceState.Closed or IceState.Failed)
             return null;
         if (_liveness.CheckDue > now)
             return _checks.Next(now);
-        _consent.OnChecked(now);
+        isKeepAlive = _consent.OnChecked(now);
         return _selection.InUse;
     }
 
-    private int WriteCheck(long now, IcePair pair, Span<byte> datagram)
+    private int WriteCheck(long now, IcePair pair, bool isKeepAlive, Span<byte> datagram)
     {
         Span<byte> id = stackalloc byte[Stun.TransactionBytes];
         _random(id);
         bool useCandidate = IsControlling && pair != _selection.Previous && (pair == _checks.Nominating || pair.IsNominated);
         pair.AddTransaction(new(new(id), now, useCandidate, IsControlling));
         _checks.OnSent(now, pair);
-        return IceMessages.WriteCheck(datagram, id, pair.Session, _role, useCandidate, _locals.ReflexivePriority(pair.Path));
+        return isKeepAlive
+            ? IceMessages.WriteKeepAlive(datagram, StunClass.Request, id, pair.Session.Remote)
+            : IceMessages.WriteCheck(datagram, id, pair.Session, _role, useCandidate, _locals.ReflexivePriority(pair.Path));
     }
 
     private long ComputeDeadline()

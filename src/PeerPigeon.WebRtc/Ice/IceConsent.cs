@@ -22,6 +22,9 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     /// <summary>Whether silence leads to another path: it then counts sooner, and ends the connection later.</summary>
     public bool IsRoaming { get; set; }
 
+    /// <summary>Replaces the periodic checks, if both sides agreed on it.</summary>
+    public IceKeepAlive? KeepAlive { get; set; }
+
     /// <summary>The round trip of the pair in use, in microseconds; 0 if unknown.</summary>
     public long RoundTrip { get; set; }
 
@@ -29,8 +32,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     public int Unanswered { get; private set; }
 
     /// <summary>When to check next.</summary>
-    public long CheckDue =>
-        _awaitingResponseSince == Deadline.None || Unanswered > 0 ? _checkAt : Math.Min(_checkAt, _awaitingResponseSince + ResponseTimeout);
+    public long CheckDue => KeepAlive is null || Unanswered > 0 ? OrdinaryCheckDue : Math.Min(OrdinaryCheckDue, KeepAlive.Due);
 
     /// <summary>When the pair counts as disconnected.</summary>
     public long SilentAt => Unanswered < MinUnanswered
@@ -44,12 +46,24 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
         {
             if (Unanswered < MinUnanswered)
                 return Deadline.None;
+            if (KeepAlive is not null)
+            {
+                // Silence before the first unanswered check was no sign of trouble.
+                return Math.Clamp(
+                    LastReceived + Deadline.Micros(options.DeadAfterSilence),
+                    _unansweredSince + IceKeepAlive.RecoveryTimeout,
+                    _unansweredSince + Math.Max(IceKeepAlive.RecoveryTimeout, Deadline.Micros(options.ConsentTimeout)));
+            }
+
             long lost = Math.Min(LastReceived + Deadline.Micros(options.DeadAfterSilence), _renewedAt + Deadline.Micros(options.ConsentTimeout));
             return IsRoaming || _awaitingResponseSince == Deadline.None
                 ? lost
                 : Math.Min(lost, _awaitingResponseSince + Deadline.Micros(options.DeadAfterTraffic));
         }
     }
+
+    private long OrdinaryCheckDue =>
+        _awaitingResponseSince == Deadline.None || Unanswered > 0 ? _checkAt : Math.Min(_checkAt, _awaitingResponseSince + ResponseTimeout);
 
     private long DisconnectedAfter => IsRoaming
         ? Math.Max(Deadline.Micros(options.RoamingDisconnectedAfter), 3 * RoundTrip)
@@ -80,11 +94,14 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     }
 
     /// <summary>A consent check went out.</summary>
-    public void OnChecked(long now)
+    /// <returns>Whether only the <see cref="KeepAlive"/> was due.</returns>
+    public bool OnChecked(long now)
     {
+        bool isKeepAlive = now < OrdinaryCheckDue;
         if (Unanswered++ == 0)
             _unansweredSince = now;
-        _checkAt = now + Deadline.Micros(options.ConsentRetry);
+        _checkAt = now + (isKeepAlive ? Math.Max(IceKeepAlive.ResponseTimeout, 2 * RoundTrip) : Deadline.Micros(options.ConsentRetry));
+        return isKeepAlive;
     }
 
     /// <summary>Renews consent after a response to a check.</summary>
@@ -95,8 +112,13 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
         Span<byte> bytes = stackalloc byte[2];
         random(bytes);
         long interval = Deadline.Micros(options.ConsentInterval);
-        _checkAt = now + (interval * 8 / 10) + (interval * 4 / 10 * BinaryPrimitives.ReadUInt16BigEndian(bytes) / ushort.MaxValue);
+        ushort jitter = BinaryPrimitives.ReadUInt16BigEndian(bytes);
+        KeepAlive?.OnAnswered(now, jitter);
+        _checkAt = KeepAlive is null ? now + (interval * 8 / 10) + (interval * 4 / 10 * jitter / ushort.MaxValue) : Deadline.None;
     }
+
+    /// <summary>Returns to periodic checks, for an ICE restart.</summary>
+    public void EndKeepAlive() => (_checkAt, KeepAlive) = (KeepAlive is null ? _checkAt : 0, null);
 
     /// <summary>Resets the count of unanswered checks.</summary>
     public void ResetUnanswered() => (Unanswered, _unansweredSince) = (0, Deadline.None);

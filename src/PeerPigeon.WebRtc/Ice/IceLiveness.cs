@@ -74,6 +74,14 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
             consent.OnReceived(now);
     }
 
+    /// <summary>An authentic check or keepalive request came over a pair.</summary>
+    public void OnAsked(long now, IcePair pair)
+    {
+        OnReceived(now, pair);
+        if (pair == selection.InUse)
+            consent.KeepAlive?.OnAsked(now);
+    }
+
     /// <summary>A check of ours was answered.</summary>
     public void OnAnswer(long now, IcePair pair)
     {

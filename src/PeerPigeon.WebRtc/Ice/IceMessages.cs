@@ -8,7 +8,11 @@ namespace PeerPigeon.WebRtc;
 /// <param name="Local">Our credentials that the check named.</param>
 /// <param name="Error">0 for success.</param>
 /// <param name="Unknown">The attribute that was not understood.</param>
-internal readonly record struct IceResponse(IcePath Path, StunTransaction Transaction, IceCredentials Local, int Error, ushort Unknown);
+internal readonly record struct IceResponse(IcePath Path, StunTransaction Transaction, IceCredentials Local, int Error, ushort Unknown)
+{
+    /// <summary>Whether it answers an <see cref="IceKeepAlive"/> request.</summary>
+    public bool IsKeepAlive { get; init; }
+}
 
 /// <summary>Writes ICE connectivity checks and their responses (RFC 8445 §7).</summary>
 internal static class IceMessages
@@ -37,12 +41,23 @@ internal static class IceMessages
         return writer.Length;
     }
 
+    /// <summary>Writes a request or response of <see cref="IceKeepAlive"/>, signed with the responder's credentials.</summary>
+    /// <returns>Its length.</returns>
+    public static int WriteKeepAlive(Span<byte> datagram, StunClass kind, ReadOnlySpan<byte> transaction, IceCredentials responder)
+    {
+        var writer = new StunWriter(datagram, StunMethod.Binding, kind, transaction);
+        writer.Integrity(responder.Key);
+        return writer.Length;
+    }
+
     /// <summary>Writes an answer.</summary>
     /// <returns>Its length.</returns>
     public static int WriteResponse(Span<byte> datagram, in IceResponse answer)
     {
         Span<byte> id = stackalloc byte[Stun.TransactionBytes];
         answer.Transaction.CopyTo(id);
+        if (answer.IsKeepAlive)
+            return WriteKeepAlive(datagram, StunClass.Success, id, answer.Local);
         var writer = new StunWriter(datagram, StunMethod.Binding, answer.Error == 0 ? StunClass.Success : StunClass.Error, id);
         switch (answer.Error)
         {

@@ -65,6 +65,9 @@ internal sealed record IceOptions
     /// <summary>The longest time between two searches for a direct path.</summary>
     public TimeSpan MaxUpgradePause { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>Replaces <see cref="MaxUpgradePause"/> while a connection with <see cref="IceKeepAlive"/> is idle.</summary>
+    public TimeSpan MaxIdleUpgradePause { get; init; } = TimeSpan.FromHours(4);
+
     /// <summary>The maximum number of signalled remote candidates; more are counted and ignored.</summary>
     public int MaxRemoteCandidates { get; init; } = 64;
 

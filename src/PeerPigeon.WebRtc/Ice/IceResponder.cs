@@ -68,6 +68,16 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
         return Answer(from, message, addressee, hasRoleConflict ? IceRequestResult.CheckWithRoleConflict : IceRequestResult.Check);
     }
 
+    /// <summary>Takes an <see cref="IceKeepAlive"/> request, and queues the answer.</summary>
+    /// <returns>Whether it is authentic.</returns>
+    public bool HandleKeepAlive(IcePath from, in StunReader message)
+    {
+        if (!message.IsSignedWith(Local.Key))
+            return false;
+        Enqueue(new(from, new(message.Transaction), Local, Error: 0, Unknown: 0) { IsKeepAlive = true });
+        return true;
+    }
+
     /// <summary>Keeps a check until the other side's credentials are known.</summary>
     public void BufferEarlyCheck(IceCheck check)
     {
@@ -113,10 +123,15 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     private IceRequestResult Answer(
         IcePath to, in StunReader request, IceCredentials addressee, IceRequestResult outcome, int error = 0, ushort unknown = 0)
     {
+        Enqueue(new(to, new(request.Transaction), addressee, error, unknown));
+        return outcome;
+    }
+
+    private void Enqueue(IceResponse answer)
+    {
         if (_answers.Count < options.MaxPendingAnswers)
-            _answers.Enqueue(new(to, new(request.Transaction), addressee, error, unknown));
+            _answers.Enqueue(answer);
         else
             counters.DroppedAnswers++;
-        return outcome;
     }
 }

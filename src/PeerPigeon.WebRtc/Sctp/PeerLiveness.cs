@@ -95,10 +95,10 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
 
     private bool OnIdle(long now)
     {
-        if (!context.IsOpen)
+        if (!context.IsOpen || !options.SendsHeartbeats)
         {
             _heartbeatAt = WebRtc.Deadline.None;
-            return false;
+            return context.IsOpen;
         }
 
         bool becameIdle = !_hasSentHeartbeat;

@@ -113,6 +113,9 @@ internal sealed record SctpOptions
     /// <summary>Microseconds of quiet before a heartbeat asks whether the other side lives. Default 5 s; RFC 9260 section 16 says 30 s.</summary>
     public long HeartbeatInterval { get; init; } = 5_000_000;
 
+    /// <summary>Whether an idle association sends heartbeats. Without them, a lower layer must detect a dead peer. Default true.</summary>
+    public bool SendsHeartbeats { get; init; } = true;
+
     /// <summary>Microseconds that data or a heartbeat may stay without any packet in return before the peer counts as dead. Default 4.5 s.</summary>
     public long SilenceLimit { get; init; } = 4_500_000;
 

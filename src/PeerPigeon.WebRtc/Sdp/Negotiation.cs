@@ -19,6 +19,9 @@ internal sealed record RemoteParameters(
     /// <summary>Whether both sides agreed on roaming.</summary>
     public bool IsRoaming { get; init; }
 
+    /// <summary>Whether both sides agreed on <see cref="IceKeepAlive"/>, which requires roaming.</summary>
+    public bool HasKeepAlive { get; init; }
+
     /// <summary>The SCTP INITs of both sides, if the descriptions carried them.</summary>
     public (SctpPeer Local, SctpPeer Remote)? SctpInits { get; init; }
 }
@@ -95,6 +98,8 @@ internal sealed class Negotiation
             Local = IceCredentials.Create(_random);
         if (!remote.IsRoaming)
             _extensions = null;
+        else if (!remote.HasKeepAlive)
+            _extensions = _extensions! with { HasKeepAlive = false };
         _remote = remote;
         Section = SdpWriter.TransportSection(session);
         sdp = SdpWriter.Answer(GetLocalParameters(client ? SdpSetup.Active : SdpSetup.Passive), session);
@@ -152,7 +157,11 @@ internal sealed class Negotiation
             IsRestart: _remote is not null && !_remote.Ice.SameAs(transport.Ice!));
         if (_extensions is { } localExtensions && session.DataChannel is { IsRoaming: true, SctpInit: { } remoteInit }
             && InitChunk.TryRead(localExtensions.SctpInit.Span, out InitChunk local))
-            remote = remote with { IsRoaming = true, SctpInits = (local.Peer, remoteInit) };
+        {
+            bool hasKeepAlive = localExtensions.HasKeepAlive && session.DataChannel.HasKeepAlive;
+            remote = remote with { IsRoaming = true, HasKeepAlive = hasKeepAlive, SctpInits = (local.Peer, remoteInit) };
+        }
+
         return true;
     }
 

@@ -47,6 +47,9 @@ internal sealed record SdpMedia
     /// <summary>Whether the section has <c>a=x-pigeon-roaming</c>.</summary>
     public bool IsRoaming { get; init; }
 
+    /// <summary>Whether the section has <c>a=x-pigeon-keepalive</c>.</summary>
+    public bool HasKeepAlive { get; init; }
+
     /// <summary>The SCTP INIT of <c>a=x-pigeon-sctp-init</c>; null without it.</summary>
     public SctpPeer? SctpInit { get; init; }
 

@@ -116,6 +116,9 @@ internal sealed class SdpReader
             case SdpExtensions.RoamingAttribute:
                 _current = media with { IsRoaming = true };
                 return null;
+            case SdpExtensions.KeepAliveAttribute:
+                _current = media with { HasKeepAlive = true };
+                return null;
             case SdpExtensions.SctpInitAttribute:
                 if (!SdpExtensions.TryReadSctpInit(value, out SctpPeer init))
                     return $"a={SdpExtensions.SctpInitAttribute} is not an SCTP INIT in base64";

@@ -39,6 +39,10 @@ internal static class SdpWriter
         return sdp.ToString();
     }
 
+    /// <summary>Adds candidates to the last section of a description.</summary>
+    public static string WithCandidates(string sdp, IEnumerable<IceCandidate> candidates) =>
+        sdp + string.Concat(candidates.Select(candidate => $"a={candidate}\r\n"));
+
     /// <summary>The section that a candidate of ours belongs to, in the answer to <paramref name="offer"/> or in an offer of ours (null).</summary>
     public static (string Mid, int MLineIndex) TransportSection(SdpSession? offer)
     {
@@ -75,6 +79,8 @@ internal static class SdpWriter
         if (terms.Extensions is not { } extensions)
             return;
         Line(sdp, $"a={SdpExtensions.RoamingAttribute}");
+        if (extensions.HasKeepAlive)
+            Line(sdp, $"a={SdpExtensions.KeepAliveAttribute}");
         Line(sdp, $"a={SdpExtensions.SctpInitAttribute}:{Convert.ToBase64String(extensions.SctpInit.Span)}");
     }
 

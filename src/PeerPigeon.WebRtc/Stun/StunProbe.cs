@@ -3,18 +3,21 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Sends Binding requests to one STUN server to learn the socket's server-reflexive address, and repeats them to keep the NAT mapping alive.
+/// Sends Binding requests to one STUN server to learn the socket's server-reflexive address. It asks again only when the address is needed.
 /// </summary>
 internal sealed class StunProbe(UdpAddress server, RandomFill random)
 {
     private const long FirstRetransmit = 500_000;
     private const long MaxRetransmit = 8_000_000;
     private const int MaxAttempts = 7;
-    private const long RefreshInterval = 20_000_000;
-    private const long RetryDelay = 60_000_000;
+    private const long FreshFor = 20_000_000;
+    private const long FirstRetryDelay = 60_000_000;
+    private const long MaxRetryDelay = 3_600_000_000;
 
     private readonly byte[] _id = new byte[Stun.TransactionBytes];
     private long _retransmit;
+    private long _retryDelay = FirstRetryDelay;
+    private long _freshUntil;
     private int _attempts;
     private string? _reportedFailure;
     private bool _shouldResolve;
@@ -24,7 +27,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     /// <summary>Our address as the server sees it; null before it answered. May change while running.</summary>
     public UdpAddress? Mapped { get; private set; }
 
-    /// <summary>The reason for the last failure. After a timeout, requests are retried once a minute.</summary>
+    /// <summary>The reason for the last failure. After a timeout, requests are retried after a minute, then less and less often.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>When <see cref="Poll"/> has something, microseconds.</summary>
@@ -62,6 +65,13 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         (_attempts, _retransmit, Deadline) = (0, FirstRetransmit, now);
     }
 
+    /// <summary>The address is about to be used: asks again, unless a request is under way or its outcome is recent.</summary>
+    public void Refresh(long now)
+    {
+        if (_attempts == 0 && now >= _freshUntil)
+            Start(now);
+    }
+
     /// <summary>Takes a datagram of the server.</summary>
     /// <returns>Whether it was the answer.</returns>
     public bool Receive(long now, UdpAddress from, ReadOnlySpan<byte> datagram)
@@ -76,7 +86,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         else
             return false;
         Start(now);
-        Deadline = now + RefreshInterval;
+        (Deadline, _freshUntil, _retryDelay) = (WebRtc.Deadline.None, now + FreshFor, FirstRetryDelay);
         return true;
     }
 
@@ -90,7 +100,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         {
             Fail($"did not answer {MaxAttempts} requests; check its address and that the firewall allows UDP");
             Start(now);
-            Deadline = now + RetryDelay;
+            (Deadline, _freshUntil, _retryDelay) = (now + _retryDelay, now + FirstRetryDelay, Math.Min(2 * _retryDelay, MaxRetryDelay));
             return 0;
         }
 
@@ -101,5 +111,6 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         writer.Fingerprint();
         return writer.Length;
     }
+
     private void Fail(string what) => (Failure, _shouldResolve) = ($"STUN server {Server} {what}", true);
 }

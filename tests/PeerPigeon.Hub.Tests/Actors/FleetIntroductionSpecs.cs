@@ -123,6 +123,33 @@ public sealed class FleetIntroductionSpecs : IDisposable
         Assert.Equal(30, Active(leaves[0]));
     }
 
+    [Fact]
+    public void Restarted_server_answers_500_leaves_without_being_throttled()
+    {
+        Join(Server, 1);
+        VirtualClient[] leaves = Join(Leaf, 500);
+        VirtualClient server = Join(Server, 1)[0];
+
+        // An answer with the known candidates, and four that STUN and TURN find later.
+        Assert.All(leaves.SelectMany(leaf => Enumerable.Repeat(leaf, 5)), leaf => server.Offer(leaf, "fleet"));
+
+        Assert.All(leaves, leaf => Assert.Equal(5, leaf.Of("offer").Count()));
+    }
+
+    [Fact]
+    public void Native_peer_that_pings_every_50_seconds_is_not_pinged()
+    {
+        VirtualClient peer = Join(Ordinary, 1)[0];
+
+        for (var ping = 0; ping < 20; ping++)
+        {
+            Wait(TimeSpan.FromSeconds(50));
+            peer.Session.OnActivity();
+        }
+
+        Assert.Equal((0, null), (peer.Pings, peer.Closed));
+    }
+
     private static string Declare(string capabilities) => $",\"capabilities\":[\"counts/1\",{capabilities}]";
 
     private static string[] Subjects(VirtualClient client, string type) => [.. client.Of(type).Select(frame => (string)frame["data"]!["peerId"]!)];

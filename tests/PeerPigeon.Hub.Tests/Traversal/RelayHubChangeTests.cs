@@ -39,6 +39,26 @@ public sealed class RelayHubChangeTests
         await ExchangeAsync(alice, bob, mark: 6);
     }
 
+    [Fact]
+    public async Task Unused_connection_is_reopened_only_when_a_channel_needs_it()
+    {
+        await using HubServer former = await TestHub.StartAsync("nat-traversal = on"), next = await TestHub.StartAsync("nat-traversal = on");
+        using WebSocketSignalingConnector connector = new();
+        ManualTimers time = new();
+        using End alice = new(connector, time, 10), bob = new(connector, time, 11);
+        alice.Client.UseHub(new(former.Urls[0]));
+        await UntilAsync(() => alice.Client.IsConnected);
+
+        time.Skipped = TimeSpan.FromMinutes(1);
+        alice.Client.UseHub(new(next.Urls[0]));
+        bob.Client.UseHub(new(next.Urls[0]));
+        bob.Send(1);
+        await UntilAsync(() => bob.Client.IsConnected);
+
+        Assert.Equal((false, 1), (alice.Client.IsConnected, next.Gate.Counters.Traversal.RelayConnections));
+        await ExchangeAsync(alice, bob, mark: 2);
+    }
+
     // The relay drops datagrams until both ends are bound, so they are repeated.
     private static Task ExchangeAsync(End one, End other, byte mark) => UntilAsync(() =>
     {
@@ -90,6 +110,12 @@ public sealed class RelayHubChangeTests
     private sealed class ManualTimers : TimeProvider
     {
         private readonly List<Action> _callbacks = [];
+
+        public TimeSpan Skipped { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Skipped.Ticks;
 
         public void Fire() => _callbacks.ForEach(callback => callback());
 

@@ -21,7 +21,7 @@ public sealed class RoamingTests
     [Fact]
     public void A_connection_opens_on_the_relay_and_moves_to_a_direct_path_that_appears_later()
     {
-        RoamingWire wire = Open(hasDirect: false);
+        RoamingWire wire = Open(hasDirect: false, hasKeepAlive: false);
         wire.Pass(600 * Second);
         Assert.True(wire.AreBoth(relayed: true));
         Assert.InRange(wire.A.Announcements, 10, 14);
@@ -105,9 +105,9 @@ public sealed class RoamingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Without_any_path_the_connection_ends_within_15_seconds(bool isSending)
+    public void Without_any_path_a_connection_to_a_released_peer_ends_within_15_seconds(bool isSending)
     {
-        RoamingWire wire = Open();
+        RoamingWire wire = Open(hasKeepAlive: false);
         wire.Pass(2 * Second);
         (wire.HasDirect, wire.HasRelay) = (false, false);
         if (isSending)
@@ -181,9 +181,9 @@ public sealed class RoamingTests
         Assert.NotEqual(RelayPath.KeyOf(new(a, b)) >> 1, RelayPath.KeyOf(new(a, c)) >> 1);
     }
 
-    private static RoamingWire Open(bool hasDirect = true, ulong seed = 1)
+    private static RoamingWire Open(bool hasDirect = true, ulong seed = 1, bool hasKeepAlive = true)
     {
-        RoamingWire wire = new(seed) { HasDirect = hasDirect };
+        RoamingWire wire = new(seed, hasKeepAlive: hasKeepAlive) { HasDirect = hasDirect };
         wire.Open();
         return wire;
     }

@@ -21,10 +21,11 @@ internal sealed class RoamingWire
 
     /// <param name="seed">Decides every random choice.</param>
     /// <param name="answererRoams">Whether the second end knows the extensions.</param>
-    public RoamingWire(ulong seed, bool answererRoams = true)
+    /// <param name="hasKeepAlive">Whether it also knows the keepalive, which version 0.3.0 does not.</param>
+    public RoamingWire(ulong seed, bool answererRoams = true, bool hasKeepAlive = true)
     {
         _random = new(seed);
-        (A, B) = (new(this, 1, roams: true), new(this, 2, answererRoams));
+        (A, B) = (new(this, 1, roams: true, hasKeepAlive: true), new(this, 2, answererRoams, hasKeepAlive));
         Assert.True(A.Negotiation.TryOffer(out string? offer, out _));
         Assert.True(B.Negotiation.TryAnswer(offer, out string? answer, out RemoteParameters? seenByB, out string? fault), fault);
         Assert.True(A.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
@@ -47,6 +48,9 @@ internal sealed class RoamingWire
     public bool HasSignaling { get; set; } = true;
 
     public double Loss { get; set; }
+
+    /// <summary>What both ends have sent on all paths, with IPv4 and UDP headers.</summary>
+    public long IpBytes { get; private set; }
 
     public bool AreBoth(bool relayed) => new[] { A, B }.All(end => end.Session.Ice is { State: IceState.Connected } ice && ice.IsRelayed == relayed);
 
@@ -94,7 +98,7 @@ internal sealed class RoamingWire
 
     private void After(long delay, Action happens) => _events.Enqueue(happens, (Now + delay, _number++));
 
-    internal sealed class End(RoamingWire wire, uint number, bool roams) : IPeerSessionObserver
+    internal sealed class End(RoamingWire wire, uint number, bool roams, bool hasKeepAlive) : IPeerSessionObserver
     {
         private readonly Dictionary<UdpAddress, long> _pinholes = [];
 
@@ -102,7 +106,7 @@ internal sealed class RoamingWire
 
         public Negotiation Negotiation { get; } = new(
             wire._random.Fill, DtlsFingerprint.Sha256Of([(byte)number]), 262_144,
-            roams ? new(InitChunk.Create(SessionChannels.SctpOptionsOf(Options), wire._random.Fill)) : null);
+            roams ? new(InitChunk.Create(SessionChannels.SctpOptionsOf(Options), wire._random.Fill)) { HasKeepAlive = hasKeepAlive } : null);
 
         public PeerSession Session { get; private set; } = null!;
 
@@ -186,6 +190,7 @@ internal sealed class RoamingWire
         {
             UdpAddress from = Address;
             _pinholes[to.Remote] = wire.Now;
+            wire.IpBytes += 28 + datagram.Length;
             if (wire._random.NextDouble() < wire.Loss)
                 return;
             if (to.IsPacketRelay && wire.HasRelay)

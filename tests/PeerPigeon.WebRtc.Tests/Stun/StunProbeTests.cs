@@ -22,12 +22,13 @@ public sealed class StunProbeTests
     }
 
     [Fact]
-    public void The_mapping_is_kept_alive_and_a_change_is_noticed()
+    public void Mapping_is_requested_again_only_when_it_is_needed_and_old()
     {
         _probe.Start(_now);
         _probe.Receive(_now, Server, Answer(Ask(), Seen));
-        Assert.Equal(_now + (20 * Second), _probe.Deadline);
-        _now = _probe.Deadline;
+        _probe.Refresh(_now + (19 * Second));
+        Assert.Equal(Deadline.None, _probe.Deadline);
+        _probe.Refresh(_now += 20 * Second);
         UdpAddress moved = Seen with { Port = 5_002 };
 
         _probe.Receive(_now, Server, Answer(Ask(), moved));
@@ -36,7 +37,7 @@ public sealed class StunProbeTests
     }
 
     [Fact]
-    public void Silent_server_is_retried_with_backoff_then_once_a_minute()
+    public void Silent_server_is_retried_with_backoff_then_after_a_minute()
     {
         _probe.Start(_now);
 

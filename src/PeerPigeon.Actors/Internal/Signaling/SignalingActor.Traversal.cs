@@ -42,7 +42,7 @@ public sealed partial class SignalingActor
             Timers.StartSingleTimer("ice-servers", RefreshIceServers.Instance, TimeSpan.FromSeconds(Math.Min(seconds, LongestRefresh.TotalSeconds)));
     }
 
-    // TCP does not notice that an address has changed, and the WebSocket's keep-alive takes twelve seconds to.
+    // TCP does not notice that an address has changed, and the WebSocket's keep-alive takes up to a minute to.
     private void Verify(HubSession session, bool hasNetworkChanged)
     {
         if (!session.IsAnnounced || (Timers.IsTimerActive(PongTimer) && !hasNetworkChanged))
