@@ -160,7 +160,10 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _calls.AskAsync<MeshProtocol.Done>(new MeshProtocol.MeetNewcomers(hub), stop);
 
     /// <inheritdoc />
-    public MeshStatus GetStatus() => _view.Status;
+    public MeshStatus GetStatus() => _view.WithCounters(_view.Status);
+
+    /// <inheritdoc />
+    public IReadOnlyList<MeshPeer> GetOnDemandLinks() => _view.OnDemandLinks;
 
     /// <inheritdoc />
     public IReadOnlyList<MeshPeer> GetPeers() => _view.Peers;

@@ -44,7 +44,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             UnreachablePeers = _unreachable,
         };
         view.Publish(Status);
-        var changed = new MeshStatusChanged(change, message, Status, errorCode);
+        var changed = new MeshStatusChanged(change, message, view.WithCounters(Status), errorCode);
         view.RaiseInline(changed);
         handlers.Enqueue(() => view.Raise(changed));
     }

@@ -63,6 +63,13 @@ public sealed class MeshView
     public ImmutableArray<MeshPeer> Peers =>
         [.. _links.SelectMany(links => links.Entries.Values, (links, entry) => Describe(entry, entry.Link!, links.Network))];
 
+    /// <summary>The open links for busy sessions and streams.</summary>
+    internal ImmutableArray<MeshPeer> OnDemandLinks =>
+    [
+        .. (_counters?.OnDemandLinks.Open ?? [])
+            .Select(entry => Describe(entry, entry.Link!, NameOf(entry.Link!.Network)) with { IsOnDemand = true }),
+    ];
+
     /// <summary>The private networks of the mesh's key; null: it has none.</summary>
     public NetworkCiphers? Networks { get; init; }
 
@@ -114,6 +121,10 @@ public sealed class MeshView
     internal void Remove(MessageFeed feed) => ImmutableInterlocked.Update(ref _feeds, static (feeds, feed) => feeds.Remove(feed), feed);
 
     internal void SetCounters(MeshCounters counters) => _counters = counters;
+
+    /// <summary>Adds the figures that change without an event to a status for the application.</summary>
+    internal MeshStatus WithCounters(MeshStatus status) =>
+        _counters is { } counters ? status with { Traffic = counters.Traffic.Totals, OnDemandLinkCount = counters.OnDemandLinks.Open.Count } : status;
 
     /// <summary>Changes of documents that no other member is known to have.</summary>
     internal volatile int PendingDocuments;

@@ -103,7 +103,10 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
 
     private void Send(SignalMessage message)
     {
-        if (connection.TrySend(SignalCodec.Encode(message)) != SendOutcome.Sent)
+        byte[] utf8 = SignalCodec.Encode(message);
+        if (connection.TrySend(utf8) == SendOutcome.Sent)
+            mesh.Counters.Traffic.CountSent(TrafficPurpose.Upkeep, utf8.Length);
+        else
             mesh.Counters.Drop(DropReason.SignalingUnavailable);
     }
 }

@@ -217,6 +217,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void OnArrived(HubCallbacks.Arrived arrived, HubSession session)
     {
         Timers.Cancel(PongTimer);
+        _mesh.Counters.Traffic.CountReceived(TrafficPurpose.Upkeep, arrived.Utf8.Length);
         if (!SignalCodec.TryDecode(arrived.Utf8, ProtocolLimits.Default, out SignalMessage? message, out Rejection rejection))
         {
             _mesh.Counters.Drop(DropReason.MalformedSignal);
