@@ -52,7 +52,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _output = new(mesh, _remote, router, clock, EndLink);
         _probes = new(mesh.Settings.Link.ProbeTimeout, _remote, _output, clock, EndLink);
         _lag = new(_output.SendControl, clock, _output.OnBehind);
-        _roundTrip = new(_remote, _output, clock);
+        _roundTrip = new(_output, clock);
         _output.Sent += OnSent;
         _receipts = new(mesh, _remote, _output, router, clock);
         _gossip = new(mesh, peer, router, clock);
@@ -145,7 +145,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _remote.Attach(opened.Attempt, opened.Link);
         opened.Link.Start(new LinkCallbacks(Self, opened.Attempt));
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
-        _roundTrip.Start();
+        _roundTrip.Start(opened.Link is DirectLink direct ? direct.OnRoundTrip : null);
         if (_isOnDemand)
             _mesh.Counters.OnDemandLinks.Add(_listed = new(_remote.Id, Self, opened.Link, isOutgoing, Context.System.Scheduler.Now));
     }

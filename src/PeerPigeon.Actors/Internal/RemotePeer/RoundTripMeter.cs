@@ -1,14 +1,12 @@
 using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Measures the round trip of a direct link with pings. A WebRTC link measures its own.</summary>
 /// <remarks>It pings when the link opens and then only along with other traffic, so an idle link sends nothing and needs no timer.</remarks>
-/// <param name="remote">The neighbour.</param>
 /// <param name="output">Sends the pings.</param>
 /// <param name="clock">The time.</param>
-internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActorClock clock)
+internal sealed class RoundTripMeter(LinkOutput output, IActorClock clock)
 {
     // Above the nonces of probes, and below those of LinkLagDetector, which takes a pong as the answer to all of its lower nonces.
     private const long FirstNonce = 1L << 39;
@@ -17,25 +15,28 @@ internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActor
 
     private long _nonce = FirstNonce;
     private DateTimeOffset _sentAt;
+    private Action<TimeSpan>? _measured;
 
     /// <summary>Takes the first measurement when a link opens.</summary>
-    public void Start()
+    /// <param name="measured">Receives the measurements; null for a link that needs none.</param>
+    public void Start(Action<TimeSpan>? measured)
     {
-        if (remote.Link is DirectLink)
+        _measured = measured;
+        if (measured is not null)
             Ping();
     }
 
     /// <summary>Measures again if that is due. Pings and pongs must not count as traffic, or two peers would keep each other measuring.</summary>
     public void OnTraffic()
     {
-        if (remote.Link is DirectLink && (clock.Now - _sentAt).Duration() >= Interval)
+        if (_measured is not null && (clock.Now - _sentAt).Duration() >= Interval)
             Ping();
     }
 
     public void OnPong(LinkControl.Pong pong)
     {
-        if (pong.Nonce == _nonce && remote.Link is DirectLink link)
-            link.OnRoundTrip(clock.Now - _sentAt);
+        if (pong.Nonce == _nonce)
+            _measured?.Invoke(clock.Now - _sentAt);
     }
 
     private void Ping()
