@@ -38,6 +38,7 @@ internal sealed class PassiveMesh : IPeerPigeonMesh
         _status = _status with
         {
             Name = "office", NodeType = NodeType.Server, ConnectedCount = all.Length - 1, IsActive = true, OnDemandLinkCount = 1,
+            Hub = new(Connected: true, Url: null, HomeCount: all.Length),
             Traffic = new(new(12_300_000, 45_600_000), new(78_900, 0), new(2_100_000, 1_900_000)),
         };
         _members = _members with
@@ -98,7 +99,8 @@ internal sealed class PassiveMesh : IPeerPigeonMesh
 
     public MeshMembers GetMembers() => _members;
 
-    public Task<ImmutableArray<NetworkListing>> ListNetworksAsync(CancellationToken cancellationToken = default) => throw Idle();
+    public Task<ImmutableArray<NetworkListing>> ListNetworksAsync(CancellationToken cancellationToken = default) =>
+        Task.FromResult<ImmutableArray<NetworkListing>>([]);
 
     public Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default) => throw Idle();
 

@@ -50,6 +50,16 @@ internal sealed class Pictures(Chromium chromium, string directory)
                     await TakeAsync(stage, cast["bob"], tab, width, dark);
             }
         }
+
+        await TakeFleetAsync();
+    }
+
+    /// <summary>Takes the picture of a server with 500 leaves.</summary>
+    public async Task TakeFleetAsync()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Mesh = PassiveMesh.Server(leaves: 500));
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/mesh", 1280)).AliveAsync();
+        await SaveAsync(look, "fleet");
     }
 
     private static async Task TalkAsync(DashboardRig stage, JoinedPeer bob, JoinedPeer cleo)
@@ -91,11 +101,16 @@ internal sealed class Pictures(Chromium chromium, string directory)
                 break;
         }
 
+        await SaveAsync(look, $"{tab}-{width}-{(dark ? "dark" : "light")}");
+    }
+
+    private async Task SaveAsync(BrowserPage look, string name)
+    {
         await Task.Delay(TimeSpan.FromMilliseconds(1_500));      // the mouse and what moves come to rest; the hub has been asked
         await look.Page.Mouse.MoveAsync(1, 1);
         await look.Page.ScreenshotAsync(new()
         {
-            Path = Path.Combine(directory, $"{tab}-{width}-{(dark ? "dark" : "light")}.png"), FullPage = true, Type = ScreenshotType.Png
+            Path = Path.Combine(directory, $"{name}.png"), FullPage = true, Type = ScreenshotType.Png
         });
     }
 }

@@ -10,6 +10,7 @@ internal static class Program
     private const string Usage =
         """
         dotnet run --project tests/PeerPigeon.Dashboard.Tests -c Release -- pictures DIR    every tab, both widths, both themes, as PNG
+        dotnet run --project tests/PeerPigeon.Dashboard.Tests -c Release -- fleet DIR       only the picture of a server with 500 leaves
         dotnet run --project tests/PeerPigeon.Dashboard.Tests -c Release -- cost [ROUNDS]   what a page costs its peer, and how fast it answers
         """;
 
@@ -29,6 +30,9 @@ internal static class Program
             {
                 case ["pictures", var directory]:
                     await new Pictures(chromium, directory).TakeAsync();
+                    return 0;
+                case ["fleet", var directory]:
+                    await new Pictures(chromium, directory).TakeFleetAsync();
                     return 0;
                 case ["cost"]:
                     await new PageCost(chromium, rounds: 10).MeasureAsync();

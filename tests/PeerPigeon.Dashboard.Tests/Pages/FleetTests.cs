@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Ring;
 using PeerPigeon.Dashboard.Tests.ByHand;
@@ -36,6 +37,30 @@ public sealed class FleetTests(Chromium chromium)
         await HasRowsAsync(look.Test("links"), 1);
         await BrowserPage.ContainsTextAsync(look.Test("links"), "shop-500");
         Assert.Empty(look.Errors);
+    }
+
+    [BrowserFact]
+    public async Task Updates_of_a_page_are_no_larger_with_5000_leaves_than_with_500()
+    {
+        int some = await LargestUpdateAsync(leaves: 500), many = await LargestUpdateAsync(leaves: 5000);
+
+        Assert.InRange(some, 1, 400_000);
+        Assert.InRange(many, 1, some * 11 / 10);
+    }
+
+    private async Task<int> LargestUpdateAsync(int leaves)
+    {
+        await using DashboardRig rig = await DashboardRig.StartAsync(options => options.Mesh = PassiveMesh.Server(leaves));
+        await using BrowserPage look = await chromium.OpenAsync($"{rig.Url}/network");
+        ConcurrentBag<int> sizes = [];
+        look.Page.WebSocket += (_, socket) => socket.FrameReceived += (_, frame) => sizes.Add(frame.Binary?.Length ?? 0);
+        await look.Page.GotoAsync($"{rig.Url}/members");
+        await HasRowsAsync(look.Test("members"), 50);
+        await look.Tab("Mesh").ClickAsync();
+        await look.AliveAsync();
+        await look.Page.GetByLabel("Search links").FillAsync("on-demand");
+        await HasRowsAsync(look.Test("links"), 1);
+        return sizes.Max();
     }
 
     private static Task HasRowsAsync(ILocator body, int rows) =>
