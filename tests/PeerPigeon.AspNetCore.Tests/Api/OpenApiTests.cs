@@ -23,7 +23,7 @@ public sealed class OpenApiTests : IAsyncLifetime
 
     [Theory]
     [InlineData("/api/status", "get", "200")]
-    [InlineData("/api/peers", "get", "200")]
+    [InlineData("/api/peers", "get", "200 400")]
     [InlineData("/api/members", "get", "200")]
     [InlineData("/api/networks", "get", "200 409 502")]
     [InlineData("/api/messages", "post", "200 202 400 404 409 413 503 504")]
@@ -149,7 +149,7 @@ public sealed class OpenApiTests : IAsyncLifetime
         Same<StatusBody>(MeshJson.Of(_api.Mesh.GetStatus()));
         Same<FallbackBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["fallback"]!);
         Same<HubBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["hub"]!);
-        Same<PeerBody>(MeshJson.Of(new MeshPeer(other, global, "connected", "outgoing", "direct", 5, "js", 1, 2), name: null));
+        Same<PeerBody>(MeshJson.Of(new MeshPeer(other, global, "connected", "outgoing", "direct", 5, "js", 1, 2), member: null));
         Same<MembersBody>(MeshJson.Of(new MeshMembers(global, [], 1), []));
         Same<MemberBody>(MeshJson.Of(new MeshMember(other, global, [], "ours/1", IsSuspected: false, Verified: true), "direct"));
         Same<NetworkBody>(MeshJson.Of(new NetworkListing(global, 1, 2, 3)));
