@@ -51,6 +51,24 @@ public sealed class ReliableChannelTests
             Enumerable.Range(1, 100).TakeWhile(n => channel.Receive(new() { Number = n, Data = fragment.WrittenMemory }, default)).Count());
     }
 
+    [Theory, InlineData(true, 0), InlineData(false, 2)]
+    public void Timeout_repeats_the_window_only_if_the_segments_were_lost(bool wasOnlyLate, int repeated)
+    {
+        SegmentSender sender = new();
+        for (var i = 0; i < 3; i++)
+        {
+            sender.Add(new byte[100], TimeSpan.Zero);
+            sender.Transmit(TimeSpan.Zero);
+        }
+
+        TimeSpan timeout = sender.Deadline!.Value, now = timeout + TimeSpan.FromMilliseconds(200);
+        sender.OnTimeout(timeout);
+        sender.Transmit(timeout);
+        sender.OnAck(1, roundTrip: wasOnlyLate ? now : now - timeout, now);
+
+        Assert.Equal(repeated, Enumerable.Range(0, 3).Count(_ => sender.Transmit(now) is not null));
+    }
+
     private static byte[] Bytes(Random random, int max)
     {
         var bytes = new byte[random.Next(max)];

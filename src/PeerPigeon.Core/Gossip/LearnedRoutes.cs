@@ -168,6 +168,9 @@ public sealed class LearnedRoutes
         return hint is not null && now - hint.At <= _hintAge ? [.. first, .. hint.Hops.Where(hop => !first.Contains(hop))] : first;
     }
 
+    /// <summary>The next hops of the verified route to <paramref name="target"/>, however old it is.</summary>
+    internal IReadOnlyList<PeerId> LastVerifiedHops(PeerId target) => _verified.Find(target)?.Hops ?? [];
+
     /// <summary>Whether anything of this peer was ever accepted and is still remembered.</summary>
     public bool Knows(PeerId peer) => IsProven(peer) || _hints.Find(peer) is not null;
 

@@ -70,11 +70,13 @@ public sealed class Transits
 
     private readonly SortedDictionary<FrameId, Transit> _all = [];
     private readonly SortedDictionary<FrameId, Transit> _byMessage = [];
+    private readonly Dictionary<PeerIdentity, (DateTimeOffset SentAt, DateTimeOffset At)> _lastAcks = [];
     private readonly int _capacity;
     private readonly long _maxBytes;
     private readonly TimeSpan _hopTimeout;
     private readonly TimeSpan _hold;
     private long _bytes;
+    private (DateTimeOffset SentAt, DateTimeOffset At) _lastAck;
     private TimeSpan _latency;
     private TimeSpan _ackTimeout;
     private DateTimeOffset _soonest = DateTimeOffset.MaxValue;      // nothing is due before
@@ -155,6 +157,7 @@ public sealed class Transits
             return;
         if (!transit.IsAcknowledged)
         {
+            _lastAcks[by] = _lastAck = (transit.SentAt, now);
             _latency += (now - transit.SentAt - _latency) / 8;
             _ackTimeout = Bounded(4 * _latency);
         }
@@ -179,11 +182,30 @@ public sealed class Transits
         _all.TryGetValue(frame, out Transit? transit) && transit.Hop == from ? Next(transit, now) : null;
 
     /// <summary>Reroutes the unacknowledged frames of a neighbour whose link closed.</summary>
-    public IReadOnlyList<TransitStep> Lost(PeerId neighbour, DateTimeOffset now) =>
-        [.. _all.Values.Where(transit => transit.Hop == neighbour && !transit.IsAcknowledged).ToArray().Select(transit => Next(transit, now))];
+    public IReadOnlyList<TransitStep> Lost(PeerId neighbour, DateTimeOffset now)
+    {
+        _lastAcks.Remove(neighbour);
+        return [.. _all.Values.Where(transit => transit.Hop == neighbour && !transit.IsAcknowledged).ToArray().Select(transit => Next(transit, now))];
+    }
+
+    /// <summary>
+    /// Whether earlier frames are still being acknowledged, so that this one's turn is yet to come: by its next hop, since a link keeps the order, or
+    /// slowly by any neighbour, since the links share a line.
+    /// </summary>
+    internal bool IsBehindOthers(Transit transit, DateTimeOffset now)
+    {
+        return IsAhead(_lastAcks.GetValueOrDefault(transit.Hop)) || (IsAhead(_lastAck) && _lastAck.At - _lastAck.SentAt > _hopTimeout / 2);
+
+        bool IsAhead((DateTimeOffset SentAt, DateTimeOffset At) ack) => ack.SentAt <= transit.SentAt && now - ack.At < _ackTimeout;
+    }
 
     /// <summary>Returns the retransmissions, reroutes and failures that are due.</summary>
-    public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now)
+    public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now) => Overdue(now, isQueued: static _ => false);
+
+    /// <inheritdoc cref="Overdue(DateTimeOffset)" />
+    /// <param name="now">The time.</param>
+    /// <param name="isQueued">Whether an unacknowledged frame is merely queued, so that its timeout starts again.</param>
+    internal IReadOnlyList<TransitStep> Overdue(DateTimeOffset now, Func<Transit, bool> isQueued)
     {
         if (now < _soonest)
             return [];
@@ -191,7 +213,9 @@ public sealed class Transits
         _soonest = DateTimeOffset.MaxValue;
         foreach (Transit transit in _all.Values)
         {
-            if (transit.Due <= now)
+            if (transit.Due <= now && !transit.IsAcknowledged && isQueued(transit))
+                SetDue(transit, now + _ackTimeout);
+            else if (transit.Due <= now)
                 overdue.Add(transit);
             else
                 _soonest = Times.Earlier(_soonest, transit.Due);

@@ -17,6 +17,9 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
     /// <summary>When <see cref="Poll"/> must be called next; null if nothing is pending.</summary>
     public TimeSpan? Deadline => Sender.Deadline is null || _receiver.AckDeadline < Sender.Deadline ? _receiver.AckDeadline : Sender.Deadline;
 
+    /// <summary>When an acknowledgement is due, which needs no room in any window.</summary>
+    public TimeSpan? AckDeadline => _receiver.AckDeadline;
+
     /// <summary>Whether every message taken so far has been acknowledged.</summary>
     public bool IsDrained => Sender.NextNumber == Sender.Acknowledged + 1 && _remainder.IsEmpty;
 
@@ -34,11 +37,14 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
     public void Probe(TimeSpan now) => Sender.Add([], now);
 
     /// <summary>Returns the next segment to transmit, or null. Call it until it returns null.</summary>
-    public Segment? Poll(SegmentBuffers buffers, TimeSpan now)
+    /// <param name="buffers">Scratch space.</param>
+    /// <param name="now">Monotonic time.</param>
+    /// <param name="maySendData">False to send only an acknowledgement.</param>
+    public Segment? Poll(SegmentBuffers buffers, TimeSpan now, bool maySendData = true)
     {
-        if (Sender.Deadline <= now)
+        if (maySendData && Sender.Deadline <= now)
             Sender.OnTimeout(now);
-        OutgoingSegment? data = Sender.HasRoom ? Sender.Transmit(now) ?? Fill(buffers, now) : null;
+        OutgoingSegment? data = maySendData && Sender.HasRoom ? Sender.Transmit(now) ?? Fill(buffers, now) : null;
         if (data is null && !(_receiver.AckDeadline <= now))
             return null;
         _receiver.OnAckSent();

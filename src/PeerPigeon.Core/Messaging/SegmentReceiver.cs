@@ -7,9 +7,10 @@ namespace PeerPigeon.Core;
 /// <param name="deliver">Receives each message once, in order, with the local time at which its last segment was first sent.</param>
 internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, TimeSpan> deliver)
 {
+    public static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(500);
+
     // Half of the smallest window, so that a sender never waits for a delayed acknowledgement.
     private const int AckBytes = 8 * 1024, AckSegments = 32;
-    private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<long, (ReadOnlyMemory<byte> Data, TimeSpan SentAt)> _early = [];
     private ArrayBufferWriter<byte>? _partial;

@@ -11,13 +11,17 @@ internal sealed class SegmentSender
 
     private const int MinWindow = 16 * 1024, MaxWindow = 1024 * 1024;
     private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(100), BaselineLifetime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongRoundTrip = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(8);
 
     private readonly List<OutgoingSegment> _unacknowledged = [];
     private int _transmitted;       // how many of them are in flight
     private int _bytesInFlight;
     private int _window = MinWindow;
-    private TimeSpan _smoothed, _variation, _baseline, _baselineUntil;
+    private RoundTripEstimator _roundTrip = new();
+    private TimeSpan _baseline, _baselineUntil;
+    private TimeSpan? _timerStart;
+    private (int Transmitted, TimeSpan At) _firstTimeout;
 
     /// <summary>The number of the last acknowledged segment.</summary>
     public long Acknowledged { get; private set; }
@@ -29,7 +33,7 @@ internal sealed class SegmentSender
     public int Timeouts { get; private set; }
 
     /// <summary>When <see cref="OnTimeout"/> is due; null if everything is acknowledged.</summary>
-    public TimeSpan? Deadline { get; private set; }
+    public TimeSpan? Deadline => _timerStart + TimeoutAfter(Timeouts);
 
     /// <summary>Whether another segment may be transmitted. After a timeout, a single segment probes the path.</summary>
     public bool HasRoom => _bytesInFlight < _window && _transmitted < (Timeouts > 0 ? 1 : MaxSegments);
@@ -39,8 +43,17 @@ internal sealed class SegmentSender
 
     public int BufferedBytes { get; private set; }
 
-    /// <summary>The wait after this many unanswered attempts.</summary>
-    public static TimeSpan Backoff(int attempts) => TimeSpan.FromTicks(Math.Min(MinTimeout.Ticks << Math.Min(attempts, 8), MaxBackoff.Ticks));
+    public TimeSpan LastRoundTrip { get; private set; }
+
+    /// <summary>Whether the last round trip showed a queue on the path.</summary>
+    public bool IsDelayed { get; private set; }
+
+    /// <summary>The round trip that other senders on the path have measured. The timeout allows at least for that.</summary>
+    public TimeSpan SharedRoundTrip { get; set; }
+
+    /// <summary>The wait after this many timeouts.</summary>
+    public TimeSpan TimeoutAfter(int timeouts) =>
+        Backoff(timeouts) + (_roundTrip.UpperBound > SharedRoundTrip ? _roundTrip.UpperBound : SharedRoundTrip);
 
     public void Add(byte[] data, TimeSpan now)
     {
@@ -55,7 +68,7 @@ internal sealed class SegmentSender
             return null;
         OutgoingSegment segment = _unacknowledged[_transmitted++];
         _bytesInFlight += segment.Data.Length;
-        Deadline ??= now + Timeout();
+        _timerStart ??= now;
         return segment;
     }
 
@@ -63,6 +76,9 @@ internal sealed class SegmentSender
     {
         if (ack <= Acknowledged || ack >= NextNumber)
             return;
+        // The acknowledgement echoes a packet from before the timeout, so the segments were only late and are still in flight (RFC 3522).
+        while (Timeouts > 0 && roundTrip > now - _firstTimeout.At + TargetDelay && _transmitted < _firstTimeout.Transmitted)
+            Transmit(now);
         bool wasWindowUsed = _bytesInFlight >= _window / 2;
         int count = (int)(ack - Acknowledged), bytes = 0;
         for (var i = 0; i < count; i++)
@@ -70,31 +86,49 @@ internal sealed class SegmentSender
         _unacknowledged.RemoveRange(0, count);
         (_transmitted, _bytesInFlight) = (Math.Max(0, _transmitted - count), Math.Max(0, _bytesInFlight - bytes));
         (Acknowledged, Timeouts, BufferedBytes) = (ack, 0, BufferedBytes - bytes);
-        roundTrip = TimeSpan.FromTicks(Math.Clamp(roundTrip.Ticks, 0, BaselineLifetime.Ticks));
         Measure(roundTrip, now);
-        _window = Math.Clamp(_window + (roundTrip > _baseline + TargetDelay ? -bytes / 2 : wasWindowUsed ? bytes : 0), MinWindow, MaxWindow);
-        Deadline = _unacknowledged.Count == 0 ? null : now + Timeout();
+        _window = Math.Clamp(_window + (IsDelayed ? -bytes / 2 : wasWindowUsed ? bytes : 0), MinWindow, MaxWindow);
+        _timerStart = _unacknowledged.Count == 0 ? null : now;
     }
 
     public void OnTimeout(TimeSpan now)
     {
-        (_transmitted, _bytesInFlight, _window) = (0, 0, MinWindow);
-        Timeouts++;
-        Deadline = now + Timeout();
+        if (Timeouts++ == 0)
+            _firstTimeout = (_transmitted, now);
+        GoBack();
+        _timerStart = now;
     }
 
-    private TimeSpan Timeout() => Backoff(Timeouts) + _smoothed + (4 * _variation);
+    /// <summary>Restarts the timer without retransmitting, because the segments still wait in a local queue.</summary>
+    public void Postpone(TimeSpan now) => _timerStart = now;
 
-    private void Measure(TimeSpan roundTrip, TimeSpan now)
+    /// <summary>Forgets the measurements of the former path.</summary>
+    /// <param name="resends">Whether the segments in flight are lost or overdue, and should be sent again at once.</param>
+    public void OnPathChanged(bool resends)
     {
-        _variation += ((_smoothed - roundTrip).Duration() - _variation) / 4;
-        _smoothed += (roundTrip - _smoothed) / 8;
+        (_roundTrip, _baselineUntil) = (new(), TimeSpan.Zero);
+        if (!resends)
+            return;
+        (Timeouts, _timerStart) = (0, null);
+        GoBack();
+    }
+
+    public void Measure(TimeSpan roundTrip, TimeSpan now)
+    {
+        LastRoundTrip = roundTrip = TimeSpan.FromTicks(Math.Clamp(roundTrip.Ticks, 0, BaselineLifetime.Ticks));
+        bool isFirst = !_roundTrip.HasSamples;
+        _roundTrip.Add(roundTrip);
         // The route may have become longer. The window is drained too, or the session's own queue would become part of the baseline.
         if (now >= _baselineUntil)
             _window = MinWindow;
         if (now >= _baselineUntil || roundTrip <= _baseline)
             (_baseline, _baselineUntil) = (roundTrip, now + BaselineLifetime);
+        IsDelayed = roundTrip > (isFirst ? LongRoundTrip : _baseline + TargetDelay);
     }
+
+    private static TimeSpan Backoff(int attempts) => TimeSpan.FromTicks(Math.Min(MinTimeout.Ticks << Math.Min(attempts, 8), MaxBackoff.Ticks));
+
+    private void GoBack() => (_transmitted, _bytesInFlight, _window) = (0, 0, MinWindow);
 }
 
 /// <summary>A segment that is kept until it is acknowledged.</summary>

@@ -53,10 +53,10 @@ internal sealed class NetworkMessaging
     {
         if (links.Count > _network.Links.Count)
             _directory.OnLinkOpened(isFirst: _network.Links.Count == 0);
-        Sessions.Transport.Links = links;
+        Sessions.OnLinks(links);
     }
 
-    public void OnLinks(SessionProtocol.OnDemandLinks links) => Sessions.Transport.OnDemandLinks = links.Links;
+    public void OnLinks(SessionProtocol.OnDemandLinks links) => Sessions.OnLinks(links);
 
     public void OnCall(INetworkCall call)
     {

@@ -29,7 +29,9 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly FrameChecks _checks;
     private readonly BeaconFlood _beacons;
     private readonly GossipRelay _gossip;
+    private readonly NextHops _nextHops;
     private readonly RoutedFrames _routed;
+    private readonly RouteSearches _searches;
     private readonly UnicastSender _unicast;
     private readonly UnicastDispatcher _dispatcher;
     private readonly LegacyEncryption _legacyEncryption;
@@ -67,12 +69,15 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, random, _clock, Context.Parent);
-        _routed = new(mesh, _neighbours, _routes, _frames, _clock, Context.Parent);
-        _unicast = new(mesh, _neighbours, _frames, _routed);
+        LinkQueues queues = new(() => _links, _clock);
+        _nextHops = new(_neighbours, _routes);
+        _routed = new(mesh, _neighbours, _routes, _nextHops, queues, _frames, _clock, Context.Parent);
+        _searches = new(mesh, _neighbours, _routes, _frames, _gossip, queues, _clock);
+        _unicast = new(mesh, _neighbours, _nextHops, _frames, _routed, _searches);
         _dispatcher = new(mesh, network, _neighbours, Context.Parent, _clock);
         _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
         _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock);
-        _direct = new(mesh, _neighbours, _routes, _frames, _routed, _gossip, _backpressure, _encryption, _clock);
+        _direct = new(mesh, _neighbours, _routes, _frames, _routed, _searches, queues, _backpressure, _encryption, _clock);
         _received = new(mesh.Counters.Routing, _memory, _encryption, _routed, application, _clock);
         _tracked = new(mesh.Settings.Gossip, network, _clock);
         _confirmations = new(mesh, _frames, _routed, random, _clock);
@@ -100,6 +105,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case ReturnHome: OnReturnHome(); break;
             case Rest m: OnRest(m); break;
             case LinkTable m: OnLinks(m); break;
+            case SessionProtocol.OnDemandLinks m: OnLinks(m); break;
             case AttachLink or DetachLink or MarkOurs: OnLinks(_links.Apply(message)); break;
             case Serve { Subtype: Unicast.Subtype } m: _dispatcher.Records = m.Server; break;
             case Serve m: _handlers[m.Subtype] = m.Server; break;
@@ -220,6 +226,15 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _links = links;
     }
 
+    private void OnLinks(SessionProtocol.OnDemandLinks links)
+    {
+        _nextHops.OnDemandLinks = links.Links;
+        if (links.Links.ContainsKey(links.Changed))
+            _searches.OnHeard(links.Changed);
+        else if (!_neighbours.Contains(links.Changed))
+            _checks.Forget(links.Changed);
+    }
+
     private void OnAttach(LinkEntry attach)
     {
         ForgetSlot(_neighbours.Remove(attach.Peer));
@@ -267,6 +282,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnAnnounced(LearnRoute route)
     {
         _routes.Learn(route);
+        _searches.OnHeard(route.Origin);
         _direct.OnAnnounced(route.Origin);
         if (_neighbours.HasUnsealedLink(route.Origin))
             Context.Parent.Tell(new NeighbourKeyLearned());
@@ -325,6 +341,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             Drop(DropReason.InvalidContent, route.Inbound);
         else
             OnBroadcast(route, signature);
+        _searches.OnHeard(frame.From);
     }
 
     private bool EndsHere(GossipFrame frame) => IsRouted(frame) ? frame.To!.Value.SameBytes(_mesh.Self) : _gossip.EndsHere(frame);

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -15,12 +14,12 @@ internal sealed class ClientSession : Session
     private readonly LinkDemand _link;
     private int _hellos;
     private int _reportedRetries;
-    private TimeSpan _nextHelloAt;
+    private TimeSpan _helloSentAt, _helloTimerStart;
 
     public ClientSession(SessionTable table, PeerId server, ISessionClient client)
         : base(table, server, table.Transport.Random.Value.NextInt64(), SessionPacketType.ClientData)
     {
-        (_client, _link) = (client, new(Transport, server));
+        (_client, _link) = (client, new(Transport.Mesh.Settings.Messaging.LinkIdle));
         Transport.Random.Value.NextBytes(_secret);
     }
 
@@ -32,6 +31,8 @@ internal sealed class ClientSession : Session
 
     protected override ISessionHandler Handler => _client;
 
+    private TimeSpan HelloDeadline => _hellos == 0 ? TimeSpan.Zero : _helloTimerStart + Channel.Sender.TimeoutAfter(_hellos - 1);
+
     /// <summary>Handles a handshake packet whose sender is authenticated.</summary>
     public void OnControl(SessionPacket packet)
     {
@@ -39,6 +40,7 @@ internal sealed class ClientSession : Session
         {
             Cipher = new(_secret, packet.Body.ToArray(), isClient: true);
             ServerRun = BinaryPrimitives.ReadInt64BigEndian(packet.Body.Span[SessionCipher.ServerNonceBytes..]);
+            OnWelcome();
             _client.OnHealthChanged();
             TransmitSoon();
         }
@@ -56,12 +58,10 @@ internal sealed class ClientSession : Session
         base.Transmit();
         if (IsClosed)
             return;
-        if (!Tunnels.IsEmpty)
-            _link.OnTraffic();
         if (Cipher is not null)
             _client.OnAcknowledged(Channel.IsDrained ? long.MaxValue : Channel.Sender.Acknowledged);
-        else if (IsDue(_nextHelloAt))
-            SendHello();
+        else
+            TransmitHello();
         if (Retries > _reportedRetries)
             _client.OnHealthChanged();
         _reportedRetries = Retries;
@@ -81,6 +81,35 @@ internal sealed class ClientSession : Session
 
     protected override void OnClosed() => _client.OnClosed();
 
+    // A timeout also asks for a link, because the hub can reach a member to which the routes are stale or congested.
+    protected override void OnTraffic(int bytes)
+    {
+        if (Path.IsRouted && _link.Add(bytes, isUrgent: !Tunnels.IsEmpty || Retries > 0, Now))
+            Transport.RequestLink(Peer, hasTunnel: !Tunnels.IsEmpty);
+    }
+
+    // After a retry it is unknown which hello was answered, so the round trip is not measured (Karn's algorithm).
+    private void OnWelcome()
+    {
+        if (_hellos == 1)
+        {
+            Channel.Sender.Measure(Now - _helloSentAt, Now);
+            Path.OnAcknowledged();
+        }
+
+        Path.Release();
+    }
+
+    private void TransmitHello()
+    {
+        if (Path.Update(isOverdue: Retries > 0))
+            _hellos = 0;
+        if (_hellos > 0 && IsDue(HelloDeadline) && Path.IsQueued(Now))
+            _helloTimerStart = Now;
+        if (IsDue(HelloDeadline) && Path.TryEnter())
+            SendHello();
+    }
+
     private void SendHello()
     {
         MeshPorts ports = Transport.Mesh.Ports;
@@ -89,7 +118,11 @@ internal sealed class ClientSession : Session
         byte[] body = [.. _secret, .. Encoding.UTF8.GetBytes(Transport.OwnName ?? "")];
         string info = SessionCipher.Info(Transport.Mesh.Self, Peer, Transport.Network);
         if (key is not null && ports.Cipher?.Seal(key, info, body, [], now) is { } encrypted)
-            Transport.Send(Peer, new(SessionPacketType.Hello, Id, encrypted.Encode().Utf8), _hellos);
-        WakeAt(_nextHelloAt = Now + SegmentSender.Backoff(_hellos++));
+            Path.Send(new(SessionPacketType.Hello, Id, encrypted.Encode().Utf8), number: 0, _hellos);
+        _hellos++;
+        _helloSentAt = _helloTimerStart = Now;
+        WakeAt(HelloDeadline);
+        if (Retries > 0)
+            OnTraffic(bytes: 0);
     }
 }

@@ -1,28 +1,29 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
-/// <summary>Requests a link to the member at the other end of a tunnel, so that other members need not forward its packets.</summary>
-/// <remarks>A member with more tunnels than links keeps replacing them, so the pause doubles until a link lasts.</remarks>
-internal sealed class LinkDemand(SessionTransport transport, PeerId member)
+/// <summary>Decides when a routed session is busy enough for a link of its own.</summary>
+/// <remarks>That is when routing it has cost about as much as a handshake, within the time for which an idle link is kept.</remarks>
+internal sealed class LinkDemand(TimeSpan period)
 {
-    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(15), MaxPause = TimeSpan.FromMinutes(16);
+    // A routed segment also costs a signed frame and an acknowledgement on every hop.
+    private const int SegmentCost = 2 * 1024, LinkCost = 16 * 1024;
+    private static readonly TimeSpan RequestInterval = TimeSpan.FromSeconds(1);
 
-    private TimeSpan _pause = MinPause, _requestedAt = -MinPause;
+    private TimeSpan _periodEnd, _nextRequestAt;
+    private long _cost;
 
-    public void OnTraffic()
+    /// <summary>Counts a data segment in either direction.</summary>
+    /// <param name="bytes">Its size.</param>
+    /// <param name="isUrgent">Whether the session needs a link whatever its volume.</param>
+    /// <param name="now">Monotonic time.</param>
+    /// <returns>Whether to request a link now.</returns>
+    public bool Add(int bytes, bool isUrgent, TimeSpan now)
     {
-        TimeSpan elapsed = transport.Scheduler.Now - _requestedAt;
-        if (elapsed < _pause || member == transport.Mesh.Self)
-            return;
-        if (transport.LinkTo(member) is null)
-        {
-            (_requestedAt, _pause) = (transport.Scheduler.Now, _pause < MaxPause ? 2 * _pause : MaxPause);
-            transport.RequestLink(member);
-        }
-        else if (elapsed > MaxPause)
-        {
-            _pause = MinPause;
-        }
+        if (now >= _periodEnd)
+            (_periodEnd, _cost) = (now + period, 0);
+        _cost += bytes + SegmentCost;
+        if ((_cost < LinkCost && !isUrgent) || now < _nextRequestAt)
+            return false;
+        _nextRequestAt = now + RequestInterval;
+        return true;
     }
 }

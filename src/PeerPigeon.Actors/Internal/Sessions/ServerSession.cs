@@ -10,6 +10,7 @@ internal sealed class ServerSession : Session
     private readonly ISessionServer _server;
     private readonly byte[] _welcome = new byte[SessionCipher.WelcomeBytes];
     private int _welcomes;
+    private TimeSpan? _welcomedAt;
 
     public ServerSession(SessionTable table, ISessionAcceptor acceptor, PeerId client, long id, byte[] secret, long run)
         : base(table, client, id, SessionPacketType.ServerData)
@@ -34,7 +35,11 @@ internal sealed class ServerSession : Session
 
     protected override ISessionHandler Handler => _server;
 
-    public void SendWelcome() => Transport.Send(Peer, new(SessionPacketType.Welcome, Id, _welcome), _welcomes++);
+    public void SendWelcome()
+    {
+        _welcomedAt = Now;
+        Transport.Send(Peer, new(SessionPacketType.Welcome, Id, _welcome), _welcomes++);
+    }
 
     /// <summary>The server has a new reply to send, which restarts the idle timeout.</summary>
     public void OnReplied()
@@ -48,6 +53,14 @@ internal sealed class ServerSession : Session
         base.Transmit();
         if (!IsClosed)
             SetBuffered(_server.QueuedBytes + Channel.BufferedBytes);
+    }
+
+    // The first data answers the welcome. Without that measurement, the first reply would time out on every slow path.
+    protected override void OnTraffic(int bytes)
+    {
+        if (_welcomes == 1 && _welcomedAt is { } welcomedAt)
+            Channel.Sender.Measure(Now - welcomedAt, Now);
+        _welcomedAt = null;
     }
 
     protected override void OnTimer()

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One end of an encrypted, reliable connection between two members. It is routed, so it does not depend on any one link.</summary>
+/// <summary>One end of an encrypted, reliable connection between two members. It does not depend on any one link.</summary>
 internal abstract class Session
 {
     /// <summary>How long a client keeps a session without hearing from the server. The server keeps it twice as long.</summary>
@@ -19,6 +19,7 @@ internal abstract class Session
         (Table, Peer, Id, _dataType) = (table, peer, id, dataType);
         ActiveAt = Now;
         Channel = new(TakeInTurn, Deliver);
+        Path = new(this, Transport, Channel.Sender);
         Tunnels = new(this, Transport.Actor);
         WakeAt(ActiveAt + IdleTimeout);
     }
@@ -48,6 +49,8 @@ internal abstract class Session
 
     protected ReliableChannel Channel { get; }
 
+    protected SessionPath Path { get; }
+
     /// <summary>Null until the handshake is complete, and after the session has closed.</summary>
     protected SessionCipher? Cipher { get; set; }
 
@@ -57,8 +60,13 @@ internal abstract class Session
         if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span) is not { } plaintext)
             return false;
         ActiveAt = Now;
+        long acknowledged = Channel.Sender.Acknowledged;
         if (Segment.TryRead(plaintext, out Segment segment) && Channel.Receive(segment, ActiveAt))
         {
+            if (Channel.Sender.Acknowledged > acknowledged)
+                Path.OnAcknowledged();
+            if (!segment.Data.IsEmpty)
+                OnTraffic(segment.Data.Length);
             TransmitSoon();
             return true;
         }
@@ -82,14 +90,22 @@ internal abstract class Session
         if (Cipher is null)
             return;
         TimeSpan now = Now;
-        while (Channel.Poll(Transport.Buffers, now) is { } segment)
+        SegmentSender sender = Channel.Sender;
+        Path.Update(isOverdue: sender.Timeouts > 0);
+        if (sender.Deadline <= now && Path.IsQueued(now))
+            sender.Postpone(now);
+        bool maySend;
+        while (Channel.Poll(Transport.Buffers, now, maySend = Path.TryEnter()) is { } segment && Cipher is { } cipher)
         {
             Transport.Buffers.Segment.ResetWrittenCount();
             segment.Write(Transport.Buffers.Segment);
-            Transport.Send(Peer, new(_dataType, Id, Cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan)), segment.Number > 0 ? Channel.Sender.Timeouts : 0);
+            SessionPacket packet = new(_dataType, Id, cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan));
+            Path.Send(packet, segment.Number > 0 ? segment.Number : null, segment.Number > 0 ? sender.Timeouts : 0);
+            if (!segment.Data.IsEmpty || sender.Timeouts > 0)
+                OnTraffic(segment.Data.Length);
         }
 
-        WakeAt(Channel.Deadline);
+        WakeAt(maySend ? Channel.Deadline : Channel.AckDeadline);
     }
 
     /// <summary>Returns whether a deadline has passed, and otherwise sets the session's timer for it.</summary>
@@ -116,6 +132,7 @@ internal abstract class Session
     public void OnAlarm()
     {
         _alarm = null;
+        Path.OnAlarm();
         Tunnels.ExpireOpenings();
         if (!IsClosed)
             OnTimer();
@@ -128,10 +145,14 @@ internal abstract class Session
         Cipher?.Dispose();
         (Cipher, IsClosed) = (null, true);
         Transport.Scheduler.Cancel(_alarm);
+        Path.Release();
         Table.Remove(this);
         Tunnels.CloseAll(notifies: false);
         OnClosed();
     }
+
+    /// <summary>Data was sent or received.</summary>
+    protected abstract void OnTraffic(int bytes);
 
     protected abstract void OnTimer();
 

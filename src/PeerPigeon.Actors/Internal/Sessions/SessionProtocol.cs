@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -24,8 +23,9 @@ internal static class SessionProtocol
     public sealed record TunnelWritten(Session Session) : IDeadLetterSuppression;
 
     /// <summary>Open a link to this member on demand, if there is room.</summary>
-    public sealed record LinkWanted(PeerId Member) : ILinkRequest;
+    public sealed record LinkWanted(PeerId Member, bool HasTunnel) : ILinkRequest;
 
-    /// <summary>From a network's streams actor: the actors of its open, sealed on-demand links.</summary>
-    public sealed record OnDemandLinks(NetworkName Network, ImmutableDictionary<PeerIdentity, IActorRef> Links) : IDeadLetterSuppression;
+    /// <summary>From a network's streams actor: its open, sealed on-demand links, and the member whose link has changed.</summary>
+    public sealed record OnDemandLinks(NetworkName Network, ImmutableDictionary<PeerIdentity, LinkEntry> Links, PeerId Changed)
+        : IDeadLetterSuppression;
 }

@@ -59,6 +59,20 @@ internal sealed class SessionTable(SessionTransport transport)
             transport.Mesh.Counters.Drop(DropReason.NotOpened);
     }
 
+    public void OnLinks(LinkTable links)
+    {
+        LinkTable before = transport.Links;
+        transport.Links = links;
+        foreach (LinkChange change in links.ChangesSince(before))
+            OnLinkChanged(change.Entry.Peer);
+    }
+
+    public void OnLinks(SessionProtocol.OnDemandLinks links)
+    {
+        transport.OnDemandLinks = links.Links;
+        OnLinkChanged(links.Changed);
+    }
+
     /// <summary>Closes all tunnels behind their queued messages, so that the other ends learn at once that this peer is leaving.</summary>
     public void FinishTunnels()
     {
@@ -87,6 +101,8 @@ internal sealed class SessionTable(SessionTransport transport)
             _byPeer.Remove(session.Peer);
         _servers -= session is ServerSession ? 1 : 0;
     }
+
+    private void OnLinkChanged(PeerId peer) => _byPeer.GetValueOrDefault(peer)?.ForEach(session => session.Wake());
 
     private T Add<T>(T session)
         where T : Session

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -14,8 +13,6 @@ namespace PeerPigeon.Actors;
 /// <param name="actor">The actor that runs the sessions.</param>
 internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IActorRef router, IActorRef owner, IActorRef actor)
 {
-    private readonly RateLimit _searches = new(perSecond: 1, burst: 8);
-
     public MeshContext Mesh => mesh;
 
     public NetworkName Network => network;
@@ -35,15 +32,24 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     public LinkTable Links { get; set; } = LinkTable.Empty;
 
-    public ImmutableDictionary<PeerIdentity, IActorRef> OnDemandLinks { get; set; } = [];
+    public ImmutableDictionary<PeerIdentity, LinkEntry> OnDemandLinks { get; set; } = [];
 
-    /// <summary>The actor of a sealed link to the member, if there is one.</summary>
-    public IActorRef? LinkTo(PeerId member) => Links.Find(member) is { IsSealed: true } link ? link.Actor : OnDemandLinks.GetValueOrDefault(member);
+    public RoutedWindow Window => field ??= new(Clock);
 
-    public void RequestLink(PeerId member) => owner.Tell(new SessionProtocol.LinkWanted(member));
+    public LinkQueues Queues => field ??= new(() => Links, Clock);
 
-    /// <summary>Sends a packet. Each retry starts on another link, and some retries also search for a new route.</summary>
-    public void Send(PeerId to, SessionPacket packet, int retry = 0)
+    /// <summary>A sealed link to the member, if there is one.</summary>
+    public LinkEntry? LinkTo(PeerId member) => Links.Find(member) is { IsSealed: true } link ? link : OnDemandLinks.GetValueOrDefault(member);
+
+    public bool IsOpen(LinkEntry link) =>
+        Links.Find(link.Peer)?.Identity == link.Identity || OnDemandLinks.GetValueOrDefault(link.Peer)?.Identity == link.Identity;
+
+    public void RequestLink(PeerId member, bool hasTunnel) => owner.Tell(new SessionProtocol.LinkWanted(member, hasTunnel));
+
+    public void Send(PeerId to, SessionPacket packet, int retry = 0) => Send(to, LinkTo(to), packet, retry);
+
+    /// <summary>Sends a packet. Every second retry starts on another link, and checks whether the usual one is alive.</summary>
+    public void Send(PeerId to, LinkEntry? link, SessionPacket packet, int retry)
     {
         if (to == mesh.Self)
         {
@@ -51,17 +57,20 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
             return;
         }
 
-        Unicast datagram = new(to, UnicastKind.Session, packet.ToJson(), Attempt: retry % 2 == 0 ? retry / 2 : 0);
-        if (retry == 0 && LinkTo(to) is { } link)
+        if (retry > 0)
+            mesh.Counters.Messaging.Add(MessagingEvent.Retransmitted, 1);
+        // A server learns its route from the client's packets, so only the client searches.
+        Unicast datagram = new(to, UnicastKind.Session, packet.ToJson(), Attempt: retry % 2 == 0 ? retry / 2 : 0)
         {
-            datagram.SendOn(link);
+            NeedsSearch = retry > 1 && int.IsPow2(retry) && packet.Type is SessionPacketType.Hello or SessionPacketType.ClientData,
+        };
+        if (link is not null && datagram.Attempt == 0)
+        {
+            datagram.SendOn(link.Actor);
             return;
         }
 
-        if (retry > 0)
-            mesh.Counters.Messaging.Add(MessagingEvent.Retransmitted, 1);
-        if (int.IsPow2(retry) && !Links.Contains(to) && _searches.TryTake(Clock.Now))
-            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Search, RawJson.From(new JObject { ["peer"] = to.ToString() })));
+        link?.Actor.Tell(new RemotePeerProtocol.Probe());
         router.Tell(datagram);
     }
 }

@@ -4,23 +4,28 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Handles the parts of streaming in one network that outlive a single link: incoming transfers and stream-only links.</summary>
+/// <summary>Runs the on-demand links of one network, and its incoming transfers, which outlive a single link.</summary>
 /// <remarks>
-/// It acts as both network actor and router for the actors of stream-only links, which also carry session packets, and drops their other traffic.
+/// It acts as both network actor and router for the actors of those links. It passes on what the other end addressed to this peer, and drops gossip.
 /// </remarks>
 internal sealed class StreamsActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;
+    private readonly NetworkName _network;
     private readonly IActorRef _router;
     private readonly IncomingTransfers _incoming;
-    private readonly StreamLinks _links;
+    private readonly OnDemandLinks _links;
+    private readonly StreamLinks _streamLinks;
+    private readonly SessionLinks _sessionLinks;
 
     private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef router)
     {
         var clock = new ActorClock(this, Context.System.Scheduler);
-        (_mesh, _router) = (mesh, router);
+        (_mesh, _network, _router) = (mesh, network, router);
         _incoming = new(mesh, network, Self, application, clock);
-        _links = new(mesh, network, Context, _incoming.Uses, clock);
+        _links = new(mesh, network, Context, router, _incoming.Uses, clock);
+        _streamLinks = new(mesh, network, _links);
+        _sessionLinks = new(mesh, _links, clock);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -30,24 +35,24 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        OnDemandLink? link = _links.Find(Sender);
         switch (message)
         {
+            case NetworkRouterProtocol.LinkRecordsReceived m: OnDatagram(m, link); break;
+            case TransferProtocol.FrameReceived m when link?.Use == LinkUse.Sessions: Drop(m.Bytes); break;
             case TransferProtocol.FrameReceived m: _incoming.Take(m, Sender); break;
             case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
             case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
-            case TransferProtocol.OpenToMember m: _links.Open(m, Sender); break;
-            case TransferProtocol.Signal m: _links.OnSignal(m); break;
-            case MembersProtocol.MembersChanged m: _links.Members = m.Members; break;
+            case TransferProtocol.OpenToMember m: _streamLinks.Open(m, Sender); break;
+            case TransferProtocol.Signal m: OnSignal(m); break;
+            case MembersProtocol.MembersChanged m: _links.OnMembers(m.Members); break;
+            case SessionProtocol.LinkWanted m: _sessionLinks.Request(m); break;
+            case NetworkRouterProtocol.RouteFrame m when link is { Entry.IsSealed: true } && IsForThisPeer(m): _router.Tell(m); break;
             case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
-            case SessionProtocol.LinkWanted m: _links.OpenForSession(m.Member); break;
-            case NetworkRouterProtocol.LinkRecordsReceived m when Unicast.KindOf(m.Content) == UnicastKind.Session:
-                _links.OnPacket(m, Sender);
-                break;
-            case NetworkRouterProtocol.LinkRecordsReceived m: _router.Tell(m); break;
             case RemotePeerProtocol.BinaryHeard m: Drop(m.Frame); break;
             case RemotePeerProtocol.StreamHeard m: m.Stream.Abort("this link carries only transfers"); break;
             case ActorClock.Due m: m.Call(); break;
-            default: _links.On(message, Sender); break;
+            case not null when link is not null: _links.On(message, link); break;
         }
     }
 
@@ -55,13 +60,43 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
 
     protected override void PostStop()
     {
-        _links.RefuseAll();
+        _streamLinks.RefuseAll();
         _incoming.BreakAll($"the link ended ({(HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork)})");
     }
 
-    private void Drop(Transport.InboundFrame frame)
+    private bool IsForThisPeer(NetworkRouterProtocol.RouteFrame route) => route.Frame is { To: { } to } frame
+        && to.SameBytes(_mesh.Self) && frame.From == route.Via && frame.Subtype is Subtypes.DirectMessage or Subtypes.Ack;
+
+    // Only sessions keep a link open. Periodic traffic of records or documents would do so forever.
+    private void OnDatagram(NetworkRouterProtocol.LinkRecordsReceived received, OnDemandLink? link)
+    {
+        if (Unicast.KindOf(received.Content) != UnicastKind.Session || _mesh.Messaging is not { } sessions)
+        {
+            _router.Tell(received);
+            return;
+        }
+
+        link?.UsedAt = _links.Now;
+        sessions.Tell(SessionProtocol.PacketReceived.OnLink(_network, received));
+    }
+
+    private void OnSignal(TransferProtocol.Signal signal)
+    {
+        if (!StreamLinkSignals.TryUnwrap(signal.Data, out RawJson data, out LinkUse use))
+            _mesh.Counters.Drop(DropReason.MalformedSignal);
+        else if (signal.Kind == SignalKind.Offer && use == LinkUse.IncomingStreams)
+            _streamLinks.OnOffer(signal.Peer, data);
+        else if (signal.Kind == SignalKind.Offer && use == LinkUse.Sessions)
+            _sessionLinks.OnOffer(signal.Peer, data);
+        else if (_links.Find(signal.Peer, use) is { } link)
+            link.Actor.Tell(new RemotePeerProtocol.TakeSignal(signal.Kind, data));
+        else
+            _mesh.Counters.Drop(DropReason.StaleSignal);
+    }
+
+    private void Drop(Transport.InboundFrame? frame)
     {
         _mesh.Counters.Drop(DropReason.UnknownType);
-        frame.Release();
+        frame?.Release();
     }
 }

@@ -25,6 +25,9 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
     /// <summary>The subtype of every unicast frame. Released members route it without reading the content.</summary>
     public const string Subtype = Subtypes.Dht;
 
+    /// <summary>Whether the known routes have failed, so that the router should search for another.</summary>
+    public bool NeedsSearch { get; init; }
+
     /// <summary>The content of the frame.</summary>
     public RawJson Encode() => Kind switch
     {

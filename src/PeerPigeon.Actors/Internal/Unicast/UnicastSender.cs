@@ -1,17 +1,24 @@
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Sends a router's datagrams: on a sealed link to the member if there is one, and otherwise as signed, routed frames.</summary>
-internal sealed class UnicastSender(MeshContext mesh, Neighbours neighbours, OwnFrames frames, RoutedFrames routed)
+internal sealed class UnicastSender(
+    MeshContext mesh, Neighbours neighbours, NextHops nextHops, OwnFrames frames, RoutedFrames routed, RouteSearches searches)
 {
+    private readonly RateLimit _searchBudget = new(perSecond: 1, burst: 8);
+
     public void Send(Unicast datagram)
     {
-        if (datagram.Attempt == 0 && mesh.Ports.Key is not null
-            && neighbours.Find(datagram.To) is { IsSealed: true } near && near.Supports(Capabilities.LinkRecords))
-            near.Send(new(new LinkControl.Records(datagram.Encode()).Encode()));
-        else
+        if (datagram.Attempt == 0 && TrySendOnLink(datagram))
+            return;
+        if (datagram.NeedsSearch)
+            searches.Search(datagram.To, _searchBudget);
+        if (searches.TrySend(datagram.To))
             routed.Send(frames.Make(Unicast.Subtype, datagram.Encode(), datagram.To), datagram.Attempt);
+        else
+            mesh.Counters.Drop(DropReason.NoRoute);
     }
 
     /// <summary>Handles the public command, whose content is already encoded.</summary>
@@ -21,5 +28,17 @@ internal sealed class UnicastSender(MeshContext mesh, Neighbours neighbours, Own
             Send(new Unicast(command.To, UnicastKind.Record, command.Content, command.Way));
         else
             routed.Send(frames.Make(command.Subtype, command.Content, command.To), command.Way);
+    }
+
+    // A signal avoids on-demand links, because it may be needed to repair one.
+    private bool TrySendOnLink(Unicast datagram)
+    {
+        if (mesh.Ports.Key is not null && neighbours.Find(datagram.To) is { IsSealed: true } near && near.Supports(Capabilities.LinkRecords))
+            near.Send(new(new LinkControl.Records(datagram.Encode()).Encode()));
+        else if (datagram.Kind != UnicastKind.Signal && nextHops.OnDemandLinkTo(datagram.To) is { } link)
+            datagram.SendOn(link.Actor);
+        else
+            return false;
+        return true;
     }
 }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
@@ -12,8 +11,6 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class DirectMessages
 {
-    private const int MaxSearches = 3;
-    private const int SearchesForUnknown = 2;
     private const int CopiesOfLateAttempts = 2;
     private const int UncheckedSizeLimit = 128 * 1024;
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
@@ -23,7 +20,8 @@ internal sealed class DirectMessages
     private readonly KnownRoutes _routes;
     private readonly OwnFrames _frames;
     private readonly RoutedFrames _routed;
-    private readonly GossipRelay _gossip;
+    private readonly RouteSearches _searches;
+    private readonly LinkQueues _queues;
     private readonly PublisherBackpressure _backpressure;
     private readonly MessageEncryption _encryption;
     private readonly IActorClock _clock;
@@ -38,21 +36,23 @@ internal sealed class DirectMessages
     /// <param name="routes">Knows which peers are reachable, and which sign their frames.</param>
     /// <param name="frames">Creates the frame of each attempt.</param>
     /// <param name="routed">Sends the frames.</param>
-    /// <param name="gossip">Broadcasts route searches.</param>
+    /// <param name="searches">Searches for routes, and limits the traffic to unreachable members.</param>
+    /// <param name="queues">Tells whether this peer's line is congested.</param>
     /// <param name="backpressure">Replies to the publisher.</param>
     /// <param name="encryption">Encrypts the messages.</param>
     /// <param name="clock">The actor's clock.</param>
     public DirectMessages(
-        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames,
-        RoutedFrames routed, GossipRelay gossip, PublisherBackpressure backpressure, MessageEncryption encryption, IActorClock clock)
+        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, RoutedFrames routed, RouteSearches searches,
+        LinkQueues queues, PublisherBackpressure backpressure, MessageEncryption encryption, IActorClock clock)
     {
-        (_mesh, _neighbours, _routes, _frames, _routed, _gossip, _backpressure, _encryption, _clock) =
-            (mesh, neighbours, routes, frames, routed, gossip, backpressure, encryption, clock);
+        (_mesh, _neighbours, _routes, _frames, _routed, _searches, _queues, _backpressure, _encryption, _clock) =
+            (mesh, neighbours, routes, frames, routed, searches, queues, backpressure, encryption, clock);
         _settings = mesh.Settings.Router;
         _keyless = new(_settings.Routes, _settings.SeenWindow, clock.Now);
         _legacy = new(_settings.Routes, _settings.SeenWindow, clock.Now);
         routed.NoNextHop += OnNoNextHop;
         routed.Handed += OnHanded;
+        searches.Reachable += OnReachable;
     }
 
     /// <summary>Starts sending a message. The publisher always gets a reply, now or later.</summary>
@@ -96,16 +96,14 @@ internal sealed class DirectMessages
         if (frame is not null)
             Attempt(pending, frame, first: null, now);
         // Without a known route, search at once instead of after the first attempt has failed.
-        if (!_neighbours.Contains(command.To) && _routes.NextHopsTo(command.To).IsEmpty)
-            Search(pending, now);
+        if (!pending.IsOnLink && _routes.NextHopsTo(command.To).IsEmpty)
+            _searches.Search(command.To);
     }
 
     /// <summary>Sends the messages that were waiting for the key of a member that has now announced itself.</summary>
     public void OnAnnounced(PeerId peer)
     {
-        if (_pending.Count == 0)
-            return;
-        foreach (PendingMessage pending in _pending.Values.Where(pending => pending.Attempts == 0 && pending.Command.To.SameBytes(peer)).ToArray())
+        foreach (PendingMessage pending in PendingTo(peer).Where(pending => pending.Attempts == 0))
             Attempt(pending, frame: null, first: null, _clock.Now);
     }
 
@@ -131,9 +129,8 @@ internal sealed class DirectMessages
                 else
                     OnHanded(message, to);
                 break;
-            case RouteNotice.Found { Search: var search, Peer: var peer }:
-                if (_pending.Values.FirstOrDefault(waiting => waiting.Searches.Contains(search) && waiting.Command.To.SameBytes(peer)) is { } found)
-                    OnFound(found, search, via);
+            case RouteNotice.Found found when _searches.OnFound(found):
+                OnFound(found.Peer, via);
                 break;
         }
     }
@@ -157,13 +154,12 @@ internal sealed class DirectMessages
                 (pending.HasUnverifiedAck ? _keyless : _legacy).Add(to, now);
                 Complete(pending, pending.HasUnverifiedAck);
             }
-            else if (pending.Deadline <= now
-                || (pending.Searches.Count >= SearchesForUnknown && pending.SearchedAt + _settings.SearchTimeout <= now && IsUnknown(pending)))
+            else if (pending.Deadline <= now || HasSearchFailed(pending, now))
                 Fail(pending);
-            else if (pending.NextAt <= now)
+            else if (pending.NextAt <= now && !IsQueued(pending, now))
             {
-                if (!_neighbours.Contains(to) && pending.UnverifiedAckAt is null)
-                    Search(pending, now);
+                if (pending.UnverifiedAckAt is null)
+                    _searches.Search(to);
                 Attempt(pending, frame: null, first: null, now);
             }
         }
@@ -171,6 +167,18 @@ internal sealed class DirectMessages
         if (_pending.Count == 0)
             _clock.Cancel("direct");
     }
+
+    // A message waits for its share of the searches, even if the earlier ones have failed.
+    private bool HasSearchFailed(PendingMessage pending, DateTimeOffset now) =>
+        now - (pending.Deadline - _settings.AcknowledgeTimeout) >= _settings.RetryAfter + _settings.SearchTimeout
+        && _searches.HasFailed(pending.Command.To) && IsUnknown(pending);
+
+    // Near its deadline a message is retried anyway, in case it was lost and the queue holds other traffic.
+    private bool IsQueued(PendingMessage pending, DateTimeOffset now) =>
+        pending.Attempts > 0 && now + (2 * _settings.RetryAfter) < pending.Deadline
+        && (_queues.IsLineQueued || _queues.IsQueuedFor(pending.Command.To));
+
+    private PendingMessage[] PendingTo(PeerId peer) => [.. _pending.Values.Where(pending => pending.Command.To.SameBytes(peer))];
 
     private bool IsEndToEnd(PublishDirect command) => command.Options.RequireEncryption || _encryption.IsRequired(command.To);
 
@@ -200,7 +208,10 @@ internal sealed class DirectMessages
 
     private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, DateTimeOffset now)
     {
-        pending.NextAt = now + _settings.RetryAfter;
+        pending.IsHeld = !_searches.TrySend(pending.Command.To);
+        pending.NextAt = pending.IsHeld ? now : now + _settings.RetryAfter;
+        if (pending.IsHeld)
+            return;
         if ((frame ?? Make(pending.Command, pending.Message, pending.Attempts == 0 ? pending.Salt : null)) is not { } next)
             return;
 
@@ -214,20 +225,12 @@ internal sealed class DirectMessages
         int attempt = pending.Attempts++, copies = attempt < 2 ? 1 : CopiesOfLateAttempts;
         if (attempt > 0)
             Count(RoutingEvent.DirectRetried);
+        pending.IsOnLink = attempt == 0 && _routed.TrySendOnDemand(next);
+        if (pending.IsOnLink)
+            return;
         // Sending a copy to a neighbour may already complete the message.
         for (var copy = 0; copy < copies && _pending.ContainsKey(pending.Message); copy++)
             _routed.Send(copy == 0 ? next : Make(pending.Command, pending.Message, salt: null) ?? next, pending.FirstHopIndex++, first);
-    }
-
-    private void Search(PendingMessage pending, DateTimeOffset now)
-    {
-        if (pending.Searches.Count >= MaxSearches)
-            return;
-        GossipFrame frame = _frames.Make(Subtypes.Search, RawJson.From(new JObject { ["peer"] = pending.Command.To.ToString() }));
-        pending.Searches.Add(frame.Id);
-        pending.SearchedAt = now;
-        _gossip.Publish(frame);
-        Count(RoutingEvent.SearchSent);
     }
 
     private bool IsUnknown(PendingMessage pending) =>
@@ -238,7 +241,7 @@ internal sealed class DirectMessages
         _pending.Remove(pending.Message);
         PeerId to = pending.Command.To;
         bool isUnknown = IsUnknown(pending);
-        if (!isUnknown && pending.Attempts == 0 && pending.Command.Options.RequireEncryption)
+        if (!isUnknown && pending is { Attempts: 0, IsHeld: false } && pending.Command.Options.RequireEncryption)
         {
             pending.ReplyTo.Tell(NotEncrypted(to));
             return;
@@ -256,18 +259,24 @@ internal sealed class DirectMessages
     // Every first hop has been tried without success.
     private void OnNoNextHop(GossipFrame frame)
     {
-        if (frame.Message is { } message && _pending.TryGetValue(message, out PendingMessage? pending) && pending.Searches.Count == 0)
-            Search(pending, _clock.Now);
+        if (frame.Message is { } message && _pending.TryGetValue(message, out PendingMessage? pending) && pending.Attempts == 1)
+            _searches.Search(pending.Command.To);
     }
 
-    private void OnFound(PendingMessage pending, FrameId search, PeerId via)
+    private void OnFound(PeerId peer, PeerId via)
     {
-        pending.WasFound = true;
-        // Each search triggers one attempt, however many responses it gets.
-        if (pending.AnsweredSearch == search || pending.UnverifiedAckAt is not null)
-            return;
-        pending.AnsweredSearch = search;
-        Attempt(pending, frame: null, via, _clock.Now);
+        foreach (PendingMessage pending in PendingTo(peer))
+        {
+            pending.WasFound = true;
+            if (pending.UnverifiedAckAt is null)
+                Attempt(pending, frame: null, via, _clock.Now);
+        }
+    }
+
+    private void OnReachable(PeerId peer)
+    {
+        foreach (PendingMessage pending in PendingTo(peer).Where(pending => pending.IsHeld))
+            Attempt(pending, frame: null, first: null, _clock.Now);
     }
 
     /// <summary>
@@ -358,13 +367,13 @@ internal sealed class DirectMessages
         /// <summary>The index of the first hop for the next copy.</summary>
         public int FirstHopIndex { get; set; }
 
-        public List<FrameId> Searches { get; } = [];
-
-        public DateTimeOffset SearchedAt { get; set; }
-
         public bool WasFound { get; set; }
 
-        public FrameId? AnsweredSearch { get; set; }
+        /// <summary>Whether its next attempt waits because the recipient is unreachable.</summary>
+        public bool IsHeld { get; set; }
+
+        /// <summary>Whether its last attempt took an on-demand link.</summary>
+        public bool IsOnLink { get; set; }
 
         /// <summary>When the first unverified acknowledgement or delivery report arrived.</summary>
         public DateTimeOffset? UnverifiedAckAt { get; set; }

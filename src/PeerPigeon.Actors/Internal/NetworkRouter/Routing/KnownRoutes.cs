@@ -11,7 +11,12 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     private readonly RateLimit _verifications = new(mesh.Settings.Router.VerificationsPerSecond, mesh.Settings.Router.VerificationsPerSecond);
 
     /// <summary>The next hops to the peer, best first.</summary>
-    public ImmutableArray<PeerId> NextHopsTo(PeerId peer) => _routes.WaysTo(peer, clock.Now, out _);
+    /// <remarks>An idle member sends nothing that would refresh its route, so an expired one remains the best guess until its links close.</remarks>
+    public ImmutableArray<PeerId> NextHopsTo(PeerId peer)
+    {
+        ImmutableArray<PeerId> valid = _routes.WaysTo(peer, clock.Now, out int verified);
+        return verified > 0 ? valid : [.. valid.Union(_routes.LastVerifiedHops(peer))];
+    }
 
     /// <summary>Classifies the route through this hop for the routing counters.</summary>
     public RoutingEvent KindOf(PeerId peer, PeerId hop)

@@ -18,6 +18,8 @@ internal sealed class RoutedFrames
     private readonly MeshContext _mesh;
     private readonly Neighbours _neighbours;
     private readonly KnownRoutes _routes;
+    private readonly NextHops _nextHops;
+    private readonly LinkQueues _queues;
     private readonly OwnFrames _frames;
     private readonly IActorClock _clock;
     private readonly IActorRef _networkActor;
@@ -29,12 +31,17 @@ internal sealed class RoutedFrames
     /// <param name="mesh">The local peer's identity, settings and counters.</param>
     /// <param name="neighbours">The router's open links.</param>
     /// <param name="routes">The routing table.</param>
+    /// <param name="nextHops">Chooses the next hops.</param>
+    /// <param name="queues">Tells whether a link is congested.</param>
     /// <param name="frames">Creates this peer's frames, such as acknowledgements.</param>
     /// <param name="clock">Schedules the hop timeouts.</param>
     /// <param name="network">The network actor, which probes an unresponsive neighbour.</param>
-    public RoutedFrames(MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, IActorClock clock, IActorRef network)
+    public RoutedFrames(
+        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, NextHops nextHops, LinkQueues queues, OwnFrames frames, IActorClock clock,
+        IActorRef network)
     {
         (_mesh, _neighbours, _routes, _frames, _clock, _networkActor) = (mesh, neighbours, routes, frames, clock, network);
+        (_nextHops, _queues) = (nextHops, queues);
         RouterSettings settings = mesh.Settings.Router;
         _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, clock.Now);
         _pendingForwards = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
@@ -53,23 +60,34 @@ internal sealed class RoutedFrames
     public void Send(GossipFrame frame, int firstHopIndex = 0, PeerId? first = null)
     {
         PeerId to = frame.To!.Value;
-        ImmutableArray<PeerId> nextHops = Ways.Out(
-            to, _routes.NextHopsTo(to), _routes.IsKeyed(to), _neighbours.NextHopCandidates(frame.Subtype), firstHopIndex);
+        ImmutableArray<PeerId> nextHops = _nextHops.ForOwn(frame, firstHopIndex);
         if (first is { } preferred && nextHops.Contains(preferred) && !nextHops[0].SameBytes(to))
             nextHops = [preferred, .. nextHops.Where(hop => hop != preferred)];
         Dispatch(frame, from: null, frame.Utf8, nextHops);
     }
 
     /// <summary>Sends a route notice to a frame's origin, if possible through the neighbour that delivered the frame.</summary>
-    public void Notify(PeerId origin, RouteNotice notice, PeerId via) => Send(_frames.Make(Subtypes.Ack, notice.Encode(), origin), first: via);
+    public void Notify(PeerId origin, RouteNotice notice, PeerId via)
+    {
+        GossipFrame frame = _frames.Make(Subtypes.Ack, notice.Encode(), origin);
+        if (via != origin || !TrySendOnDemand(frame))
+            Send(frame, first: via);
+    }
+
+    /// <summary>Sends a frame of this peer on an on-demand link to its addressee, if there is one.</summary>
+    public bool TrySendOnDemand(GossipFrame frame)
+    {
+        if (_nextHops.OnDemandLinkTo(frame.To!.Value) is not { } link)
+            return false;
+        link.Actor.Tell(new MessagingProtocol.SendPacket(frame.Utf8));
+        return true;
+    }
 
     /// <summary>Forwards a frame that is addressed to another member.</summary>
     public void Forward(GossipFrame frame, PeerId via)
     {
         PeerId to = frame.To!.Value;
-        ImmutableArray<PeerId> nextHops = frame.CanForward
-            ? Ways.On(to, _routes.NextHopsTo(to), _routes.IsKeyed(to), _neighbours.NextHopCandidates(frame.Subtype), frame.Path, via)
-            : [];
+        ImmutableArray<PeerId> nextHops = _nextHops.ForForwarded(frame, via);
         if (ReverseHop(frame) is { } back && !_neighbours.Contains(to) && CanTake(back, frame, via))
             nextHops = [back, .. nextHops.Where(hop => hop != back)];
         if (frame.Hops > MaxBacktrackHops && nextHops.Length > 1)
@@ -268,7 +286,7 @@ internal sealed class RoutedFrames
     private void OnDue()
     {
         _armedFor = DateTimeOffset.MaxValue;
-        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now))
+        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now, IsQueued))
         {
             if (step is TransitStep.Send { Transit.IsRepeated: true, Hop: var silent })
             {
@@ -282,6 +300,9 @@ internal sealed class RoutedFrames
 
         Arm();
     }
+
+    private bool IsQueued(Transit transit) => _clock.Now - transit.SentAt < LinkQueues.MaxWait
+        && (_pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop));
 
     private void Count(RoutingEvent what) => _mesh.Counters.Routing.Count(what);
 }

@@ -1,0 +1,108 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The one route search and backoff that all traffic to a member shares.</summary>
+/// <remarks>
+/// A search is flooded, and a frame for a dead member explores much of the network. So a member that leaves a search unanswered counts as
+/// unreachable until any frame of it arrives. In the meantime one frame per interval probes it, and the others are held or dropped.
+/// </remarks>
+internal sealed class RouteSearches(
+    MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, GossipRelay gossip, LinkQueues queues, IActorClock clock)
+{
+    // Doublings of direct-message.retry-after. Probes stay frequent enough that a direct message to a member that is back gets a turn.
+    private const int MaxSearchDoublings = 4, MaxProbeDoublings = 2, RememberedSearches = 3;
+
+    private readonly RouterSettings _settings = mesh.Settings.Router;
+    private readonly TwoGenerationDictionary<PeerIdentity, Backoff> _backoffs = new(1024);
+
+    /// <summary>Raised when a frame arrives from a member for which frames were held.</summary>
+    public event Action<PeerId>? Reachable;
+
+    /// <summary>Floods a search, unless it is too early for another one or this peer's own line is congested.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="budget">A further limit, across members.</param>
+    public void Search(PeerId member, RateLimit? budget = null)
+    {
+        DateTimeOffset now = clock.Now;
+        Backoff? backoff = Find(member);
+        if (now < backoff?.SearchedAt + Interval(backoff?.Unanswered - 2 ?? 0, MaxSearchDoublings)
+            || neighbours.Contains(member) || queues.IsLineQueued || budget?.TryTake(now) == false)
+            return;
+        GossipFrame frame = frames.Make(Subtypes.Search, RawJson.From(new JObject { ["peer"] = member.ToString() }));
+        _backoffs.Set(member, backoff ??= new());
+        if (backoff.Unanswered++ == 0)
+            backoff.NextProbeAt = backoff.UnreachableAt = now + _settings.SearchTimeout;
+        backoff.SearchedAt = now;
+        backoff.Searches = [frame.Id, .. backoff.Searches.Take(RememberedSearches - 1)];
+        gossip.Publish(frame);
+        mesh.Counters.Routing.Count(RoutingEvent.SearchSent);
+    }
+
+    /// <summary>Whether a routed frame may be sent to the member now.</summary>
+    /// <remarks>A legacy peer does not answer searches, so its silence proves nothing.</remarks>
+    public bool TrySend(PeerId member)
+    {
+        DateTimeOffset now = clock.Now;
+        if (Find(member) is not { Unanswered: > 0 } backoff || now < backoff.UnreachableAt || !routes.IsKeyed(member) || neighbours.Contains(member))
+            return true;
+        if (now < backoff.NextProbeAt)
+        {
+            backoff.HasHeld = true;
+            return false;
+        }
+
+        backoff.NextProbeAt = now + Interval(backoff.Unanswered - 2, MaxProbeDoublings);
+        return true;
+    }
+
+    /// <summary>Whether two searches in a row have timed out.</summary>
+    public bool HasFailed(PeerId member) => Find(member) is { } backoff
+        && (backoff.Unanswered > 2 || (backoff.Unanswered == 2 && backoff.SearchedAt + _settings.SearchTimeout <= clock.Now));
+
+    /// <summary>Handles the response to a search.</summary>
+    /// <returns>Whether it is the first response to a search of this peer.</returns>
+    public bool OnFound(RouteNotice.Found found)
+    {
+        if (Find(found.Peer) is not { } backoff || !backoff.Searches.Contains(found.Search))
+            return false;
+        (backoff.Unanswered, backoff.HasHeld, backoff.Searches) = (0, false, Array.FindAll(backoff.Searches, search => search != found.Search));
+        return true;
+    }
+
+    /// <summary>A frame of the member has arrived.</summary>
+    public void OnHeard(PeerId member)
+    {
+        if (!_backoffs.TryGetValue(member, out Backoff? backoff))
+            return;
+        bool hasHeld = backoff.HasHeld;
+        (backoff.Unanswered, backoff.HasHeld) = (0, false);
+        if (hasHeld)
+            Reachable?.Invoke(member);
+    }
+
+    private TimeSpan Interval(int doublings, int max) => _settings.RetryAfter * (1 << Math.Clamp(doublings, 0, max));
+
+    // An old failure says nothing about the present, nor does one from before the clock was set back.
+    private Backoff? Find(PeerId member) => _backoffs.TryGetValue(member, out Backoff? backoff)
+        && backoff.SearchedAt <= clock.Now && clock.Now - backoff.SearchedAt < 2 * Interval(MaxSearchDoublings, MaxSearchDoublings)
+        ? backoff
+        : null;
+
+    private sealed class Backoff
+    {
+        public FrameId[] Searches { get; set; } = [];
+
+        public int Unanswered { get; set; }
+
+        public DateTimeOffset SearchedAt { get; set; }
+
+        public DateTimeOffset UnreachableAt { get; set; }
+
+        public DateTimeOffset NextProbeAt { get; set; }
+
+        public bool HasHeld { get; set; }
+    }
+}

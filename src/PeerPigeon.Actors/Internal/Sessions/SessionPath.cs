@@ -1,0 +1,87 @@
+using System.Buffers.Text;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The path of one session: a link to its peer, or else the overlay and its share of the <see cref="RoutedWindow"/>.</summary>
+/// <remarks>Segments are numbered, so a change of path needs no agreement with the other end.</remarks>
+internal sealed class SessionPath(Session session, SessionTransport transport, SegmentSender sender)
+{
+    private readonly Queue<(long Number, int Bytes)> _charges = [];
+    private LinkEntry? _link = transport.LinkTo(session.Peer);
+    private TimeSpan _chargedUntil;
+    private TimeSpan? _queuedSince;
+
+    public bool IsRouted => _link is null && session.Peer != transport.Mesh.Self;
+
+    /// <summary>Moves to the best path. Packets on a path that still works are left to arrive.</summary>
+    /// <param name="isOverdue">Whether a packet has timed out on the present path.</param>
+    /// <returns>Whether unacknowledged packets must be sent again now.</returns>
+    public bool Update(bool isOverdue)
+    {
+        LinkEntry? before = _link;
+        _link = transport.LinkTo(session.Peer);
+        sender.SharedRoundTrip = IsRouted ? transport.Window.RoundTrip : TimeSpan.Zero;
+        if (_link?.Identity == before?.Identity)
+            return false;
+        bool resends = isOverdue || (before is not null && !transport.IsOpen(before));
+        Release();
+        sender.OnPathChanged(resends);
+        return resends;
+    }
+
+    /// <summary>Whether the session may send data. Otherwise it transmits again when it may.</summary>
+    public bool TryEnter() => !IsRouted || transport.Window.TryEnter(session);
+
+    /// <summary>Whether an overdue packet probably still waits in a local queue, which a retransmission would only lengthen.</summary>
+    public bool IsQueued(TimeSpan now)
+    {
+        bool isQueued = (IsRouted ? transport.Queues.IsLineQueued : transport.Queues.IsQueued(_link?.Link))
+            && now - (_queuedSince ??= now) < LinkQueues.MaxWait;
+        if (!isQueued)
+            _queuedSince = null;
+        return isQueued;
+    }
+
+    /// <summary>Sends a packet.</summary>
+    /// <param name="packet">The packet.</param>
+    /// <param name="number">The number of its segment, 0 for a hello, or null if it is not acknowledged.</param>
+    /// <param name="retry">How often it has timed out.</param>
+    public void Send(SessionPacket packet, long? number, int retry)
+    {
+        transport.Send(session.Peer, _link, packet, retry);
+        if (!IsRouted || number is not { } charged)
+            return;
+        int bytes = Base64Url.GetEncodedLength(packet.Body.Length) + RoutedWindow.PacketOverhead;
+        _charges.Enqueue((charged, bytes));
+        transport.Window.Add(bytes, session.Now);
+        session.WakeAt(_chargedUntil = session.Now + transport.Window.HoldTime);
+    }
+
+    /// <summary>The hello or further segments were acknowledged, and the sender has measured their round trip.</summary>
+    public void OnAcknowledged()
+    {
+        _queuedSince = null;
+        if (!IsRouted)
+            return;
+        var bytes = 0;
+        while (_charges.Count > 0 && _charges.Peek().Number <= sender.Acknowledged)
+            bytes += _charges.Dequeue().Bytes;
+        transport.Window.OnAcknowledged(bytes, sender, session.Now);
+        transport.Window.Release(bytes);
+    }
+
+    public void OnAlarm()
+    {
+        if (_charges.Count > 0 && session.IsDue(_chargedUntil))
+            Release();
+    }
+
+    /// <summary>Returns the session's share of the window.</summary>
+    public void Release()
+    {
+        while (_charges.TryDequeue(out (long, int Bytes) charge))
+            transport.Window.Release(charge.Bytes);
+    }
+}

@@ -1,0 +1,76 @@
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Tells congestion from loss, by whether data waits in this peer's own links. It samples them only while it is asked.</summary>
+/// <remarks>A link that sends nothing is queued only while another one sends. They then share a full line; otherwise the link may be dead.</remarks>
+/// <param name="neighbours">The links to the neighbours.</param>
+/// <param name="clock">The time.</param>
+internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
+{
+    /// <summary>How long a retransmission waits for a queue. Other traffic can keep a queue long after the packet was lost.</summary>
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
+
+    // More than the queue that a stream keeps to fill its link.
+    private static readonly TimeSpan LongQueue = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200), StallTime = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<ILink, Sample> _samples = [];
+    private DateTimeOffset _sampledAt, _movedAt;
+    private bool? _isLineQueued;
+
+    /// <summary>Whether most links to neighbours are queued, which points to this peer's own line.</summary>
+    public bool IsLineQueued
+    {
+        get
+        {
+            Update();
+            return _isLineQueued ??= 2 * neighbours().Entries.Values.Count(entry => IsQueued(entry.Link)) > neighbours().Count;
+        }
+    }
+
+    public bool IsQueuedFor(Protocol.PeerId neighbour) => IsQueued(neighbours().Find(neighbour)?.Link);
+
+    public bool IsQueued(ILink? link)
+    {
+        if (link is not { UnsentBytes: > 0 and long unsent })
+            return false;
+        Update();
+        if (!_samples.TryGetValue(link, out Sample? sample))
+            _samples[link] = sample = new() { Sent = link.BytesOut - unsent, At = clock.Now };
+        sample.AskedAt = clock.Now;
+        return sample.IsLong ?? clock.Now - _movedAt < StallTime;
+    }
+
+    private void Update()
+    {
+        DateTimeOffset now = clock.Now;
+        if ((now - _sampledAt).Duration() < Interval)
+            return;
+        (_sampledAt, _isLineQueued) = (now, null);
+        foreach ((ILink link, Sample sample) in _samples)
+        {
+            long unsent = link.UnsentBytes, moved = link.BytesOut - unsent - sample.Sent;
+            bool isForgotten = (now - sample.AskedAt).Duration() > MaxWait;
+            if (moved > 0 && !isForgotten)
+                _movedAt = now;
+            if (unsent == 0 || isForgotten)
+                _samples.Remove(link);
+            sample.IsLong = moved > 0 ? (now - sample.At).TotalSeconds * unsent / moved > LongQueue.TotalSeconds : null;
+            if (moved > 0)
+                (sample.Sent, sample.At) = (sample.Sent + moved, now);
+        }
+    }
+
+    private sealed class Sample
+    {
+        public long Sent { get; set; }
+
+        public DateTimeOffset At { get; set; }
+
+        public DateTimeOffset AskedAt { get; set; }
+
+        /// <summary>Whether the queue takes long to drain, which is assumed at first. Null if the link has sent nothing since the last sample.</summary>
+        public bool? IsLong { get; set; } = true;
+    }
+}

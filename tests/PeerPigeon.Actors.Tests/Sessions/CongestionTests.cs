@@ -1,0 +1,57 @@
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class CongestionTests() : FleetSpec(shops: 15, "peerpigeon.messaging.links = 0")
+{
+    [Fact]
+    public void Routed_requests_on_a_slow_line_are_neither_retransmitted_nor_rerouted()
+    {
+        foreach (TestPeer shop in Shops)
+            shop.Mesh.Handle<byte[], int>("size", (bytes, _) => Task.FromResult(bytes.Length));
+        Pass(5);
+        World.Links.LimitBandwidth(Office.Id, 32_000, 32_000);
+        var body = new byte[20_000];
+        new Random(1).NextBytes(body);
+
+        int answered = World.Run(() => Office.Mesh
+            .AskAllAsync<int>(To.Tag("role", "shop"), "size", body, new CallOptions { Timeout = TimeSpan.FromMinutes(1) })
+            .CountAsync(reply => reply.Error is null).AsTask());
+
+        Assert.Equal(Shops.Length, answered);
+        MeshCounters office = CountersOf(Office);
+        Assert.Equal(0, office.Messaging[MessagingEvent.Retransmitted]);
+        Assert.Equal(0, office.Routing.Of(RoutingEvent.HopRepeated) + office.Routing.Of(RoutingEvent.WayChanged) + Total(RoutingEvent.SearchSent));
+        // A shop cannot see the queue in which its acknowledgement waits.
+        Assert.InRange(Retransmissions, 0, Shops.Length / 5);
+    }
+
+    [Fact]
+    public void Messages_to_a_dead_member_share_their_searches_and_die_down()
+    {
+        TestPeer dead = DistantShops[0];
+        Serve(dead);
+        Pass(1);
+        dead.Crash(isNoticed: false);
+        long searches = Total(RoutingEvent.SearchSent);
+        _ = BeginAsk(Office, dead.Id);
+
+        long[] forwarded = [SendFor10Seconds(), SendFor10Seconds(), SendFor10Seconds()];
+
+        Assert.InRange(Total(RoutingEvent.SearchSent) - searches, 2, 5);
+        Assert.InRange(forwarded[2], 0, forwarded[0] / 5);
+
+        Pass(11);
+        dead.Start();
+        Pass(5);
+        World.Run(() => Office.Mesh.SendDirectMessageAsync(dead.Id, "welcome back"));
+
+        long SendFor10Seconds()
+        {
+            long before = Forwarded;
+            for (var i = 0; i < 50; i++, Pass(0.2))
+                _ = World.Begin(() => Assert.ThrowsAsync<MeshException>(() => Office.Mesh.SendDirectMessageAsync(dead.Id, "hello")));
+            return Forwarded - before;
+        }
+    }
+}

@@ -1,0 +1,25 @@
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+// Routes expire within the test, and no announcement refreshes them.
+public sealed class StaleRouteTests() : FleetSpec(shops: 29, "peerpigeon { members.interval = 6 hours, router.verified-route-age = 2 minutes }")
+{
+    [Fact, Trait("Category", "Long")]
+    public void Question_to_all_after_silence_and_churn_needs_few_searches()
+    {
+        Array.ForEach(Shops, shop => Serve(shop));
+        Pass(5);
+        foreach (TestPeer shop in Shops[..5])
+        {
+            shop.Leave();
+            Pass(10);
+        }
+
+        Pass(150);
+        long searches = Total(RoutingEvent.SearchSent);
+
+        Assert.InRange(SecondsOf(() => Assert.Equal(24, AskAll(Office, To.Tag("role", "shop")).Count(reply => reply.Error is null))), 0, 5);
+        Assert.InRange(Total(RoutingEvent.SearchSent) - searches, 0, 2);
+    }
+}
