@@ -23,12 +23,17 @@ public sealed class Holders
     }
 
     /// <summary>Creates a set of the local peer and the given members.</summary>
-    public Holders(PeerId self, IEnumerable<PeerId> others)
+    public Holders(PeerId self, IEnumerable<PeerId> others) : this(self, others, includesSelf: true)
+    {
+    }
+
+    /// <summary>Creates a set of the given members, and of the local peer unless it is a leaf.</summary>
+    internal Holders(PeerId self, IEnumerable<PeerId> others, bool includesSelf)
     {
         ArgumentNullException.ThrowIfNull(others);
         Self = self;
         _others = [.. others.Where(peer => !peer.SameBytes(self)).Distinct().Select(peer => new Member(peer, RingPosition.OfPeer(peer)))];
-        _members = _others.Add(new(self, RingPosition.OfPeer(self)));
+        _members = includesSelf ? _others.Add(new(self, RingPosition.OfPeer(self))) : _others;
     }
 
     /// <summary>The local peer.</summary>

@@ -1,7 +1,8 @@
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// Schedules a member's announcements: one on joining, a second shortly after, then at an interval that grows with the network size.
+/// Schedules a member's announcements: one on joining, a second shortly after, early ones when others need them, and otherwise only to
+/// renew its lease.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AnnouncePlan
@@ -19,6 +20,7 @@ public sealed class AnnouncePlan
     private readonly Random _random;
     private DateTimeOffset _last;
     private DateTimeOffset _nextExpediteAt;
+    private DateTimeOffset _countingSince;
     private int _unknownMembers;
     private bool _isSecond;
     private bool _isExpedited;
@@ -83,13 +85,23 @@ public sealed class AnnouncePlan
         DateTimeOffset soonest = now > _nextExpediteAt ? now : _nextExpediteAt;
         TimeSpan spread = _rules.IntervalPerMember * (members * 0.2);
         Due = Times.Earlier(due, soonest + ((spread > ShortestSpread ? spread : ShortestSpread) * _random.NextDouble()));
-        _nextExpediteAt = soonest + (_rules.PauseFor(members) / 2);
+        _nextExpediteAt = soonest + (_rules.Frequent.PauseFor(members) / 2);
+    }
+
+    /// <summary>Schedules an announcement at a random time within a period, unless one is due by its end.</summary>
+    internal void AnnounceWithin(TimeSpan period, DateTimeOffset now)
+    {
+        if (Due > now + period)
+            Due = Times.Later(_last + _rules.RefutePause, now + (period * _random.NextDouble()));
     }
 
     /// <summary>Counts a previously unknown member that is not a newcomer. Enough of them, relative to the network size, indicate a merge.</summary>
     public void HeardStranger(int members, DateTimeOffset now)
     {
-        if (++_unknownMembers < Math.Max(1, members / 64))
+        // Single members return from outages all day, and must not add up to a merge.
+        if (now - _countingSince > _rules.Frequent.PauseFor(members))
+            (_countingSince, _unknownMembers) = (now, 0);
+        if (++_unknownMembers < Math.Max(1, members / 16))
             return;
         _unknownMembers = 0;
         MayHaveMerged(members, now);

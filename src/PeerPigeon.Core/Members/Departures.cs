@@ -35,6 +35,10 @@ internal sealed class Departures(int capacity)
     public ImmutableArray<KnownMember> Newest() =>
         [.. _inOrder.TakeLast(MaxReported).Select(position => _byPosition[position].Last)];
 
+    /// <summary>Whether a neighbour lists more departed members than one exchange can suspect, as after a partition has healed.</summary>
+    public bool AreManyIn(ImmutableArray<KnownMember> known) =>
+        known.Count(theirs => Find(RingPosition.OfPeer(theirs.Id)) is { } last && !theirs.IsNewerThan(last)) > MaxSuspicions;
+
     /// <summary>Creates suspicions for departed members that a neighbour still lists, at most once a minute for each.</summary>
     public ImmutableArray<MemberNotice.Suspect> SuspectDeparted(ImmutableArray<KnownMember> known, DateTimeOffset now)
     {

@@ -30,19 +30,8 @@ public sealed record MemberFact(
 {
     internal MemberProfile? Profile { get; init; }
 
-    internal LastAnnounced? LastAnnounced { get; init; }
-}
-
-/// <summary>When a member last announced itself. Snapshots share it, so that a renewed lease needs no new snapshot. Any thread may read it.</summary>
-internal sealed class LastAnnounced
-{
-    private long _ticks;
-
-    public DateTimeOffset Time
-    {
-        get => new(Volatile.Read(ref _ticks), TimeSpan.Zero);
-        set => Volatile.Write(ref _ticks, value.UtcTicks);
-    }
+    /// <summary>When it became suspected or this peer was cut off; null while its failure would be reported.</summary>
+    internal DateTimeOffset? SeenUntil { get; init; }
 }
 
 /// <summary>The result of applying an announcement to the membership view.</summary>

@@ -9,7 +9,7 @@ namespace PeerPigeon.Core;
 /// <param name="expiresAt">When its lease ends.</param>
 internal sealed class MemberEntry(RingPosition position, ulong sampleRank, MemberAnnouncement announcement, DateTimeOffset expiresAt)
 {
-    private readonly LastAnnounced _lastAnnounced = new() { Time = AnnouncedAt(announcement, expiresAt) };
+    private DateTimeOffset? _cutOffAt;
     private MemberFact? _fact;          // cached
 
     public RingPosition Position => position;
@@ -26,6 +26,9 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     /// <summary>Whether it has a place in the directory, and so is never evicted.</summary>
     public bool IsInDirectory { get; set; }
 
+    /// <summary>False if this peer was cut off since the announcement arrived, and so may have missed the member's departure.</summary>
+    public bool IsConfirmed => _cutOffAt is null;
+
     /// <summary>The current suspicion; null if it is not suspected.</summary>
     public Suspicion? Suspicion { get; private set; }
 
@@ -38,18 +41,30 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
         Suspicion is not null, Announcement.IsProven, Announcement.Notice.Incarnation)
     {
         Profile = Announcement.Profile,
-        LastAnnounced = _lastAnnounced,
+        SeenUntil = Times.Earlier(_cutOffAt, Suspicion?.Since),
     };
+
+    /// <summary>When its last announcement was made, as far as the lease shows.</summary>
+    public DateTimeOffset AnnouncedAt { get; private set; } = StartOf(announcement, expiresAt);
+
+    /// <summary>Whether this peer can vouch for the member to a neighbour.</summary>
+    public bool IsSound(DateTimeOffset now) => IsConfirmed && Suspicion is null && ExpiresAt > now;
+
+    /// <summary>Records that this peer is cut off.</summary>
+    public void Unconfirm(DateTimeOffset now) => (_cutOffAt, _fact) = (_cutOffAt ?? now, null);
+
+    /// <summary>Ends its lease no later than the given time.</summary>
+    public void LimitLease(DateTimeOffset end) => ExpiresAt = Times.Earlier(ExpiresAt, end);
 
     /// <summary>It announced itself again.</summary>
     /// <returns>Whether anything but its lease is different now.</returns>
     public bool Renew(MemberAnnouncement announcement, DateTimeOffset expiresAt)
     {
         MemberNotice.Alive before = Announcement.Notice, now = announcement.Notice;
-        bool isChanged = Suspicion is not null || before.Incarnation != now.Incarnation || before.Agent != now.Agent
+        bool isChanged = Suspicion is not null || !IsConfirmed || before.Incarnation != now.Incarnation || before.Agent != now.Agent
             || !before.Capabilities.SequenceEqual(now.Capabilities)
             || !(announcement.Profile?.IsSameVersion(Announcement.Profile) ?? Announcement.Profile is null);
-        _lastAnnounced.Time = AnnouncedAt(announcement, expiresAt);
+        (_cutOffAt, AnnouncedAt) = (null, StartOf(announcement, expiresAt));
         (Announcement, ExpiresAt, Suspicion, _fact) = (announcement, expiresAt, null, null);
         return isChanged;
     }
@@ -62,7 +77,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
         return Suspicion;
     }
 
-    private static DateTimeOffset AnnouncedAt(MemberAnnouncement announcement, DateTimeOffset expiresAt) =>
+    private static DateTimeOffset StartOf(MemberAnnouncement announcement, DateTimeOffset expiresAt) =>
         new(Math.Max(0, expiresAt.UtcTicks - (announcement.Notice.Lease * TimeSpan.TicksPerMillisecond)), TimeSpan.Zero);
 }
 
@@ -72,6 +87,8 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
 internal sealed class Suspicion(DateTimeOffset since)
 {
     private readonly SortedSet<PeerIdentity> _by = [];
+
+    public DateTimeOffset Since => since;
 
     public int Suspecters => _by.Count;
 

@@ -17,7 +17,7 @@ internal static class MemberExchange
     {
         Dictionary<RingPosition, KnownMember> theirs = ByPosition(known);
         RingPosition there = RingPosition.OfPeer(neighbour);
-        MemberEntry[] offered = [.. ring.Where(member => member.Suspicion is null && member.ExpiresAt > now && IsLacked(member, theirs, there))];
+        MemberEntry[] offered = [.. ring.Where(member => member.IsSound(now) && IsLacked(member, theirs, there))];
         int room = Math.Max(0, rules.Capacity - theirs.Count);
         HashSet<RingPosition> near = offered.Length <= room
             ? []
@@ -34,14 +34,19 @@ internal static class MemberExchange
         return handed.DrainToImmutable();
     }
 
-    /// <summary>The directory entries that a digest lacks. A full digest covers only the arc from its first member to its last.</summary>
-    public static IEnumerable<HandedAnnouncement> DirectoryLackedBy(
-        PeerId neighbour, LinkControl.KnownMembers digest, MemberRing ring, DateTimeOffset now)
+    /// <summary>The directory entries that a digest lacks.</summary>
+    /// <param name="neighbour">The sender of the digest.</param>
+    /// <param name="digest">The members that it knows.</param>
+    /// <param name="isWhole">Whether the digest lists them all. Otherwise a full one covers only the arc from its first member to its last.</param>
+    /// <param name="ring">The local members.</param>
+    /// <param name="now">The time.</param>
+    public static IEnumerable<MemberEntry> DirectoryLackedBy(
+        PeerId neighbour, LinkControl.KnownMembers digest, bool isWhole, MemberRing ring, DateTimeOffset now)
     {
-        IEnumerable<MemberEntry> entries = ring.Where(member => member is { IsInDirectory: true, Suspicion: null } && member.ExpiresAt > now);
+        IEnumerable<MemberEntry> entries = ring.Where(member => member.IsInDirectory && member.IsSound(now));
         if (!entries.Any())
             return [];
-        if (digest.Known.Length > MaxDigest)
+        if (!isWhole && digest.Known.Length > MaxDigest)
         {
             ulong first = RingPosition.OfPeer(digest.Known[0].Id).Prefix, last = RingPosition.OfPeer(digest.Known[MaxDigest - 1].Id).Prefix;
             entries = entries.Where(member => member.Position.Prefix - first <= last - first);
@@ -49,10 +54,27 @@ internal static class MemberExchange
 
         Dictionary<RingPosition, KnownMember> theirs = ByPosition([.. digest.Known, .. digest.Gone]);
         RingPosition there = RingPosition.OfPeer(neighbour);
-        return entries.Where(member => IsLacked(member, theirs, there)).Select(member => HandOn(member, now));
+        return entries.Where(member => IsLacked(member, theirs, there));
     }
 
-    private static HandedAnnouncement HandOn(MemberEntry member, DateTimeOffset now) =>
+    /// <summary>Hashes member versions, in any order. The result fits into a JSON number.</summary>
+    public static long Hash(IEnumerable<(RingPosition Position, KnownMember Version)> members)
+    {
+        ulong sum = 0;
+        foreach ((RingPosition position, KnownMember version) in members)
+            sum += Mix(Mix(position.Prefix + (ulong)version.Incarnation) + (ulong)version.Sequence);
+        return (long)(sum >> 11);
+    }
+
+    /// <summary>The finalizer of SplitMix64.</summary>
+    private static ulong Mix(ulong value)
+    {
+        value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9UL;
+        value = (value ^ (value >> 27)) * 0x94D049BB133111EBUL;
+        return value ^ (value >> 31);
+    }
+
+    public static HandedAnnouncement HandOn(MemberEntry member, DateTimeOffset now) =>
         new(member.Announcement.Frame, (long)(member.ExpiresAt - now).TotalMilliseconds);
 
     private static Dictionary<RingPosition, KnownMember> ByPosition(ImmutableArray<KnownMember> known)

@@ -17,7 +17,17 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
 
     public int Count => _members.Count;
 
+    /// <summary>Whether members may be missing because there is no room for them.</summary>
+    public bool IsPartial => Count >= rules.Capacity && _members.Count(member => !member.IsInDirectory) >= rules.Sample;
+
     public MemberEntry? Find(RingPosition position) => IndexOf(position) is >= 0 and int index ? _members[index] : null;
+
+    /// <summary>Whether a position is, or would be, among the nearest members on either side.</summary>
+    public bool IsNear(RingPosition position)
+    {
+        int index = IndexOf(position), step = ((index < 0 ? ~index : index) - ~IndexOf(self) + Count) % Math.Max(1, Count);
+        return step < rules.Ring || step >= Count - rules.Ring;
+    }
 
     /// <summary>Adds a member that is not here yet.</summary>
     /// <returns>The evicted member, which may be the new one; null if there was room.</returns>

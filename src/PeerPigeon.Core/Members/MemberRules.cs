@@ -17,13 +17,13 @@ public sealed record MemberRules
     public int Unproven { get; init; } = 16;
 
     /// <summary>The number of departed members remembered, so that stale announcements cannot add them again.</summary>
-    public int Departed { get; init; } = 256;
+    public int Departed { get; init; } = 4096;
 
     /// <summary>The number of member hashes remembered in order to detect that two partitions have merged.</summary>
     public int Heard { get; init; } = 4096;
 
     /// <summary>The minimum interval between periodic announcements.</summary>
-    public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan Interval { get; init; } = TimeSpan.FromHours(6);
 
     /// <summary>The interval per member. It applies once the total exceeds the minimum interval.</summary>
     public TimeSpan IntervalPerMember { get; init; } = TimeSpan.FromSeconds(1);
@@ -62,6 +62,11 @@ public sealed record MemberRules
         TimeSpan lease = (PauseFor(members) * 3 * AnnouncePlan.LongestJitter) + TimeSpan.FromSeconds(30);
         return lease < MaxLease ? lease : MaxLease;
     }
+
+    /// <summary>The same rules with frequent announcements, whose traffic per link does not depend on the network size.</summary>
+    internal MemberRules Frequent => Interval <= FrequentInterval ? this : this with { Interval = FrequentInterval };
+
+    private static TimeSpan FrequentInterval { get; } = TimeSpan.FromSeconds(60);
 
     private static TimeSpan MaxLease { get; } = TimeSpan.FromMilliseconds(Protocol.MemberNotice.MaxLease);
 }

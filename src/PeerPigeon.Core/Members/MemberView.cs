@@ -50,7 +50,7 @@ public sealed class MemberView
         ArgumentNullException.ThrowIfNull(notice);
         return position != _self
             && (_departures.Find(position) is not { } last || notice.IsNewerThan(last))
-            && (_ring.Find(position) is not { } held || notice.IsNewerThan(held.Known));
+            && (_ring.Find(position) is not { } held || notice.IsNewerThan(held.Known) || Confirms(notice, held));
     }
 
     /// <summary>Whether the peer is a verified member of the view, and so can be suspected.</summary>
@@ -177,7 +177,9 @@ public sealed class MemberView
             }
 
             gone.Add(member.Announcement.Id);
-            if (!_unproven.Remove(member) && _ring.Remove(member))
+
+            // A peer that was cut off has no evidence against the member, and must accept its announcement again.
+            if (!_unproven.Remove(member) && _ring.Remove(member) && member.IsConfirmed)
                 _departures.Add(member.Position, member.Known, member.Announcement);
         }
 
@@ -185,16 +187,43 @@ public sealed class MemberView
     }
 
     /// <summary>The known version of each verified member, not including this peer.</summary>
-    public ImmutableArray<KnownMember> Known() => [.. _ring.Select(member => member.Known).Take(MemberExchange.MaxDigest)];
+    public ImmutableArray<KnownMember> Known() => [.. Confirmed().Take(MemberExchange.MaxDigest)];
+
+    /// <summary>The verified members.</summary>
+    internal IEnumerable<MemberEntry> Entries => _ring;
+
+    /// <inheritdoc cref="MemberRing.IsPartial" />
+    internal bool IsPartial => _ring.IsPartial;
+
+    internal MemberEntry? Find(PeerId peer) => _ring.Find(RingPosition.OfPeer(peer));
+
+    /// <inheritdoc cref="MemberRing.IsNear" />
+    internal bool IsNear(PeerId peer) => _ring.IsNear(RingPosition.OfPeer(peer));
+
+    /// <summary>Removes a member without a tombstone, because it is not known to be gone.</summary>
+    internal void Evict(MemberEntry member) => Changed(_ring.Remove(member));
+
+    /// <summary>Marks a member as suspected by this peer only.</summary>
+    internal void Suspect(MemberEntry member, DateTimeOffset now)
+    {
+        Changed(member.Suspicion is null);
+        member.Suspect(now);
+    }
+
+    /// <inheritdoc cref="Departures.AreManyIn" />
+    internal bool HasManyDeparted(ImmutableArray<KnownMember> known) => _departures.AreManyIn(known);
 
     /// <summary>Like <see cref="Known"/>, but a view that is too large for one digest lists a random arc of the ring.</summary>
     internal ImmutableArray<KnownMember> Digest(Random random) => _ring.Count <= MemberExchange.MaxDigest
         ? Known()
-        : [.. _ring.Concat(_ring).Skip(random.Next(_ring.Count)).Take(MemberExchange.MaxDigest).Select(member => member.Known)];
+        : [.. Confirmed().Concat(Confirmed()).Skip(random.Next(_ring.Count)).Take(MemberExchange.MaxDigest)];
+
+    /// <summary>The versions of all members that need not be sent again.</summary>
+    internal IEnumerable<KnownMember> Confirmed() => _ring.Where(member => member.IsConfirmed).Select(member => member.Known);
 
     /// <inheritdoc cref="MemberExchange.DirectoryLackedBy" />
-    internal IEnumerable<HandedAnnouncement> DirectoryLackedBy(PeerId neighbour, LinkControl.KnownMembers digest, DateTimeOffset now) =>
-        MemberExchange.DirectoryLackedBy(neighbour, digest, _ring, now);
+    internal IEnumerable<MemberEntry> DirectoryLackedBy(PeerId neighbour, LinkControl.KnownMembers digest, bool isWhole, DateTimeOffset now) =>
+        MemberExchange.DirectoryLackedBy(neighbour, digest, isWhole, _ring, now);
 
     /// <summary>The most recently departed members, so that neighbours do not offer them again.</summary>
     public ImmutableArray<KnownMember> LastGone() => _departures.Newest();
@@ -218,6 +247,9 @@ public sealed class MemberView
     /// <summary>The last verified announcement of a member that is here or has departed.</summary>
     internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) =>
         _ring.Find(position)?.Announcement ?? _departures.AnnouncementOf(position);
+
+    private static bool Confirms(MemberNotice notice, MemberEntry held) => !held.IsConfirmed && notice is MemberNotice.Alive
+        && (notice.Incarnation, notice.Sequence) == (held.Known.Incarnation, held.Known.Sequence);
 
     private MemberVerdict AliveWithoutProof(MemberAnnouncement announcement, RingPosition position, TimeSpan left, DateTimeOffset now)
     {

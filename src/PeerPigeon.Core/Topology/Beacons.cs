@@ -6,7 +6,7 @@ namespace PeerPigeon.Core;
 /// <remarks>
 /// The peer with the smallest id in a component floods a beacon every few seconds; a peer that receives a smaller id than its own stops sending. That
 /// id names the component. The links on which peers first receive a beacon form a spanning tree, so a link that delivers a duplicate is redundant and
-/// can be closed.
+/// can be closed. Both facts hold until a link changes, so beacons pause a few seconds after the last change, and a wake notice resumes them.
 /// </remarks>
 internal static class Beacons
 {
@@ -44,9 +44,25 @@ internal static class Beacons
 
     /// <summary>Takes over as leader when the leader's beacons time out, until a smaller id is received.</summary>
     public static TopologyState ForgetSilentLeader(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
-        state.Component.Leader != state.Self && now >= state.Component.ExpiresAt(rules)
-            ? state with { Component = Component.Alone(state.Self, now) }
+        state.Component.Leader != state.Self && now >= state.Component.ExpiresAt(rules) && !state.Component.IsQuiet(rules, now)
+            ? state with { Component = Component.Alone(state.Self, now) with { WokeAt = state.Component.WokeAt, NeedsWake = true } }
             : state;
+
+    /// <summary>When to flood a wake notice; null if none is needed. Changes in quick succession share one.</summary>
+    public static DateTimeOffset? WakeDue(TopologyState state, TopologyRules rules) => state.Component.NeedsWake && !state.Links.IsEmpty
+        ? state.Component.WokeAt + (rules.BeaconInterval / 2) ?? DateTimeOffset.MinValue
+        : null;
+
+    /// <summary>Records a wake notice that was sent or received.</summary>
+    public static TopologyState OnWake(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    {
+        Component component = Resume(state.Component, rules, now);
+        return state with { Component = component with { WokeAt = now, NeedsWake = false } };
+    }
+
+    /// <summary>Records a change that may alter the component or its spanning tree.</summary>
+    public static Component OnChange(Component component, TopologyRules rules, DateTimeOffset now) =>
+        Resume(component, rules, now) with { NeedsWake = true };
 
     /// <summary>Whether the component stays connected without this link.</summary>
     /// <remarks>
@@ -58,5 +74,10 @@ internal static class Beacons
         && link.Redundant is { } beacon
         && beacon == state.Component.Beacon
         && peer != state.Component.Parent
-        && now - state.Component.HeardAt < rules.BeaconInterval + rules.BeaconInterval;
+        && (now - state.Component.HeardAt < rules.BeaconInterval + rules.BeaconInterval || state.Component.IsQuiet(rules, now));
+
+    // The leader gets the full timeout again, and probes regain their short interval.
+    private static Component Resume(Component component, TopologyRules rules, DateTimeOffset now) => component.IsQuiet(rules, now)
+        ? component with { ResumedAt = now, NextProbe = now + rules.MergeProbe }
+        : component;
 }

@@ -7,12 +7,15 @@ namespace PeerPigeon.Core;
 /// <remarks>It offers a link to peers that it has none with, and names its component. A peer of another one accepts, even when full.</remarks>
 internal static class ComponentLeader
 {
+    // The longest pauses between probes while no link changes: with a peer that may be in another component, and without one.
+    private static readonly TimeSpan SuspectProbeCap = TimeSpan.FromMinutes(2), IdleProbeCap = TimeSpan.FromMinutes(30);
+
     public static TopologyState Lead(
         TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (state.Component.Leader != state.Self || state.Links.IsEmpty || state.Component.IsYielding(now))
             return state;
-        if (now >= state.Component.BeaconDue(rules))
+        if (now >= state.Component.BeaconDue(rules) && !state.Component.IsQuiet(rules, now))
             effects.Add(new TopologyEffect.SendBeacon());
         return rules.AutoDiscovery && now >= state.Component.ProbeDue(rules) ? Probe(state, rules, random, now, effects) : state;
     }
@@ -29,15 +32,18 @@ internal static class ComponentLeader
             return state;
         if (state.UsedSlots < rules.MaxLinksWithReserve)
             return Handshakes.Offer(state, peer, LinkNeed.Merge, isRandom: true, now, effects);
+        DateTimeOffset yieldsUntil = now + rules.BeaconExpiry + (3 * rules.BeaconInterval);
         return state.Component.Leader < state.Self
             ? state
-            : state with { Component = state.Component with { YieldsUntil = now + rules.BeaconExpiry + (3 * rules.BeaconInterval) } };
+            : state with { Component = Beacons.OnChange(state.Component, rules, now) with { YieldsUntil = yieldsUntil } };
     }
 
     /// <summary>The time of the next beacon or probe, or of the leader timeout if another peer leads.</summary>
     public static DateTimeOffset NextDeadline(TopologyState state, TopologyRules rules, DateTimeOffset now)
     {
         Component component = state.Component;
+        if (component.IsQuiet(rules, now))
+            return component.Leader == state.Self && rules.AutoDiscovery ? component.ProbeDue(rules) : now + IdleProbeCap;
         if (component.Leader != state.Self)
             return component.ExpiresAt(rules);
         if (state.Links.IsEmpty)
@@ -51,18 +57,31 @@ internal static class ComponentLeader
         TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         Component component = state.Component;
+        bool isQuiet = component.IsQuiet(rules, now);
+        KeyValuePair<PeerId, KnownPeer>[] others = [.. state.Known.Where(known => IsProbeCandidate(state, known.Key, known.Value))];
         TimeSpan pause = TimeSpan.FromTicks(Math.Min(rules.MergeProbe.Ticks / 4 << Math.Min(component.Misses, 10), rules.MergeProbe.Ticks));
+        if (isQuiet)
+            (others, pause) = SelectWhileQuiet(others, now - component.WokeAt!.Value, rules);
         state = state with { Component = component with { NextProbe = now + pause * (0.75 + (random.NextDouble() / 2)) } };
-        if (state.UsedSlots >= rules.MaxLinksWithReserve)
-            return state;
+        return others.Length == 0 || state.UsedSlots >= rules.MaxLinksWithReserve
+            ? state
+            : Handshakes.Offer(state, others[random.Next(others.Length)].Key, LinkNeed.Merge, isRandom: true, now, effects);
+    }
 
-        PeerId[] others =
-        [
-            .. state.Known
-                .Where(known => IsProbeCandidate(state, known.Key, known.Value))
-                .Select(known => known.Key),
-        ];
-        return others.Length == 0 ? state : Handshakes.Offer(state, others[random.Next(others.Length)], LinkNeed.Merge, isRandom: true, now, effects);
+    // The pause grows with the age of the last change, so a partition heals within a fraction of the time that it has lasted.
+    private static (KeyValuePair<PeerId, KnownPeer>[] Candidates, TimeSpan Pause) SelectWhileQuiet(
+        KeyValuePair<PeerId, KnownPeer>[] others, TimeSpan quietFor, TopologyRules rules)
+    {
+        KeyValuePair<PeerId, KnownPeer>[] suspects = Array.FindAll(others, known => !known.Value.IsInComponent);
+        if (Array.FindAll(suspects, known => known.Value.Failures == 0) is { Length: > 0 } untried)
+            return (untried, rules.MergeProbe);
+        if (suspects.Length > 0)
+            return (suspects, Limit(quietFor / 16, SuspectProbeCap));
+
+        // A peer that needs beacons follows another leader by now, and would accept the link.
+        return (Array.FindAll(others, known => known.Value.Traits.IsQuiet), Limit(quietFor * 4, IdleProbeCap));
+
+        TimeSpan Limit(TimeSpan pause, TimeSpan cap) => TimeSpan.FromTicks(Math.Max(Math.Min(pause.Ticks, cap.Ticks), rules.MergeProbe.Ticks));
     }
 
     private static bool IsProbeCandidate(TopologyState state, PeerId peer, KnownPeer known) =>

@@ -6,6 +6,11 @@ namespace PeerPigeon.Core;
 /// <summary>Tracks a network's link handshakes: when an offer is allowed, timeouts, and the backoff after failures.</summary>
 internal static class Handshakes
 {
+    private const int PromptSpareOffers = 3, PromptRetries = 20;
+
+    // Every offer costs a few kB through the hub, so those that a peer can do without become this rare.
+    private static readonly TimeSpan IdleRetryCap = TimeSpan.FromHours(1);
+
     /// <summary>Whether an offer to this peer has a chance now, and it is our turn to make it.</summary>
     public static bool MayOffer(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, DateTimeOffset now) =>
         known.Traits.CanLink
@@ -53,12 +58,20 @@ internal static class Handshakes
     {
         bool wasMerge = state.Attempts.GetValueOrDefault(peer) is { IsMerge: true };
         TopologyState next = state with { Attempts = state.Attempts.Remove(peer), Handovers = state.Handovers.Remove(peer) };
-        if (next.Known.TryGetValue(peer, out KnownPeer? known))
-            next = next with { Known = next.Known.SetItem(peer, AfterFailure(known, rules, now)) };
+
+        // A leaf that is served has no use for this peer, and makes its own offers when that changes.
+        if (reason == LinkReasons.Leaf)
+            next = next with { Known = next.Known.Remove(peer) };
+        else if (next.Known.TryGetValue(peer, out KnownPeer? known))
+            next = next with { Known = next.Known.SetItem(peer, AfterFailure(next, known, reason, rules, now)) };
 
         // In a full network every peer refuses, so pause between offers.
         if (reason == LinkReasons.MaxPeersReached && LinkSeeking.HasEnough(next, rules))
-            next = next with { NextSpareOffer = now + rules.SparePause };
+        {
+            TimeSpan pause = Backoff(rules.SparePause, 2 * (next.SpareFailures + 1 - PromptSpareOffers), IdleRetryCap);
+            next = next with { NextSpareOffer = now + pause, SpareFailures = next.SpareFailures + 1 };
+        }
+
         if (wasMerge && reason == LinkReasons.SameComponent)
             next = next with { Component = next.Component with { Misses = next.Component.Misses + 1 } };
         foreach (PeerId other in tryInstead)
@@ -70,11 +83,33 @@ internal static class Handshakes
         return next;
     }
 
-    private static KnownPeer AfterFailure(KnownPeer known, TopologyRules rules, DateTimeOffset now)
+    /// <summary>Shortens the long pauses between offers, because a link was lost.</summary>
+    public static TopologyState ResetBackoff(TopologyState state, TopologyRules rules, DateTimeOffset now) => state with
+    {
+        SpareFailures = 0,
+        NextSpareOffer = state.NextSpareOffer > now + rules.SparePause ? null : state.NextSpareOffer,
+        Known = state.Known.SetItems(state.Known
+            .Where(known => known.Value.RetryAt > now + rules.RetryCap)
+            .Select(known => KeyValuePair.Create(known.Key, known.Value with { RetryAt = now, Failures = 1 }))),
+    };
+
+    /// <summary>Doubles a pause the given number of times, up to a cap.</summary>
+    public static TimeSpan Backoff(TimeSpan first, int doublings, TimeSpan cap) =>
+        TimeSpan.FromTicks((long)Math.Min(first.Ticks * Math.Pow(2, Math.Clamp(doublings, 0, 62)), Math.Max(cap.Ticks, first.Ticks)));
+
+    private static KnownPeer AfterFailure(TopologyState state, KnownPeer known, string reason, TopologyRules rules, DateTimeOffset now)
     {
         int failures = known.Failures + 1;
-        TimeSpan pause = TimeSpan.FromTicks(Math.Min(rules.RetryBase.Ticks << Math.Min(failures - 1, 10), rules.RetryCap.Ticks));
-        return known with { Failures = failures, RetryAt = now + pause };
+        TimeSpan idleCap = IdleRetryCap > rules.RetryCap ? IdleRetryCap : rules.RetryCap;
+        TimeSpan cap = LinkSeeking.HasEnough(state, rules) ? idleCap
+            : state.Links.IsEmpty ? rules.RetryCap
+            : Backoff(rules.RetryCap, failures - PromptRetries, idleCap);
+        return known with
+        {
+            Failures = failures,
+            RetryAt = now + Backoff(rules.RetryBase, failures - 1, cap),
+            IsInComponent = known.IsInComponent || reason == LinkReasons.SameComponent,
+        };
     }
 
     // The greater id offers. A native peer with the smaller one does so too when it has waited long enough.

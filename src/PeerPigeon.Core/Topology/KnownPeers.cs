@@ -23,8 +23,24 @@ internal static class KnownPeers
             }
             : new(traits, now, now, now, Failures: 0);
         known = known with { IsIntroduced = known.IsIntroduced || isIntroduced };
+
+        // After an outage of the hub, this peer may belong to another component.
+        if (isIntroduced && !known.IsInComponent && state.Component.NextProbe > now + (2 * rules.MergeProbe))
+            state = state with { Component = state.Component with { NextProbe = now + rules.MergeProbe } };
         return state with { Known = (before is null ? WithRoom(state, rules, now) : state.Known).SetItem(peer, known) };
     }
+
+    /// <summary>Records which known peers are members that the overlay reaches.</summary>
+    /// <param name="state">The current state.</param>
+    /// <param name="isMember">True for a member, false for a peer that is gone or suspected, and null if the member list cannot tell.</param>
+    /// <param name="isViewPartial">Whether the member list is partial.</param>
+    public static TopologyState OnMembers(TopologyState state, Func<PeerId, bool?> isMember, bool isViewPartial) => state with
+    {
+        IsViewPartial = isViewPartial,
+        Known = state.Known.SetItems(state.Known
+            .Where(known => isMember(known.Key) == !known.Value.IsInComponent)
+            .Select(known => KeyValuePair.Create(known.Key, known.Value with { IsInComponent = !known.Value.IsInComponent }))),
+    };
 
     public static TopologyState Vanished(TopologyState state, PeerId peer)
     {

@@ -33,10 +33,16 @@ internal static class LinkAdmission
             return (state, [new TopologyEffect.Ignore(peer, LinkReasons.Glare)]);
         if (!offer.IsNative && rules.OffersToJavaScript && state.Self > peer)
             return OfferInstead(state, peer, rules, now);
-        if (offer.Need == LinkNeed.Merge && offer.Component == state.Component.Leader && !state.Links.ContainsKey(peer))
+        if (offer.Need == LinkNeed.Merge && IsSameComponent(state, offer, rules, now) && !state.Links.ContainsKey(peer))
             return Refuse(state, peer, LinkReasons.SameComponent);
         return FindSlot(state, offer, isUnsolicited, rules, now);
     }
+
+    // While beacons pause, peers that need them elect a leader among themselves. Only the member list shows that such a peer is connected.
+    private static bool IsSameComponent(TopologyState state, IncomingOffer offer, TopologyRules rules, DateTimeOffset now) =>
+        offer.Component == state.Component.Leader
+        || (state.Component.IsQuiet(rules, now) && state.Known[offer.Peer] is { Traits.IsQuiet: false } known
+            && (known.IsInComponent || state.IsViewPartial));
 
     private static Step FindSlot(TopologyState state, IncomingOffer offer, bool isUnsolicited, TopologyRules rules, DateTimeOffset now)
     {

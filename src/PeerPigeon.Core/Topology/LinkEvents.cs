@@ -30,9 +30,10 @@ internal static class LinkEvents
 
     public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, DateTimeOffset now)
     {
-        if (!state.Links.ContainsKey(peer))
+        if (!state.Links.TryGetValue(peer, out OpenLink? link))
             return state;
 
+        state = Handshakes.ResetBackoff(state, rules, now);
         ImmutableSortedDictionary<PeerId, KnownPeer> known = state.Known.TryGetValue(peer, out KnownPeer? entry)
             ? state.Known.SetItem(peer, entry with
             {
@@ -41,7 +42,9 @@ internal static class LinkEvents
                 RetryAt = now + (onPurpose || entry.IsAbsent ? rules.RetryCap : rules.RetryBase),
             })
             : state.Known;
-        Component component = state.Component with { Misses = 0 };
+
+        // Legacy peers carry no beacons.
+        Component component = (link.IsOurs ? Beacons.OnChange(state.Component, rules, now) : state.Component) with { Misses = 0 };
         return state with
         {
             Links = state.Links.Remove(peer),

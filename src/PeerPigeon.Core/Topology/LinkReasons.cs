@@ -45,4 +45,7 @@ public static class LinkReasons
 
     /// <summary>The remote peer said goodbye.</summary>
     public const string LeftNetwork = "left network";
+
+    /// <summary>The peer is a leaf that links only to the members that serve it.</summary>
+    internal const string Leaf = "leaf";
 }

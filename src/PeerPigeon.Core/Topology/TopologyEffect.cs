@@ -18,6 +18,9 @@ public enum LinkNeed
 
     /// <summary>A neighbour of the addressee gave up its link to the offering peer in favour of this one.</summary>
     Handover,
+
+    /// <summary>The offering peer is a leaf, and the addressee is to serve it. The link does not count against the limit of links.</summary>
+    Uplink,
 }
 
 /// <summary>An action that the link policy asks the network actor to carry out.</summary>

@@ -47,7 +47,7 @@ public sealed record TopologyRules
     /// <summary>Pause before the same peer is offered to again; doubles with each failure up to <see cref="RetryCap"/>. Default 1 s.</summary>
     public TimeSpan RetryBase { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Largest pause before the same peer is offered to again. Default 30 s.</summary>
+    /// <summary>Largest pause before the same peer is offered to again, while links are needed. Default 30 s.</summary>
     public TimeSpan RetryCap { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
@@ -116,6 +116,15 @@ public sealed record TopologyRules
     /// with twice the hops from end to end at 1,000 peers.
     /// </summary>
     public int NearLinks => TargetLinks / 3;
+
+    /// <summary>The number of leaves that a server accepts.</summary>
+    internal int ServerLeaves { get; init; } = 2048;
+
+    /// <summary>The number of leaves that an ordinary member accepts.</summary>
+    internal int MemberLeaves { get; init; } = 16;
+
+    /// <summary>How long beacons continue after a wake notice.</summary>
+    internal TimeSpan BeaconPeriod => BeaconInterval * 2.5;
 
     /// <summary>The maximum number of links, including reserve links.</summary>
     internal int MaxLinksWithReserve => MaxPeers + ReserveLinks;

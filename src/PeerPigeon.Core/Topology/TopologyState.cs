@@ -32,6 +32,12 @@ public sealed record TopologyState
     /// <summary>When a peer with enough links may next send an offer to a native peer; null: no full peer has refused.</summary>
     public DateTimeOffset? NextSpareOffer { get; init; }
 
+    /// <summary>The optional offers that failed since a link was last lost.</summary>
+    internal int SpareFailures { get; init; }
+
+    /// <summary>Whether the member list lacks members because it is full, so that a peer's absence from it means nothing.</summary>
+    internal bool IsViewPartial { get; init; }
+
     /// <summary>Banned peers and the end of each ban. They misbehaved or had an idle link.</summary>
     public ImmutableSortedDictionary<PeerId, DateTimeOffset> Shunned { get; init; } = ImmutableSortedDictionary<PeerId, DateTimeOffset>.Empty;
 
@@ -87,11 +93,15 @@ public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
     /// <summary>Whether it reported that it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</summary>
     public bool IsPartial { get; init; }
 
+    /// <summary>Whether it pauses its beacons while no link changes.</summary>
+    internal bool IsQuiet { get; init; }
+
     /// <summary>A native peer that we can link with.</summary>
     public static PeerTraits Ours { get; } = new(IsOurs: true, CanLink: true);
 
     /// <summary>The union of two reports.</summary>
-    public PeerTraits Or(PeerTraits other) => new(IsOurs || other.IsOurs, CanLink || other.CanLink) { IsPartial = IsPartial || other.IsPartial };
+    public PeerTraits Or(PeerTraits other) =>
+        new(IsOurs || other.IsOurs, CanLink || other.CanLink) { IsPartial = IsPartial || other.IsPartial, IsQuiet = IsQuiet || other.IsQuiet };
 }
 
 /// <summary>A discovered peer, with its retry state.</summary>
@@ -108,6 +118,9 @@ public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, Dat
 
     /// <summary>Whether the hub reported that its session ended, so that no offer can reach it.</summary>
     public bool IsAbsent { get; init; }
+
+    /// <summary>Whether it is known to be in our component, from the member list or from its answer to a probe.</summary>
+    internal bool IsInComponent { get; init; }
 }
 
 /// <summary>An open link.</summary>
@@ -176,6 +189,15 @@ public sealed record Component(
     public static Component Alone(PeerId self, DateTimeOffset now) =>
         new(self, now, Beacon: null, Parent: null, NextBeacon: null, NextProbe: null, Misses: 0);
 
+    /// <summary>When the last wake notice was sent or received; null if there was none, in which case beacons do not pause.</summary>
+    internal DateTimeOffset? WokeAt { get; init; }
+
+    /// <summary>When beacons last resumed after a pause.</summary>
+    internal DateTimeOffset ResumedAt { get; init; }
+
+    /// <summary>Whether something has changed here since the last wake notice.</summary>
+    internal bool NeedsWake { get; init; }
+
     /// <summary>Until when we yield leadership although our id is smaller; null if we do not.</summary>
     internal DateTimeOffset? YieldsUntil { get; init; }
 
@@ -193,7 +215,11 @@ public sealed record Component(
     }
 
     /// <summary>When the leader, if it is another peer, has been silent for too long.</summary>
-    internal DateTimeOffset ExpiresAt(TopologyRules rules) => HeardAt + rules.BeaconExpiry;
+    internal DateTimeOffset ExpiresAt(TopologyRules rules) => Times.Later(HeardAt, ResumedAt) + rules.BeaconExpiry;
+
+    /// <summary>Whether beacons have paused: one that began well after the last change has confirmed the leader.</summary>
+    internal bool IsQuiet(TopologyRules rules, DateTimeOffset now) =>
+        !NeedsWake && Beacon is not null && now >= WokeAt + rules.BeaconPeriod && HeardAt >= WokeAt + (rules.BeaconInterval / 2) && !IsYielding(now);
 
     /// <summary>When to look for another component, while we lead.</summary>
     public DateTimeOffset ProbeDue(TopologyRules rules) => NextProbe ?? HeardAt + rules.MergeProbe;

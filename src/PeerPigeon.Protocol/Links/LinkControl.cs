@@ -9,7 +9,7 @@ public abstract partial record LinkControl
     private static readonly JsonFieldNames Names =
         new("type", "kind", "agent", "capabilities", "links", "maxPeers", "nonce", "reason", "peers", "ids", "hops", "ages", "graft", "origin", "here", "frame",
             "known", "gone", "announcements", "content", "ranges", "stream", "offset", "size", "sha256", "name", "mimeType", "restartable", "continues",
-            "checksum");
+            "checksum", "more", "directory", "all", "complete", "reply", "members", "version", "selectors");
 
     private LinkControl()
     {
@@ -111,11 +111,16 @@ public abstract partial record LinkControl
     /// <param name="Gone">The members that left or were declared gone; the same limit applies.</param>
     public sealed record KnownMembers(ImmutableArray<KnownMember> Known, ImmutableArray<KnownMember> Gone) : LinkControl
     {
+        /// <summary>Whether the list continues in the next frame. Only for neighbours with <see cref="Capabilities.Quiet"/>.</summary>
+        internal bool HasMore { get; init; }
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "members");
             output.Texts("known"u8, [.. Known.Select(known => known.ToString())]);
             output.Texts("gone"u8, [.. Gone.Select(gone => gone.ToString())]);
+            if (HasMore)
+                output.Boolean("more"u8, true);
         }
     }
 
@@ -185,7 +190,13 @@ public abstract partial record LinkControl
             "taken" => new Taken(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "no-way" => new NoWay(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "key-missing" => new KeyMissing(),
-            "members" => new KnownMembers(fields.KnownMembers("known"), fields.KnownMembers("gone")),
+            "members" => new KnownMembers(fields.KnownMembers("known"), fields.KnownMembers("gone")) { HasMore = fields.IsTrue("more") },
+            "members-hash" => new MembersHash(
+                fields.Integer("directory", 0), fields.OptionalInteger("all", 0), fields.IsTrue("complete"), fields.IsTrue("reply")),
+            "members-end" => new MembersEnd(fields.IsTrue("complete"), fields.Int("members"), fields.Integer("version", 0)),
+            "interest" => ReadInterest(ref fields),
+            "departed" => new Departed(fields.Peers("peers", KnownMember.MaxCount)),
+            "wake" => new Wake(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "announcements" => new Announcements(fields.HandedAnnouncements("announcements")),
             "records" => new Records(fields.Raw("content")),
             "behind" => new Behind(),

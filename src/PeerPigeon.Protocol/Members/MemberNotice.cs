@@ -21,7 +21,7 @@ public abstract record MemberNotice
     public const long MaxLease = 24L * 3600 * 1000;
 
     private static readonly JsonFieldNames Names =
-        new("kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile");
+        new("kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile", "within");
 
     private MemberNotice(long incarnation, long sequence)
     {
@@ -100,6 +100,17 @@ public abstract record MemberNotice
         }
     }
 
+    /// <summary>Members may have vanished unnoticed. Every member that is alive announces itself again, and the others expire.</summary>
+    /// <param name="Within">The milliseconds over which the announcements are spread.</param>
+    internal sealed record RollCall(long Within) : MemberNotice(0, 0)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            output.Text("kind"u8, "roll-call");
+            output.Integer("within"u8, Within);
+        }
+    }
+
     /// <summary>The content of the frame.</summary>
     public RawJson ToJson()
     {
@@ -131,6 +142,7 @@ public abstract record MemberNotice
                 Superseding = fields.Raw("superseding"),
             },
             "gone" => new Gone(fields.Integer("incarnation", 0), fields.Integer("sequence", 1)),
+            "roll-call" => new RollCall(fields.Integer("within", 1, MaxLease)),
             _ => null,
         };
         if (fields.Done(out rejection))

@@ -54,6 +54,24 @@ internal static class Topics
         return !tokens.MoveNext();
     }
 
+    /// <summary>Whether some topic matches both patterns.</summary>
+    public static bool Overlap(ReadOnlySpan<char> one, ReadOnlySpan<char> other)
+    {
+        MemoryExtensions.SpanSplitEnumerator<char> tokens = other.Split('.');
+        foreach (Range range in one.Split('.'))
+        {
+            if (!tokens.MoveNext())
+                return false;
+            ReadOnlySpan<char> left = one[range], right = other[tokens.Current];
+            if (left is ">" || right is ">")
+                return true;
+            if (left is not "*" && right is not "*" && !left.SequenceEqual(right))
+                return false;
+        }
+
+        return !tokens.MoveNext();
+    }
+
     /// <summary>Replaces all tokens after the first <paramref name="depth"/> with <c>&gt;</c>. The result matches a superset.</summary>
     public static string Widen(string pattern, int depth) =>
         pattern.Split('.') is var tokens && tokens.Length > depth ? string.Join('.', tokens.Take(depth).Append(">")) : pattern;

@@ -22,7 +22,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_member_announces_itself_on_joining_once_more_and_then_every_minute()
+    public void A_member_announces_itself_on_joining_once_more_and_then_only_to_renew_its_lease()
     {
         long joined = _bench.Actors.Time.Now.ToUnixTimeMilliseconds();
         _bench.Link(_near);
@@ -35,8 +35,10 @@ public sealed class MembersActorTests : IDisposable
 
         _bench.Advance(15);
         Assert.Equal([1L, 2L], _bench.SentNotices.Select(notice => notice.Sequence));
-        _bench.Advance(600);
-        Assert.InRange(_bench.SentNotices.Count, 2 + 8, 2 + 13);
+        _bench.Advance(4 * 3600);
+        Assert.Equal(2, _bench.SentNotices.Count);
+        _bench.Advance(20 * 3600);
+        Assert.InRange(_bench.SentNotices.Count, 2 + 3, 2 + 5);
         Assert.All(_bench.SentNotices, notice => Assert.Equal(joined, notice.Incarnation));
     }
 

@@ -42,7 +42,8 @@ public sealed class MembersExchangeTests : IDisposable
 
         LinkControl.Announcements handed = Assert.Single(Said(link).OfType<LinkControl.Announcements>());
         Assert.Equal([own.ToJson(), frame.ToJson()], handed.Handed.Select(one => one.Frame));
-        Assert.All(handed.Handed, one => Assert.InRange(one.Left, 200_000, 250_000));
+        Assert.InRange(TimeSpan.FromMilliseconds(handed.Handed[0].Left).TotalHours, 21, 22);
+        Assert.InRange(handed.Handed[1].Left, 200_000, 250_000);
     }
 
     [Fact]

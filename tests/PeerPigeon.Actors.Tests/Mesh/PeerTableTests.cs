@@ -11,9 +11,9 @@ public sealed class PeerTableTests
     private static readonly string[] KeyedByAddress =
     [
         // Neighbours and hub sessions.
-        "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LegacyRequests", "LinkTable",
-        "MemberNeighbours", "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "SignalPaths",
-        "TopologyState", "Yield",
+        "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LeafFeeds", "LegacyRequests", "LinkTable", "MemberLinks", "Neighbours",
+        "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "ServedLeaves", "SignalPaths",
+        "TopologyState", "Uplinks", "Yield",
         // Peers that this one chose to address; another spelling matches nothing and gets nothing.
         "ComparisonScheduler", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
         // FormerIds, which HomePeerTable compares by their bytes.

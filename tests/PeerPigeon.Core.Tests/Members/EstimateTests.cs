@@ -57,9 +57,9 @@ public sealed class EstimateTests
     [InlineData(10, 60)]
     [InlineData(60, 60)]
     [InlineData(1000, 1000)]
-    public void Announcement_interval_and_lease_grow_with_the_network_size(int members, double seconds)
+    public void Frequent_announcement_interval_and_lease_grow_with_the_network_size(int members, double seconds)
     {
-        var rules = new MemberRules();
+        MemberRules rules = new MemberRules().Frequent;
         var plan = new AnnouncePlan(rules, new SeededRandom(1));
         plan.Start(Given.At(0));
         Assert.InRange(plan.Due!.Value, Given.At(0), Given.At(0.5));
@@ -107,11 +107,13 @@ public sealed class EstimateTests
         plan.Announce(1000, Given.At(60));
         DateTimeOffset due = plan.Due!.Value;
 
-        for (var i = 0; i < 14; i++)
+        for (var i = 0; i < 61; i++)
             plan.HeardStranger(1000, Given.At(62));
+        for (var i = 0; i < 61; i++)
+            plan.HeardStranger(1000, Given.At(2000));
         Assert.Equal(due, plan.Due);
-        plan.HeardStranger(1000, Given.At(62));
-        Assert.InRange(plan.Due.Value, Given.At(62), Given.At(262));
+        plan.HeardStranger(1000, Given.At(2000));
+        Assert.InRange(plan.Due.Value, Given.At(2000), Given.At(2200));
     }
 
     [Fact]

@@ -49,6 +49,11 @@ public readonly record struct To
         : RequiredTag is var (key, value) ? $"member with tag {key}={value}"
         : "member";
 
+    /// <summary>The members that a leaf has to learn in order to make this selection.</summary>
+    /// <param name="topic">The topic that they handle, or null. It is ignored for one member, whose missing handler must be reported.</param>
+    internal MemberSelector ToSelector(string? topic = null) =>
+        new() { Id = MemberId, Name = MemberName, Tag = RequiredTag is var (key, value) ? new(key, value) : null, Handles = IsSingle ? null : topic };
+
     internal bool Matches(MeshMember member) => Matches(member.PeerId, member.Name, member.Tags);
 
     internal bool Matches(PeerId id, string? name, IReadOnlyDictionary<string, string> tags) =>

@@ -74,7 +74,7 @@ internal sealed class MessagingCalls
     {
         using Activity? span = MeshActivities.StartSender("peerpigeon.ask", ActivityKind.Client, topic, _view);
         TopicPayload payload = Payloads.Create(topic, request, options.Serializer ?? _view.Serializer);
-        var lookup = new Lookup(await ChooseNetworkAsync(options, cancellationToken), to, topic, options.Timeout / 2);
+        var lookup = new Lookup(await ChooseNetworkAsync(options, cancellationToken), to, topic, options.Timeout * 0.75);
         Found found = await CallAsync(lookup, lookup.Result, cancellationToken);
         options = options with { Timeout = options.Timeout - found.Waited };
         var outcomes = Channel.CreateUnbounded<MemberReply<T>?>();      // one for each member

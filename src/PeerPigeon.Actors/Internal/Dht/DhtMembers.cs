@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Determines which peers hold records, from the membership and the current links.</summary>
-/// <param name="self">The local peer, which also holds records.</param>
+/// <param name="self">The local peer, which also holds records unless it is a leaf with an uplink.</param>
 /// <param name="links">The current links. Neighbours hold records even if the membership has not reported them yet.</param>
 internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
 {
@@ -13,6 +13,7 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     private Dictionary<PeerIdentity, MemberFact> _former = [];
     private List<PeerId> _others = [];
     private Holders? _holders;
+    private bool _isServed;
 
     /// <summary>Raised when a member joins or restarts, so it may have lost its records.</summary>
     public event Action<PeerId>? MemberStarted;
@@ -21,7 +22,7 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     public event Action? HoldersChanged;
 
     /// <summary>The peers that hold records. Built lazily, because membership changes more often than this is read.</summary>
-    public Holders Holders => _holders ??= new(self, _others);
+    public Holders Holders => _holders ??= new(self, _others, includesSelf: !_isServed);
 
     /// <summary>Applies a new member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
@@ -63,14 +64,16 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
 
         foreach ((PeerId peer, LinkEntry link) in links().Entries)
         {
-            if (HoldsRecords(peer, link.Capabilities ?? []) && !(_known.TryGetValue(peer, out MemberFact? reported) && HoldsRecords(reported)))
+            if (link.Role != LinkRole.Leaf && HoldsRecords(peer, link.Capabilities ?? [])
+                && !(_known.TryGetValue(peer, out MemberFact? reported) && HoldsRecords(reported)))
                 others.Add(peer);
         }
 
         others.Sort();
-        if (_others.SequenceEqual(others))
+        bool isServed = links().Entries.Values.Any(link => link.Role == LinkRole.Uplink);
+        if (_others.SequenceEqual(others) && isServed == _isServed)
             return;
-        _others = others;
+        (_others, _isServed) = (others, isServed);
         _holders = null;
         HoldersChanged?.Invoke();
     }

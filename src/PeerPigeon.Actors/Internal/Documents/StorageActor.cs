@@ -48,7 +48,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         Load();
         RegisterWithRouter();
         _context.Clock.Every("maintenance", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
-        _context.Clock.Every("compare", _context.Mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Sync.Scheduler.Begin));
     }
 
     /// <inheritdoc />

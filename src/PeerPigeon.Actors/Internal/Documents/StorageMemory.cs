@@ -19,6 +19,9 @@ internal sealed class StorageMemory
     /// <remarks>Neighbours are included, because a peer whose clock is far ahead discards every member announcement as stale.</remarks>
     public ImmutableSortedDictionary<PeerId, bool> Holders { get; private set; } = ImmutableSortedDictionary<PeerId, bool>.Empty;
 
+    /// <summary>The members that are leaves.</summary>
+    public IEnumerable<PeerId> Leaves => Members.Where(member => member.Capabilities.Contains(Capabilities.Leaf)).Select(member => member.Id);
+
     /// <summary>Whether one of them is of version 0.2.0.</summary>
     public bool HasLegacyHolder { get; private set; }
 

@@ -24,7 +24,10 @@ internal sealed class HomeFacts
     {
         (_mesh, _home, _memory) = (mesh, home, memory);
         _rules = mesh.Settings.Fallback.Rules;
-        _census = new(mesh.Self, mesh.FormerIds, _rules);
+
+        // A leaf that has lost its server waits for it before it links with other leaves.
+        TimeSpan wait = mesh.Settings.NodeType == NodeType.Leaf ? Uplinks.MaxWait : TimeSpan.Zero;
+        _census = new(mesh.Self, mesh.FormerIds, _rules with { ReachTimeout = _rules.ReachTimeout + wait });
         foreach (PeerId peer in memory.HomeLinks.Entries.Keys)
             _census.Linked(peer, now);
     }

@@ -1,27 +1,85 @@
 using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Sends a neighbour the directory entries that it lacks, slowly enough to stay within its budget for signature checks.</summary>
-internal sealed class DirectoryTransfer(IActorClock clock, Action<ImmutableArray<HandedAnnouncement>> send)
+/// <summary>Sends announcements to one neighbour, slowly enough to stay within its budget for signature checks.</summary>
+internal sealed class DirectoryTransfer(IActorRef link, MemberList members, IActorClock clock)
 {
-    /// <summary>Announcements per second.</summary>
-    public const int BatchSize = 40;
+    private const int PerSecond = 40, MaxBatchBytes = 48 * 1024;
 
-    /// <summary>Starts a transfer, which replaces the previous one.</summary>
-    public void Start(ImmutableArray<HandedAnnouncement> missing)
+    private readonly RateLimit _pace = new(PerSecond, burst: 4 * PerSecond);
+    private readonly Queue<PeerId> _queue = [];
+    private readonly HashSet<PeerIdentity> _queued = [];
+    private LinkControl? _end;
+
+    public void Send(LinkControl control) => link.Tell(new RemotePeerProtocol.Say(control));
+
+    /// <summary>Sends announcements at once.</summary>
+    public void Send(IEnumerable<HandedAnnouncement> announcements)
     {
-        Stop();
-        Send(missing, 4 * BatchSize);
+        ImmutableArray<HandedAnnouncement>.Builder batch = ImmutableArray.CreateBuilder<HandedAnnouncement>();
+        var bytes = 0;
+        foreach (HandedAnnouncement handed in announcements)
+        {
+            if (batch.Count > 0 && (batch.Count >= HandedAnnouncement.MaxCount || bytes + handed.Frame.Utf8.Length > MaxBatchBytes))
+            {
+                Send(new LinkControl.Announcements(batch.DrainToImmutable()));
+                bytes = 0;
+            }
+
+            batch.Add(handed);
+            bytes += handed.Frame.Utf8.Length;
+        }
+
+        if (batch.Count > 0)
+            Send(new LinkControl.Announcements(batch.DrainToImmutable()));
     }
 
-    public void Stop() => clock.Cancel(this);
-
-    private void Send(ImmutableArray<HandedAnnouncement> missing, int count)
+    /// <summary>Queues members. Each is sent in the version that is current when its turn comes.</summary>
+    /// <param name="lacked">The members.</param>
+    /// <param name="end">A frame to send when the queue is empty.</param>
+    public void Enqueue(IEnumerable<PeerId> lacked, LinkControl? end = null)
     {
-        send([.. missing.Take(count)]);
-        if (missing.Length > count)
-            clock.Once(this, TimeSpan.FromSeconds(1), () => Send(missing[count..], BatchSize));
+        foreach (PeerId member in lacked.Where(member => _queued.Add(member)))
+            _queue.Enqueue(member);
+        _end = end ?? _end;
+        if (!clock.IsRunning(this))
+            SendQueued();
+    }
+
+    /// <summary>Discards the queue.</summary>
+    public void Stop()
+    {
+        clock.Cancel(this);
+        _queue.Clear();
+        _queued.Clear();
+        _end = null;
+    }
+
+    private void SendQueued()
+    {
+        DateTimeOffset now = clock.Now;
+        List<HandedAnnouncement> due = [];
+        while (_queue.Count > 0 && _pace.TryTake(now))
+        {
+            PeerId id = _queue.Dequeue();
+            _queued.Remove(id);
+            if (members.View.Find(id) is { } member && member.IsSound(now))
+                due.Add(MemberExchange.HandOn(member, now));
+        }
+
+        Send(due);
+        if (_queue.Count > 0)
+        {
+            clock.Once(this, TimeSpan.FromSeconds(1), SendQueued);
+        }
+        else if (_end is { } end)
+        {
+            _end = null;
+            Send(end);
+        }
     }
 }

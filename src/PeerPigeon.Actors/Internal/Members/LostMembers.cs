@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -6,44 +7,106 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Tracks members whose link was lost or that do not respond, and floods a suspicion when their deadline passes. A live member refutes it.
 /// </summary>
-internal sealed class LostMembers(MeshContext mesh, MemberList members, Random random, IActorRef router, IActorClock clock)
+/// <remarks>
+/// Every neighbour of a failed member suspects it. If fewer do so than it had, a neighbour has failed too, and may have been the only one to know of
+/// further members. That calls for a roll call.
+/// </remarks>
+internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCalls rollCalls, Random random, IActorRef router, IActorClock clock)
 {
-    private readonly TimeSpan _gracePeriod = mesh.Settings.Members.Rules.LinkPatience;
-    private readonly SortedDictionary<PeerId, DateTimeOffset> _suspectAt = [];
+    private const int MaxUnreported = 16;
+
+    // Time to reconnect to the hub. The random part also keeps the many members that the hub notifies from all sending a suspicion.
+    private static readonly TimeSpan HubGracePeriod = TimeSpan.FromSeconds(15);
+
+    private readonly MemberRules _rules = mesh.Settings.Members.Rules;
+    private readonly SortedDictionary<PeerId, Pending> _pending = [];
+    private readonly SortedDictionary<PeerId, (Suspicion Suspicion, int Witnesses)> _suspected = [];
+    private readonly SortedDictionary<PeerId, int> _unreported = [];      // lost while there was no link to flood on
 
     /// <summary>When the next suspicion is due; null if none is pending.</summary>
-    public DateTimeOffset? NextDeadline => _suspectAt.Count == 0 ? null : _suspectAt.Values.Min();
+    public DateTimeOffset? NextDeadline => _pending.Count == 0 ? null : _pending.Values.Min(pending => pending.Due);
 
     /// <summary>Schedules a suspicion after a grace period, in which the lost link may reopen.</summary>
-    public void AddLost(PeerId peer) => _suspectAt[peer] = clock.Now + (_gracePeriod * (1 + random.NextDouble()));
+    /// <param name="peer">The former neighbour.</param>
+    /// <param name="witnesses">How many members should suspect it if it has failed alone.</param>
+    public void AddLost(PeerId peer, int witnesses) =>
+        _pending[peer] = new(clock.Now + (_rules.LinkPatience * (1 + random.NextDouble())), witnesses, Unchanged: null);
 
     /// <summary>Schedules an immediate suspicion of a member that does not respond.</summary>
     public void AddUnresponsive(PeerId peer)
     {
         if (members.View.Knows(peer))
-            _suspectAt.TryAdd(peer, clock.Now);
+            _pending.TryAdd(peer, new(clock.Now, Witnesses: 0, Unchanged: null));
     }
 
-    /// <summary>Cancels the pending suspicion, because the peer is linked again.</summary>
-    public void Remove(PeerId peer) => _suspectAt.Remove(peer);
+    /// <summary>Schedules a suspicion of a member that has left the hub, in case it had no link on which that is noticed.</summary>
+    public void AddOffHub(PeerId peer)
+    {
+        if (members.View.Find(peer) is { IsLinked: false } member)
+            _pending.TryAdd(peer, new(clock.Now + (HubGracePeriod * (1 + (2 * random.NextDouble()))), Witnesses: 0, member.Known));
+    }
 
-    public void Clear() => _suspectAt.Clear();
+    /// <summary>Cancels the suspicion of a peer that is linked again, and reports the losses that had to wait for a link.</summary>
+    public void OnLinked(PeerId peer)
+    {
+        foreach ((PeerId lost, int witnesses) in _unreported)
+            AddLost(lost, witnesses);
+        _unreported.Clear();
+        _pending.Remove(peer);
+        _suspected.Remove(peer);
+    }
+
+    public void Clear()
+    {
+        _pending.Clear();
+        _suspected.Clear();
+        _unreported.Clear();
+    }
 
     /// <summary>Suspects the members whose deadline has passed.</summary>
     /// <param name="hasNeighbours">Whether there are neighbours to flood the suspicion to.</param>
-    public void Check(bool hasNeighbours)
+    /// <param name="isServed">Whether this peer is a leaf, whose lost links say more about its own line than about the member.</param>
+    public void Check(bool hasNeighbours, bool isServed)
     {
         DateTimeOffset now = clock.Now;
-        foreach ((PeerId peer, DateTimeOffset due) in _suspectAt.ToArray())
+        foreach ((PeerId peer, Pending pending) in _pending.Where(pending => pending.Value.Due <= now).ToArray())
         {
-            if (due > now)
+            _pending.Remove(peer);
+            if (members.View.Find(peer) is not { } member || members.View.Doubt(peer) is not { } notice
+                || (pending.Unchanged is { } known && (member.Known != known || member.Suspicion is not null || !hasNeighbours))
+                || (isServed && hasNeighbours))
+            {
                 continue;
-            _suspectAt.Remove(peer);
-            if (members.View.Doubt(peer) is not { } notice)
-                continue;
+            }
+
             members.View.Suspect(notice, mesh.Self, now);
-            if (hasNeighbours)
-                router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson()));
+            if (!hasNeighbours)
+            {
+                if (!isServed && _unreported.Count < MaxUnreported)
+                    _unreported[peer] = pending.Witnesses;
+                continue;
+            }
+
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson(), Echo: true));
+            if (pending.Witnesses > 1)
+                _suspected[peer] = (member.Suspicion!, pending.Witnesses);
         }
     }
+
+    /// <summary>Checks whether the members that have just been declared gone had all their witnesses.</summary>
+    public void OnEnded(IReadOnlyCollection<PeerId> gone)
+    {
+        foreach ((PeerId peer, (Suspicion suspicion, int witnesses)) in _suspected.ToArray())
+        {
+            if (gone.Contains(peer) && suspicion.Suspecters < witnesses)
+                rollCalls.Schedule();
+            if (members.View.Find(peer)?.Suspicion != suspicion)
+                _suspected.Remove(peer);
+        }
+    }
+
+    /// <param name="Due">When to suspect the member.</param>
+    /// <param name="Witnesses">How many members should suspect it.</param>
+    /// <param name="Unchanged">If set, the suspicion is needed only while this is the member's version and nobody else suspects it.</param>
+    private sealed record Pending(DateTimeOffset Due, int Witnesses, KnownMember? Unchanged);
 }

@@ -6,18 +6,82 @@ using static PeerPigeon.Actors.MembersProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Holds the <see cref="MemberView"/> of one network, and notifies listeners when it changes.</summary>
-internal sealed class MemberList(MeshContext mesh, NetworkName network, Random random, IActorClock clock)
+internal sealed class MemberList(MeshContext mesh, NetworkName network, Random random, IActorClock clock, MonotonicTime time)
 {
     private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly List<IActorRef> _listeners = [];
     private readonly SortedSet<PeerId> _gone = [];
     private long _publishedVersion;
+    private int _reportedEstimate;
     private MembersChanged? _published;
 
     public MemberView View { get; private set; } = new(mesh.Self, mesh.Settings.Members.Rules, random);
 
     /// <summary>How many members the network has.</summary>
-    public int Estimate => View.Estimate(clock.Now);
+    public int Estimate => Math.Max(View.Estimate(clock.Now), _reportedEstimate);
+
+    /// <summary>Whether the members that are reachable now have been received.</summary>
+    public DirectoryState Directory
+    {
+        get;
+        set
+        {
+            if (field != value)
+                Invalidate();
+            field = value;
+        }
+    }
+
+    /// <summary>For a leaf with an uplink, the members that the list is complete for; otherwise null.</summary>
+    public MemberInterests? Coverage { get; private set; }
+
+    /// <summary>Raised when the view has changed.</summary>
+    public event Action? Changed;
+
+    /// <param name="coverage">See <see cref="Coverage"/>.</param>
+    /// <param name="estimate">The network size according to the uplink.</param>
+    public void SetCoverage(MemberInterests? coverage, int estimate)
+    {
+        (Coverage, _reportedEstimate) = (coverage, estimate);
+        Invalidate();
+    }
+
+    /// <summary>Records that departures may be missed from now on. Members that no neighbour confirms expire within minutes.</summary>
+    public void Unconfirm()
+    {
+        DateTimeOffset end = clock.Now + _settings.Rules.Frequent.LeaseFor(Estimate);
+        foreach (MemberEntry member in View.Entries.Where(member => !member.IsLinked))
+        {
+            member.Unconfirm(clock.Now);
+            member.LimitLease(end);
+        }
+
+        Invalidate();
+    }
+
+    /// <summary>Suspects the members that a neighbour with a complete directory has not confirmed.</summary>
+    public void DoubtUnconfirmed()
+    {
+        bool isPartial = View.IsPartial;
+        foreach (MemberEntry member in View.Entries.Where(member => member is { IsConfirmed: false, IsLinked: false }).ToArray())
+        {
+            // The neighbour has a sample of its own, so it cannot confirm ours.
+            if (isPartial && !member.IsInDirectory)
+                View.Evict(member);
+            else
+                View.Suspect(member, clock.Now);
+        }
+    }
+
+    /// <summary>Removes members on an uplink's word. They get no tombstone, because another uplink may still reach them.</summary>
+    public void Remove(IEnumerable<PeerId> gone)
+    {
+        foreach (MemberEntry member in gone.Select(View.Find).OfType<MemberEntry>())
+        {
+            View.Evict(member);
+            _gone.Add(member.Announcement.Id);
+        }
+    }
 
     /// <summary>Removes all members, but keeps the listeners.</summary>
     public void Clear()
@@ -53,8 +117,15 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
             clock.Once("tell", _settings.TellAfter, Publish);
     }
 
+    private void Invalidate()
+    {
+        _publishedVersion = -1;
+        SchedulePublish();
+    }
+
     private void Publish()
     {
+        Changed?.Invoke();
         _published = Describe();
         _gone.Clear();
         _publishedVersion = View.Version;
@@ -62,5 +133,8 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
             listener.Tell(_published);
     }
 
-    private MembersChanged Describe() => new(View.Members(), Estimate) { Network = network, Gone = [.. _gone] };
+    private MembersChanged Describe() => new(View.Members(), Estimate)
+    {
+        Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Time = time,
+    };
 }

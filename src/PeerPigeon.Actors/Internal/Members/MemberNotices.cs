@@ -10,9 +10,12 @@ namespace PeerPigeon.Actors;
 /// trusted, and only if the notice has new information.
 /// </summary>
 internal sealed class MemberNotices(
-    MeshContext mesh, MemberList members, OwnPresence own, MemberNeighbours neighbours, MembersTimer timer, ProfileEncryption profiles,
-    IActorRef router, IActorRef network, IActorClock clock)
+    MeshContext mesh, MemberList members, OwnPresence own, MemberLinks links, LeafFeeds leaves, RollCalls rollCalls, DirectoryProgress progress,
+    ProfileEncryption profiles, IActorRef router, IActorRef network, IActorClock clock)
 {
+    // Keeps a long lease from extending the time for which a flooded announcement can be replayed.
+    private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
+
     private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly HeardMembers _seen = new(mesh.Settings.Members.Rules.Heard, clock.Now);
     private readonly SuspicionLimits _suspicions = new(mesh.Settings.Members.SuspicionsPerMinute);
@@ -55,6 +58,9 @@ internal sealed class MemberNotices(
             case MemberNotice.Gone gone:
                 OnGone(received, gone);
                 break;
+            case MemberNotice.RollCall call when Verify(received) == true && _suspicions.TryTake(received.Frame.From, clock.Now):
+                rollCalls.Receive(call, received.Frame, progress.IsServed);
+                break;
         }
 
         return true;
@@ -65,8 +71,8 @@ internal sealed class MemberNotices(
         GossipFrame frame = received.Frame;
         if (frame.From.SameBytes(mesh.Self))
         {
-            if (!own.IsEarlierIncarnation(alive) && Verify(received) == true && own.Supersede(alive))
-                timer.Arm();
+            if (!own.IsEarlierIncarnation(alive) && Verify(received) == true)
+                own.Supersede(alive);
             return;
         }
 
@@ -74,13 +80,15 @@ internal sealed class MemberNotices(
         if (!members.View.IsNews(position, alive))
         {
             if (frame.From.SameBytes(received.Via) && members.View.LastAnnouncementOf(position) is { } last
-                && last.Notice.Incarnation > alive.Incarnation)
-                neighbours.SendSuperseding(received.Via, last.Frame);
+                && last.Notice.Incarnation > alive.Incarnation && links.Find(received.Via) is { } link && link.Budget.TryTake(clock.Now))
+                link.Transfer.Send([new(last.Frame, Left: 1)]);      // so that the neighbour can exceed its former incarnation
             return;
         }
 
         TimeSpan lease = TimeSpan.FromMilliseconds(alive.Lease);
-        if (mesh.Stamp(clock.Now) - frame.Timestamp > (lease + _settings.ClockTolerance).TotalMilliseconds)
+        TimeSpan left = received.Left < lease ? received.Left.Value : lease;
+        TimeSpan maxAge = lease - left + TimeSpan.FromTicks(Math.Min(left.Ticks, MaxTransitTime.Ticks)) + _settings.ClockTolerance;
+        if (mesh.Stamp(clock.Now) - frame.Timestamp > maxAge.TotalMilliseconds)
         {
             if (alive.Profile.IsAbsent)
             {
@@ -94,7 +102,7 @@ internal sealed class MemberNotices(
         }
 
         if (Verify(received) is { } isProven && (isProven || received.Left is null))
-            Accept(new(frame.From, alive, frame.ToJson(), isProven), received, received.Left is { } shorter && shorter < lease ? shorter : lease);
+            Accept(new(frame.From, alive, frame.ToJson(), isProven), received, left);
     }
 
     // A replay and a slow clock look the same, so the origin does not become a member. Its key still counts: messages to it must be encrypted.
@@ -113,6 +121,7 @@ internal sealed class MemberNotices(
         if (announcement.IsProven && profiles.Read(announcement.Notice.Profile, announcement.Id) is { } profile)
             announcement = announcement with { Profile = profile };
         bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now);
+        bool wasConfirmed = members.View.Find(announcement.Id) is { IsConfirmed: true };
         MemberVerdict verdict = members.View.Alive(announcement, left, now);
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
             members.RemoveGone(announcement.Id);
@@ -125,12 +134,20 @@ internal sealed class MemberNotices(
                 announcement.Id, received.Via, announcement.Notice.Incarnation, announcement.Notice.Sequence, received.Frame.Id));
         if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
             router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
+
+        // Leaves come and go on their own, so they are no sign of a merge.
+        if ((isNew || verdict == MemberVerdict.Returned) && !progress.IsServed && !announcement.Notice.Capabilities.Contains(Capabilities.Leaf))
+            own.OnNewMember(announcement.Notice.Sequence, estimate);
         if (verdict == MemberVerdict.Unproven)
             mesh.Counters.Drop(DropReason.MemberUnproven);
-        if (isNew || verdict == MemberVerdict.Returned)
-            own.OnNewMember(announcement.Notice.Sequence, estimate);
-        timer.Arm();
-        members.SchedulePublish();
+        if (!announcement.IsProven || verdict is MemberVerdict.NoRoom or MemberVerdict.Older)
+            return;
+
+        leaves.OnAlive(announcement);
+        if (!wasConfirmed)
+            progress.OnArrival();
+        if (verdict != MemberVerdict.Renewed)
+            own.OnRingChanged(announcement.Id);
     }
 
     private void OnGone(Notice received, MemberNotice.Gone gone)
@@ -138,9 +155,11 @@ internal sealed class MemberNotices(
         PeerId peer = received.Frame.From;
         if (!members.View.IsNews(RingPosition.OfPeer(peer), gone) || Verify(received) is not { } isProven)
             return;
-        if (members.View.Gone(peer, gone, isProven))
-            members.AddGone([peer]);
-        members.SchedulePublish();
+        own.OnRingChanged(peer);
+        if (!members.View.Gone(peer, gone, isProven))
+            return;
+        members.AddGone([peer]);
+        leaves.OnGone([peer]);
     }
 
     private void OnSuspicion(Notice received, MemberNotice.Suspect suspect)
@@ -157,10 +176,17 @@ internal sealed class MemberNotices(
             Refute(suspect);
         else if (!_suspicions.TryTake(received.Frame.From, now))
             mesh.Counters.Drop(DropReason.SuspicionOverBudget);
-        else if (members.View.Suspect(suspect, received.Frame.From, now) == SuspicionVerdict.Linked)
+        else
+            Suspect(suspect, received.Frame, now);
+    }
+
+    private void Suspect(MemberNotice.Suspect suspect, GossipFrame frame, DateTimeOffset now)
+    {
+        SuspicionVerdict verdict = members.View.Suspect(suspect, frame.From, now);
+        if (verdict == SuspicionVerdict.Linked)
             network.Tell(new ProbeWanted(suspect.Peer));
-        timer.Arm();
-        members.SchedulePublish();
+        if (verdict is SuspicionVerdict.Linked or SuspicionVerdict.Noted)
+            leaves.OnSuspicion(suspect.Peer, frame);
     }
 
     // Only a notice with our own signature raises our incarnation. Otherwise a suspecter could raise it until it cannot be exceeded.
@@ -186,7 +212,7 @@ internal sealed class MemberNotices(
             return true;
         if (received.Frame.Signature is null)
             return false;
-        if (!(neighbours.BudgetOf(received.Via) ?? _others).TryTake(clock.Now))
+        if (!(links.Find(received.Via)?.Budget ?? _others).TryTake(clock.Now))
         {
             mesh.Counters.Drop(DropReason.MemberOverBudget);
             return null;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -20,6 +21,15 @@ public static partial class MembersProtocol
 
     /// <summary>Reports a member that does not respond. It becomes suspected, and refutes that if it is alive.</summary>
     public sealed record Doubt(PeerId Peer);
+
+    /// <summary>This peer, if it is a leaf, needs to know these members.</summary>
+    internal sealed record Need(MemberSelector Selector) : IDeadLetterSuppression;
+
+    /// <summary>The hub reports that a peer's session has ended.</summary>
+    internal sealed record LeftHub(PeerId Peer);
+
+    /// <inheritdoc cref="DirectoryProgress.Expected" />
+    internal sealed record Expect(int? Members);
 
     /// <summary>Announces that this peer is leaving; answered with <see cref="Departed"/>.</summary>
     public sealed record Depart;
@@ -46,5 +56,17 @@ public static partial class MembersProtocol
         /// Members of the previous notification that left or are presumed gone. Excludes those that were only evicted from the view.
         /// </summary>
         public ImmutableArray<PeerId> Gone { get; init; } = [];
+
+        /// <inheritdoc cref="MemberList.Directory" />
+        internal DirectoryState Directory { get; init; } = DirectoryState.Complete;
+
+        /// <inheritdoc cref="MemberList.Coverage" />
+        internal MemberInterests? Coverage { get; init; }
+
+        /// <summary>Whether members without a profile may be missing because the view is full.</summary>
+        internal bool IsPartial { get; init; }
+
+        /// <summary>The clock of the times in <see cref="Members"/>.</summary>
+        internal MonotonicTime? Time { get; init; }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -24,7 +25,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly MemberList _members;
     private readonly OwnPresence _own;
     private readonly LostMembers _lost;
-    private readonly MemberNeighbours _neighbours;
+    private readonly MemberLinks _neighbours;
+    private readonly RollCalls _rollCalls;
+    private readonly DirectoryProgress _progress;
+    private readonly MemberDigests _digests;
+    private readonly MemberSync _sync;
+    private readonly LeafFeeds _leaves;
+    private readonly LeafDirectory _uplinks;
     private readonly MembersTimer _timer;
     private readonly MemberNotices _notices;
     private LinkTable _links = LinkTable.Empty;
@@ -37,17 +44,31 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     public MembersActor(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        (_mesh, _network, _router) = (mesh, network, router);
-        _clock = new ActorClock(this, Context.System.Scheduler);
+        IScheduler scheduler = Context.System.Scheduler;
+        (_mesh, _network, _router) = (mesh = mesh.WithWallClock(scheduler), network, router);
+        _clock = new ActorClock(this, MonotonicTime.Of(scheduler));
         Random random = mesh.Ports.NewRandom();
-        _members = new(mesh, network, random, _clock);
+        MembersSettings settings = mesh.Settings.Members;
+        _members = new(mesh, network, random, _clock, MonotonicTime.Of(scheduler));
         _members.Add(application);
+        _neighbours = new(settings, _members, _clock);
+
+        // Only a lease can expire a peer without a key, and the defence against idle links judges them by the announcements that they carry.
+        MemberRules own = mesh.Ports.Key is null || mesh.Settings.Topology.RequiresRelaying ? settings.Rules.Frequent : settings.Rules;
         ProfileEncryption profiles = new(mesh.Ports.Networks?.Find(network));
-        _own = new(mesh, new(mesh.Settings.Members.Rules, random), _members, _health, profiles, router, _clock);
-        _lost = new(mesh, _members, random, router, _clock);
-        _neighbours = new(mesh, _members, _own, random, router, _clock);
+        _own = new(mesh, own, random, _members, _health, profiles, router, _clock, scheduler);
+        _rollCalls = new(mesh, _members, _own, random, router, _clock);
+        _lost = new(mesh, _members, _rollCalls, random, router, _clock);
+        _progress = new(_members, _neighbours, _clock);
+        _digests = new(mesh, _members, _own, _rollCalls, random, router, _clock);
+        _sync = new(settings, _members, _neighbours, _own, _digests, _progress, random, _clock);
+        _leaves = new(_members, _neighbours, _own, _clock);
+        _uplinks = new(settings, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, () => TimeoutFactor, OnDue, _clock);
-        _notices = new(mesh, _members, _own, _neighbours, _timer, profiles, router, Context.Parent, _clock);
+        _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, router, Context.Parent, _clock);
+        _members.Changed += _sync.OnChanged;
+        _progress.Completed += _leaves.OnDirectoryComplete;
+        _rollCalls.Started += _leaves.OnRollCall;
     }
 
     /// <inheritdoc />
@@ -61,15 +82,22 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case LinkUp or LinkDown: OnLinks(_links.Apply(message), _links); break;
             case Resume: OnLinks(_links, LinkTable.Empty); break;
             case Doubt m: OnUnresponsive(m.Peer); break;
-            case MayHaveMerged: OnMayHaveMerged(); break;
+            case LeftHub m when !_uplinks.IsServed: _lost.AddOffHub(m.Peer); break;
+            case LeftHub: break;
+            case Expect m: _progress.Expected = m.Members; break;
+            case Need m: _uplinks.Need(m.Selector); break;
+            case MayHaveMerged: _own.MayHaveMerged(); break;
             case Depart: OnDepart(); break;
-            case NetworkRouterProtocol.Flooded m: _own.Announced(m.Frame); break;
+            case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
             case MessagingProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
             case Terminated m: _members.Unsubscribe(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
+
+        _timer.Arm();
+        _members.SchedulePublish();
     }
 
     /// <inheritdoc />
@@ -86,19 +114,50 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     {
         _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Member, Self));
         _mesh.Messaging?.Tell(new MessagingProtocol.NetworkStarted(_network, _mesh.IsFallbackNetwork, _router, Self, Context.Parent));
-        _neighbours.Start();
+        _progress.Review();
     }
 
     private void OnControl(Told received)
     {
-        if (!_neighbours.Contains(received.Peer))
+        if (_neighbours.Find(received.Peer) is not { } link)
             return;
-        if (received.Control is LinkControl.KnownMembers known)
-            _neighbours.SendMissing(received.Peer, known);
-        else if (received.Control is LinkControl.Announcements announcements)
+        switch (received.Control, link.Role)
         {
-            foreach (HandedAnnouncement handed in announcements.Handed)
-                _notices.Receive(handed, received.Peer, _network);
+            case (LinkControl.Announcements m, _): OnAnnouncements(link, m); break;
+            case (LinkControl.KnownMembers m, LinkRole.Peer): _digests.Receive(link, m); break;
+            case (LinkControl.MembersHash m, LinkRole.Peer): _sync.Receive(link, m); break;
+            case (LinkControl.MembersEnd m, LinkRole.Peer): _sync.Receive(link, m); break;
+            case (LinkControl.Interest m, LinkRole.Leaf): _leaves.Receive(link, m); break;
+            case (LinkControl.MembersEnd m, LinkRole.Uplink): _uplinks.Receive(link, m); break;
+            case (LinkControl.Departed m, LinkRole.Uplink): _uplinks.Receive(link, m); break;
+            default: _mesh.Counters.Drop(DropReason.UnknownType); break;
+        }
+    }
+
+    private void OnAnnouncements(MemberLink link, LinkControl.Announcements announcements)
+    {
+        long before = _members.View.Version;
+        foreach (HandedAnnouncement handed in announcements.Handed)
+            _notices.Receive(handed, link.Peer, _network);
+        if (_members.View.Version != before)
+            _sync.OnProgress(link);
+    }
+
+    private void OnFlooded(GossipFrame frame)
+    {
+        MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _);
+        switch (notice)
+        {
+            case MemberNotice.Alive alive:
+                _own.Announced(frame, alive);
+                _leaves.OnOwnAnnouncement();
+                break;
+            case MemberNotice.Suspect suspect:
+                _leaves.OnSuspicion(suspect.Peer, frame);
+                break;
+            case MemberNotice.RollCall call:
+                _rollCalls.Receive(call, frame, _uplinks.IsServed);
+                break;
         }
     }
 
@@ -116,32 +175,57 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
     private void OnLinkUp(LinkEntry up)
     {
-        _lost.Remove(up.Peer);
-        _neighbours.Add(up.Peer, up.Actor, keepsDirectory: up.Capabilities?.Contains(Capabilities.Messaging) == true);
+        // A link is identified again by the neighbour's hello, and when the network resumes.
+        if (_neighbours.Find(up.Peer)?.IsSame(up) == true)
+        {
+            _own.Arrive();
+            return;
+        }
+
+        OnLinkDown(new(up.Peer, LinkReasons.Replaced));
+        _lost.OnLinked(up.Peer);
+        MemberLink link = _neighbours.Add(up);
         _members.View.Linked(up.Peer);
+        switch (link.Role)
+        {
+            case LinkRole.Peer: _sync.OnLinkUp(link); break;
+            case LinkRole.Leaf: _leaves.OnLinkUp(link); break;
+            case LinkRole.Uplink: _uplinks.OnLinkUp(link); break;
+        }
+
+        _progress.OnLinkUp();
+        _own.HoldsRecords = !_uplinks.IsServed;
         _own.Arrive();
-        _timer.Arm();
     }
 
     private void OnLinkDown(LinkClosure down)
     {
-        if (!_neighbours.Remove(down.Peer))
+        if (_neighbours.Remove(down.Peer) is not { } link)
             return;
         _members.View.Unlinked(down.Peer);
-        if (down.IsLost)
+        _sync.OnLinkDown(link);
+        _leaves.OnLinkDown(link);
+
+        // Among hundreds of leaves some link is always lost, which says nothing about this peer's line.
+        if (down.IsLost && link.Role != LinkRole.Leaf)
             _health.Worsen(_clock.Now);
-        if (down.MayBeGone && !_own.IsAway)
-            _lost.AddLost(down.Peer);
+
+        // A leaf gets no floods, so the goodbye is its uplink's leave notice. A server's leaves are not among its witnesses.
+        if (link.Role == LinkRole.Uplink && down.Reason == LinkReasons.LeftNetwork && !_own.IsAway)
+            _members.Remove([down.Peer]);
+        else if (down.MayBeGone && !_own.IsAway)
+            _lost.AddLost(down.Peer, link.IsServer ? int.MaxValue : Math.Min(down.RemoteLinks, _mesh.Settings.Members.Rules.Suspecters));
+        _uplinks.OnLinkDown(link);
         if (_neighbours.Count == 0)
             OnLastLinkClosed();
-        _timer.Arm();
-        _members.SchedulePublish();
     }
 
-    // A peer that left forgets all members. A peer that only lost its links keeps them until their leases expire.
+    // A peer that left forgets all members. A peer that only lost its links keeps them for a few minutes.
     private void OnLastLinkClosed()
     {
         _own.Pause();
+        _members.Unconfirm();
+        _progress.OnLastLinkClosed();
         if (!_own.IsAway)
             return;
         _lost.Clear();
@@ -150,17 +234,10 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
     private void OnUnresponsive(PeerId peer)
     {
-        if (_neighbours.Contains(peer))
+        if (_neighbours.Find(peer) is not null)
             Context.Parent.Tell(new ProbeWanted(peer));
         else
             _lost.AddUnresponsive(peer);
-        _timer.Arm();
-    }
-
-    private void OnMayHaveMerged()
-    {
-        _own.MayHaveMerged();
-        _timer.Arm();
     }
 
     private void OnDepart()
@@ -179,9 +256,12 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private void OnDue()
     {
         _own.AnnounceIfDue();
-        _lost.Check(hasNeighbours: _neighbours.Count > 0);
-        _members.AddGone(_members.View.End(TimeoutFactor, _clock.Now));
-        _timer.Arm();
-        _members.SchedulePublish();
+        _lost.Check(hasNeighbours: _neighbours.Count > 0, isServed: !_own.HoldsRecords);
+        ImmutableArray<PeerId> gone = _members.View.End(TimeoutFactor, _clock.Now);
+        _members.AddGone(gone);
+        _lost.OnEnded(gone);
+        _leaves.OnGone(gone);
+        foreach (PeerId member in gone)
+            _own.OnRingChanged(member);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -6,13 +7,19 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Sends this peer's own membership notices (alive and gone), and tracks its incarnation and sequence numbers.</summary>
 internal sealed class OwnPresence(
-    MeshContext mesh, AnnouncePlan plan, MemberList members, OwnHealth health, ProfileEncryption profiles, IActorRef router, IActorClock clock)
+    MeshContext mesh, MemberRules rules, Random random, MemberList members, OwnHealth health, ProfileEncryption profiles, IActorRef router,
+    IActorClock clock, ITimeProvider wallClock)
 {
     private const int InitialAnnouncements = 2;
 
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(30), ClockJump = TimeSpan.FromMinutes(5);
+
+    private readonly AnnouncePlan _plan = new(rules, random);
     private readonly RateLimit _profileChanges = new(perSecond: 1, burst: 16);
     private MemberProfile? _profile;
     private MemberProfile? _announcedProfile;
+    private (string? EncryptionKey, TimeSpan ClockOffset) _announced;
+    private KnownMember _framed;
     private long _incarnation;
     private long _sequence;
     private RawJson _frame;
@@ -22,32 +29,71 @@ internal sealed class OwnPresence(
     public bool IsAway { get; private set; } = true;
 
     /// <summary>When the next announcement is due; null if none is scheduled.</summary>
-    public DateTimeOffset? NextDeadline => plan.Due;
+    public DateTimeOffset? NextDeadline => _plan.Due;
 
     /// <summary>This peer's own entry in a digest; null if it has no announcement.</summary>
-    public KnownMember? Known => _frame.IsAbsent ? null : Version;
+    public KnownMember? Known => _frame.IsAbsent ? null : _framed;
+
+    /// <summary>This peer's announcement for a neighbour; null if it has none, or it has expired.</summary>
+    public HandedAnnouncement? Handed => _frame.IsAbsent || _until <= clock.Now ? null : new(_frame, (long)(_until - clock.Now).TotalMilliseconds);
+
+    /// <summary>Whether this peer signs its announcements.</summary>
+    public bool IsProven => mesh.Ports.Key is not null;
+
+    /// <summary>Whether the last announcement had a profile.</summary>
+    public bool HasProfile { get; private set; }
+
+    /// <summary>Whether this peer offers to hold records. A change is announced.</summary>
+    public bool HoldsRecords
+    {
+        get;
+        set
+        {
+            if (field != value)
+                AnnounceWithin(rules.RefutePause);
+            field = value;
+        }
+    } = true;
 
     private KnownMember Version => new(mesh.Self, _incarnation, _sequence);
+
+    private string? EncryptionKey => mesh.Ports.Key is null ? null : mesh.Ports.Cipher?.KeyAt(wallClock.Now).PublicKey;
+
+    private TimeSpan ClockOffset => DateTimeOffset.FromUnixTimeMilliseconds(mesh.Stamp(clock.Now)) - clock.Now;
 
     /// <summary>Starts announcing, because a link opened.</summary>
     public void Arrive()
     {
-        if (plan.Due is not null)
+        if (_plan.Due is not null)
             return;
         // The incarnation is the current time, but always greater than any earlier incarnation that we know of.
         if (IsAway)
             StartIncarnation(mesh.Stamp(clock.Now));
         IsAway = false;
-        plan.Start(clock.Now);
+        _plan.Start(clock.Now);
+        clock.Every("outdated", CheckInterval, AnnounceIfOutdated);
     }
 
     /// <summary>Floods an announcement if one is due.</summary>
     public void AnnounceIfDue()
     {
         DateTimeOffset now = clock.Now;
-        if (!(plan.Due <= now))
+        if (!(_plan.Due <= now))
             return;
-        Announce(plan.Announce(members.Estimate, now), now);
+        Announce(_plan.Announce(members.Estimate, now), now);
+    }
+
+    /// <inheritdoc cref="AnnouncePlan.AnnounceWithin" />
+    public void AnnounceWithin(TimeSpan period) => _plan.AnnounceWithin(period, clock.Now);
+
+    /// <summary>
+    /// Handles a member that has joined or left. A partial view cannot be repaired from a neighbour's, so the members near it on the ring announce
+    /// themselves.
+    /// </summary>
+    public void OnRingChanged(PeerId member)
+    {
+        if (!HasProfile && members.View.IsPartial && members.View.IsNear(member))
+            AnnounceWithin(rules.Frequent.PauseFor(members.Estimate));
     }
 
     /// <summary>Sets the profile, and announces it ahead of schedule.</summary>
@@ -61,29 +107,40 @@ internal sealed class OwnPresence(
 
     private void AnnounceProfile()
     {
-        if (plan.Due is null || _sequence == 0 || _profile == _announcedProfile)
+        if (_plan.Due is null || _sequence == 0 || _profile == _announcedProfile)
             return;
         _profileChanges.TryTake(clock.Now);
-        Announce(mesh.Settings.Members.Rules.LeaseFor(members.Estimate), clock.Now);
+        Announce(rules.LeaseFor(members.Estimate), clock.Now);
+    }
+
+    // The key rotates weekly, and others may have discarded an announcement that was made with a wrong clock.
+    private void AnnounceIfOutdated()
+    {
+        if (_plan.Due is null)
+            clock.Cancel("outdated");
+        else if (_sequence > 0 && (EncryptionKey != _announced.EncryptionKey || (ClockOffset - _announced.ClockOffset).Duration() > ClockJump))
+            Announce(rules.LeaseFor(members.Estimate), clock.Now);
     }
 
     private void Announce(TimeSpan lease, DateTimeOffset now)
     {
         (_until, _announcedProfile) = (now + lease, _profile);
-        var notice = new MemberNotice.Alive(_incarnation, ++_sequence, (long)lease.TotalMilliseconds, mesh.Capabilities, MeshContext.Agent)
+        _announced = (EncryptionKey, ClockOffset);
+        ImmutableArray<string> capabilities = HoldsRecords ? mesh.Capabilities : mesh.Capabilities.Remove(Capabilities.Dht);
+        var notice = new MemberNotice.Alive(_incarnation, ++_sequence, (long)lease.TotalMilliseconds, capabilities, MeshContext.Agent)
         {
-            EncryptionKey = mesh.Ports.Key is null ? null : mesh.Ports.Cipher?.KeyAt(now).PublicKey,
+            EncryptionKey = _announced.EncryptionKey,
             Profile = _profile is null ? default : profiles.Write(_profile, mesh.Self),
         };
         router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson(), Echo: true));
     }
 
     /// <summary>Stores the announcement as it was sent, so that it can be passed to neighbours that lack it.</summary>
-    public void Announced(GossipFrame frame) => _frame = frame.ToJson();
+    public void Announced(GossipFrame frame, MemberNotice.Alive alive) =>
+        (_frame, _framed, HasProfile) = (frame.ToJson(), new(mesh.Self, alive.Incarnation, alive.Sequence), !alive.Profile.IsAbsent);
 
     /// <summary>Our announcement if a neighbour's digest lacks it; null if the neighbour has it or it has expired.</summary>
-    public HandedAnnouncement? LackedBy(LinkControl.KnownMembers digest) =>
-        !_frame.IsAbsent && _until > clock.Now && !digest.Known.Any(IsUpToDate) ? new(_frame, (long)(_until - clock.Now).TotalMilliseconds) : null;
+    public HandedAnnouncement? LackedBy(LinkControl.KnownMembers digest) => digest.Known.Any(IsUpToDate) ? null : Handed;
 
     /// <summary>Floods a leave notice and stops announcing.</summary>
     /// <param name="hasNeighbours">Whether there are neighbours to send the notice to.</param>
@@ -93,14 +150,14 @@ internal sealed class OwnPresence(
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, new MemberNotice.Gone(_incarnation, ++_sequence).ToJson()));
         IsAway = true;
         _frame = default;
-        plan.Stop();
+        _plan.Stop();
     }
 
     /// <summary>Stops announcing, because no neighbour is left.</summary>
-    public void Pause() => plan.Stop();
+    public void Pause() => _plan.Stop();
 
     /// <summary>Our component may have merged with another one, whose members do not know this peer.</summary>
-    public void MayHaveMerged() => plan.MayHaveMerged(members.Estimate, clock.Now);
+    public void MayHaveMerged() => _plan.MayHaveMerged(members.Estimate, clock.Now);
 
     /// <summary>
     /// Handles the first announcement received from a member. If it has announced itself before, it comes from another component and may not know
@@ -111,7 +168,7 @@ internal sealed class OwnPresence(
     public void OnNewMember(long announcements, int estimate)
     {
         if (announcements > InitialAnnouncements && _sequence >= InitialAnnouncements)
-            plan.HeardStranger(estimate, clock.Now);
+            _plan.HeardStranger(estimate, clock.Now);
     }
 
     /// <summary>Whether an announcement with our id has an earlier incarnation.</summary>
@@ -126,7 +183,7 @@ internal sealed class OwnPresence(
         if (IsAway || (alive.Incarnation == _incarnation && alive.Sequence <= _sequence))
             return false;
         StartIncarnation(alive.Incarnation + 1);
-        plan.Refute(isOld: false, clock.Now);
+        _plan.Refute(isOld: false, clock.Now);
         return true;
     }
 
@@ -139,7 +196,7 @@ internal sealed class OwnPresence(
         bool isOld = Version.IsNewerThan(new(mesh.Self, suspicion.Incarnation, suspicion.Sequence));
         if (!isOld)
             health.Worsen(now);
-        plan.Refute(isOld, now);
+        _plan.Refute(isOld, now);
     }
 
     private void StartIncarnation(long incarnation)

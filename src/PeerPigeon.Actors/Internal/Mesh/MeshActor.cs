@@ -450,8 +450,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (received.Message.Kind is not (SignalKind.Answer or SignalKind.IceCandidate))
             _fallback.Tell(received);
-        if (received.Message.Kind != SignalKind.NetworkCounts)
-            _networks.Tell(new NetworkProtocol.TakeSignal(received.Message));
+        _networks.Tell(new NetworkProtocol.TakeSignal(received.Message));
     }
 
     /// <summary>State that survives a restart of the mesh actor. Each part is used by one actor at a time: this one or a child.</summary>

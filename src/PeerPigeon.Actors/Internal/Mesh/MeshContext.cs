@@ -46,7 +46,13 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords, Protocol.Capabilities.Documents,
-        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.CausalDocuments,
+        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.CausalDocuments, Protocol.Capabilities.Quiet,
+        .. Settings.NodeType switch
+        {
+            NodeType.Server => [Protocol.Capabilities.Server],
+            NodeType.Leaf => [Protocol.Capabilities.Leaf],
+            _ => ImmutableArray<string>.Empty,
+        },
         .. Ports.Key is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Signatures, Protocol.Capabilities.TakeOver],
         .. Ports is { Key: not null, Cipher: not null }
             ? [Protocol.Capabilities.Hpke, Protocol.Capabilities.Messaging, Protocol.Capabilities.SessionLinks]
@@ -57,6 +63,10 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
+
+    /// <summary>Returns a copy for an actor on <see cref="MonotonicTime"/>, whose timestamps must still follow the wall clock.</summary>
+    internal MeshContext WithWallClock(ITimeProvider time) =>
+        Ports.WallClock is null ? this with { Ports = Ports with { WallClock = () => time.Now } } : this;
 
     /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>
     internal MeshContext WithOwnFaultFlag() => this with { Fault = new(Fault) };

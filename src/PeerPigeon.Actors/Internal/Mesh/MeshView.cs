@@ -172,7 +172,8 @@ public sealed class MeshView
         };
 
     internal MeshMember[] FindMembers(To filter) => MembersOf(Status.NetworkName) is { } known
-        ? [.. known.Members.Select(member => Describe(member, known.Network) with { LastSeen = member.LastAnnounced?.Time }).Where(filter.Matches)]
+        ? [.. known.Members.Select(member => Describe(member, known.Network) with { LastSeen = known.Time?.ToWallClock(member.SeenUntil) })
+            .Where(filter.Matches)]
         : [];
 
     /// <summary>The id of a peer for logs, with its name if it is a member of the active network and has one.</summary>

@@ -29,12 +29,19 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         (Lookup call, TimeSpan startedAt, bool wasEmpty) = lookup;
         MemberQueue[] found = directory.Select(call.To, call.Topic);
         bool isAmbiguous = directory.IsAmbiguous(call.To);
+        DirectoryState state = directory.Learn(call.To, call.Topic);
+
+        // Without a link, a lookup of one member fails at once. One of all members waits, because it must not return a part of them.
+        bool isKnown = state == DirectoryState.Complete || (state == DirectoryState.Disconnected && call.Topic is null);
         bool isFinal = isAmbiguous || (call.To.IsSingle && found.Length > 0)
-            || network.IsDue(wasEmpty ? directory.GraceUntil(startedAt) : directory.JoiningUntil) || network.IsDue(startedAt + call.Timeout);
-        if (!isFinal)
+            || (isKnown && (!wasEmpty || network.IsDue(directory.GraceUntil(startedAt))));
+        if (!isFinal && !network.IsDue(startedAt + call.Timeout))
             return false;
+
         TimeSpan waited = TimeSpan.FromTicks(Math.Min((network.Now - startedAt).Ticks, call.Timeout.Ticks));
-        if (isAmbiguous || (call.Topic is null && found.Length != 1))
+        if (!isFinal && !isKnown && call.Topic is not null)
+            call.Fail(directory.ExplainIncomplete(waited));
+        else if (isAmbiguous || (call.Topic is null && found.Length != 1))
             call.Fail(directory.Explain(call.To, call.Topic));
         else
             call.Result.TrySetResult(new([.. found.Select(member => (member.Id, member.Profile.Name))], waited));

@@ -68,7 +68,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case ActorClock.Due m: m.Call(); break;
             case CancelAsk m: Find(m.Call.Network)?.Cancel(m.Call); break;
             case EndpointsChanged: OnEndpointsChanged(); break;
-            case MembersProtocol.MembersChanged m: Find(m.Network)?.OnMembers(m.Members); break;
+            case MembersProtocol.MembersChanged m: Find(m.Network)?.OnMembers(m); break;
             case LinkTable m: Find(m.Network)?.OnLinks(m); break;
             case NetworkStarted m: OnStarted(m); break;
             case Terminated m: OnStopped(_started.Values.FirstOrDefault(started => started.Router.Equals(m.ActorRef))); break;

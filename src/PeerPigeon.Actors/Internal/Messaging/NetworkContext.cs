@@ -55,6 +55,9 @@ internal sealed class NetworkContext(MessagingContext context, MessagingProtocol
 
     public void Announce(MemberProfile profile) => network.Members.Tell(new MessagingProtocol.SetProfile(profile));
 
+    /// <summary>Makes a leaf learn these members.</summary>
+    public void Need(MemberSelector members) => network.Members.Tell(new MembersProtocol.Need(members));
+
     public void Stop() => (Tick, _armedFor) = (null, TimeSpan.MinValue);
 
     private void OnTimer()

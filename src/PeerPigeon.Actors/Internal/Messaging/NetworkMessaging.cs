@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MessagingProtocol;
 
@@ -28,6 +26,7 @@ internal sealed class NetworkMessaging
         _directory.ProfileChanged += _publisher.Replay;
         _directory.Changed += _requests.Review;
         _directory.Changed += _lookups.Review;
+        _directory.Changed += _publisher.Trim;
         network.Tick += OnTick;
     }
 
@@ -41,18 +40,19 @@ internal sealed class NetworkMessaging
     public void Start()
     {
         OnLinks(_view.LinksOf(Name));
-        OnMembers(_view.MembersOf(Name)?.Members ?? []);
+        OnMembers(_view.MembersOf(Name) ?? new([], Estimate: 1) { Directory = DirectoryState.Pending });
+        _directory.RepeatNeeds();
         _endpoints.Refresh(mustAnnounce: true);
     }
 
     public void OnEndpointsChanged() => _endpoints.Refresh(mustAnnounce: false);
 
-    public void OnMembers(ImmutableArray<MemberFact> members) => _directory.Update(members);
+    public void OnMembers(MembersProtocol.MembersChanged changed) => _directory.Update(changed);
 
     public void OnLinks(LinkTable links)
     {
         if (links.Count > _network.Links.Count)
-            _directory.OnLinkOpened(isFirst: _network.Links.Count == 0);
+            _directory.OnLinkOpened();
         Sessions.OnLinks(links);
     }
 

@@ -96,9 +96,10 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         bool isOverdue = network.IsDue(request.Deadline);
         if (request.Member is not { } member)
         {
+            bool isLearning = directory.Learn(call.To, call.Payload.Topic) == DirectoryState.Pending;
             if (!isOverdue && Choose(request) is { } first)
                 Assign(request, first);
-            else if (isOverdue || directory.IsAmbiguous(call.To) || network.IsDue(directory.GraceUntil(request.StartedAt)))
+            else if (isOverdue || directory.IsAmbiguous(call.To) || (!isLearning && network.IsDue(directory.GraceUntil(request.StartedAt))))
                 Fail(request, directory.Explain(call.To, call.Payload.Topic));
         }
         else if (isOverdue)

@@ -10,7 +10,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
 {
     private const int MaxAbsent = 1024;
     private const string Restarted = "it has restarted";
-    private static readonly TimeSpan FirstLinkTimeout = TimeSpan.FromSeconds(10), ExchangeTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExchangeTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AnnouncementTime = TimeSpan.FromMilliseconds(300);
 
     private readonly SortedDictionary<PeerIdentity, MemberQueue> _members = [];
@@ -19,6 +19,9 @@ internal sealed class ServiceDirectory(NetworkContext network)
     private TopicIndex<MemberQueue>? _handlers;
     private ILookup<string?, MemberQueue>? _names;
     private TimeSpan _exchangingUntil;
+    private DirectoryState _state;
+    private MemberInterests? _coverage;
+    private MemberInterests _needed = MemberInterests.None;
 
     /// <summary>Raised for another member's new profile, with the version that was known before, or 0.</summary>
     public event Action<MemberQueue, long>? ProfileChanged;
@@ -28,11 +31,16 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public IEnumerable<MemberQueue> Members => _members.Values;
 
-    /// <summary>Until when this peer is still joining, and so may lack any number of members.</summary>
-    public TimeSpan JoiningUntil { get; private set; } = network.Now + FirstLinkTimeout;
+    private bool IsLeaf => network.Context.Mesh.Settings.NodeType == NodeType.Leaf;
+
+    /// <summary>Whether all reachable members that match a selection are known. A leaf begins to learn them.</summary>
+    public DirectoryState Learn(To to, string? topic) => IsLeaf ? Learn(to.ToSelector(topic)) : _state;
+
+    /// <summary>Whether all reachable subscribers of a topic are known. A leaf begins to learn them.</summary>
+    public DirectoryState LearnSubscribers(string topic) => IsLeaf ? Learn(new MemberSelector { Subscribes = topic }) : _state;
 
     /// <summary>Until when a call that found no member should wait, because an announcement may be on its way.</summary>
-    public TimeSpan GraceUntil(TimeSpan calledAt) => Later(calledAt + AnnouncementTime, Later(JoiningUntil, _exchangingUntil));
+    public TimeSpan GraceUntil(TimeSpan calledAt) => Later(calledAt + AnnouncementTime, _exchangingUntil);
 
     public MemberQueue? Find(PeerId id) => _members.GetValueOrDefault(id);
 
@@ -73,11 +81,21 @@ internal sealed class ServiceDirectory(NetworkContext network)
             : $"'{network.Name}' has no {to}; check the spelling, and that the member is running");
     }
 
-    public void OnLinkOpened(bool isFirst)
+    /// <summary>Explains why a call cannot wait any longer for the directory.</summary>
+    public MeshException ExplainIncomplete(TimeSpan waited) => new(
+        MeshErrors.NotConnected,
+        _state == DirectoryState.Disconnected
+            ? $"this peer has no link in '{network.Name}', so it cannot know all members; try again when the status shows a link"
+            : $"this peer has received only {_facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s; "
+                + "try again, or raise the timeout");
+
+    public void OnLinkOpened() => _exchangingUntil = network.Now + ExchangeTime;
+
+    /// <summary>Passes a leaf's needs to a members actor that has restarted.</summary>
+    public void RepeatNeeds()
     {
-        _exchangingUntil = network.Now + ExchangeTime;
-        if (isFirst)
-            network.WakeAt(JoiningUntil = _exchangingUntil);
+        foreach (MemberSelector selector in _needed.Selectors)
+            network.Need(selector);
     }
 
     public void UpdateSelf(MemberProfile profile)
@@ -86,14 +104,11 @@ internal sealed class ServiceDirectory(NetworkContext network)
         Changed?.Invoke();
     }
 
-    public void Update(ImmutableArray<MemberFact> facts)
+    public void Update(MembersProtocol.MembersChanged changed)
     {
-        // A large directory arrives in batches, one each second.
-        if (network.Now < JoiningUntil && facts.Length - _facts.Length >= DirectoryTransfer.BatchSize / 4)
-            JoiningUntil = Later(JoiningUntil, network.Now + ExchangeTime);
-        _facts = facts;
+        (_facts, _state, _coverage) = (changed.Members, changed.Directory, changed.Coverage);
         HashSet<PeerIdentity> present = [network.Self];
-        foreach (MemberFact fact in facts)
+        foreach (MemberFact fact in _facts)
         {
             if (fact.Profile is { } profile && present.Add(fact.Id))
                 Set(fact.Id.ToLowerCase(), profile, fact.Incarnation).IsSuspected = fact.IsSuspected;
@@ -125,6 +140,17 @@ internal sealed class ServiceDirectory(NetworkContext network)
     }
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private DirectoryState Learn(MemberSelector selector)
+    {
+        if (!_needed.Covers(selector))
+        {
+            _needed = _needed.Add(selector);
+            network.Need(selector);
+        }
+
+        return _state == DirectoryState.Complete && _coverage?.Covers(selector) == false ? DirectoryState.Pending : _state;
+    }
 
     private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation)
     {

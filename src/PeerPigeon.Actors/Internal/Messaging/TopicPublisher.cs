@@ -27,7 +27,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         publication.Hold();
         foreach (MemberQueue member in subscribers)
             member.Publish(publication, afterVersion: 0);
-        if (subscribers.Length == 0 && now < directory.JoiningUntil)
+        if (directory.LearnSubscribers(publication.Payload.Topic) == DirectoryState.Pending && subscribers.Length == 0)
             _unclaimed.Enqueue(publication);
         else
             publication.Unhold();
@@ -49,8 +49,12 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
 
     public void Trim()
     {
-        if (_unclaimed.Count > 0 && network.IsDue(directory.JoiningUntil))
-            Stop();
+        while (_unclaimed.TryPeek(out Publication? first)
+            && (directory.LearnSubscribers(first.Payload.Topic) != DirectoryState.Pending || network.IsDue(first.PublishedAt + ReplayAge)))
+        {
+            _unclaimed.Dequeue().Unhold();
+        }
+
         long maxBytes = _unclaimed.Count > 0 ? JoiningReplayBytes : ReplayBytes;
         while (_recent.TryPeek(out Publication? oldest)
             && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + ReplayAge <= network.Now))

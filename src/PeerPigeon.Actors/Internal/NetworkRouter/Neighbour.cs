@@ -29,6 +29,14 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>Whether the link is sealed, so that only the neighbour can have written what arrives on it.</summary>
     public bool IsSealed { get; init; }
 
+    public LinkRole Role { get; init; }
+
+    /// <summary>Whether the neighbour exchanges frame ids. A leaf does so without a slot, because a server has more leaves than slots.</summary>
+    public bool UsesLazyGossip => Slot != LinkSet.None || (Role == LinkRole.Leaf && IsNative);
+
+    /// <summary>For a leaf: the origins whose frames it gets from its other uplink.</summary>
+    public HashSet<PeerIdentity> PrunedOrigins => field ??= [];
+
     /// <summary>
     /// The neighbour's index in every <see cref="LinkSet"/>, or <see cref="LinkSet.None"/> until it declares support for lazy gossip.
     /// </summary>
@@ -126,6 +134,10 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
         (_cachedCapability, _cachedSupport) = (capability, _capabilities.Contains(capability));
         return _cachedSupport;
     }
+
+    /// <summary>Whether the neighbour is sent broadcasts of this subtype. A leaf gets none that maintain the overlay.</summary>
+    public bool Receives(string subtype) =>
+        Supports(Subtypes.CapabilityFor(subtype)) && (Role != LinkRole.Leaf || subtype is not (Subtypes.Member or Subtypes.Search));
 
     public void Send(RemotePeerProtocol.SendFrame frame) => link.Tell(frame);
 

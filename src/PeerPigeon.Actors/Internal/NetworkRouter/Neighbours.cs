@@ -12,6 +12,7 @@ internal sealed class Neighbours
 
     private readonly Dictionary<string, WayNeighbour[]> _candidates = new(StringComparer.Ordinal);      // by routed subtype
     private readonly Neighbour?[] _bySlot = new Neighbour?[LinkSet.Slots];
+    private readonly Dictionary<PeerId, Neighbour> _byPeer = [];
     private Neighbour[] _all = [];
 
     public int Count => _all.Length;
@@ -26,16 +27,7 @@ internal sealed class Neighbours
     public bool AllShareSignatures(DateTimeOffset now) =>
         !Array.Exists(_all, neighbour => !neighbour.SharesSignatures && (neighbour.IsNative || now - neighbour.Since < HelloTimeout));
 
-    public Neighbour? Find(PeerId peer)
-    {
-        foreach (Neighbour neighbour in _all)
-        {
-            if (neighbour.Peer == peer)
-                return neighbour;
-        }
-
-        return null;
-    }
+    public Neighbour? Find(PeerId peer) => _byPeer.GetValueOrDefault(peer);
 
     /// <summary>The neighbour in a slot, or null if the slot is free or <see cref="LinkSet.None"/>.</summary>
     public Neighbour? InSlot(int slot) => slot == LinkSet.None ? null : _bySlot[slot];
@@ -68,6 +60,7 @@ internal sealed class Neighbours
     {
         int place = Array.FindIndex(_all, known => added.Peer < known.Peer);
         _all = place < 0 ? [.. _all, added] : [.. _all[..place], added, .. _all[place..]];
+        _byPeer[added.Peer] = added;
         _candidates.Clear();
     }
 
@@ -78,6 +71,7 @@ internal sealed class Neighbours
         if (Find(peer) is not { } removed)
             return null;
         _all = [.. _all.Where(other => other != removed)];
+        _byPeer.Remove(peer);
         _candidates.Clear();
         if (removed.Slot != LinkSet.None)
         {
@@ -89,13 +83,16 @@ internal sealed class Neighbours
     }
 
     /// <summary>Stores a neighbour's capabilities, and assigns a slot if it supports lazy gossip.</summary>
-    /// <returns>The neighbour if it was assigned a slot now, otherwise null.</returns>
+    /// <returns>The neighbour if it begins lazy gossip now, otherwise null.</returns>
     public Neighbour? SetCapabilities(PeerId peer, ImmutableArray<string> capabilities)
     {
         if (Find(peer) is not { } neighbour)
             return null;
+        bool wasLazy = neighbour.UsesLazyGossip;
         neighbour.SetCapabilities(capabilities);
         _candidates.Clear();
+        if (neighbour.Role == LinkRole.Leaf)
+            return wasLazy ? null : neighbour;
         if (neighbour.Slot != LinkSet.None || !neighbour.Supports(Capabilities.LazyGossip) || (neighbour.Slot = Slots.FirstFree()) == LinkSet.None)
             return null;
         Slots = Slots.With(neighbour.Slot);
@@ -103,7 +100,7 @@ internal sealed class Neighbours
         return neighbour;
     }
 
-    /// <summary>The neighbours that can be the next hop of a routed frame of this subtype.</summary>
+    /// <summary>The neighbours that can be the next hop of a routed frame of this subtype for another member. Leaves cannot.</summary>
     public WayNeighbour[] NextHopCandidates(string subtype)
     {
         // Cached: needed for every forwarded frame, and changes only when a link opens, closes or declares capabilities.
@@ -113,7 +110,7 @@ internal sealed class Neighbours
             _candidates.Add(
                 subtype,
                 candidates = [
-                    .. _all.Where(neighbour => neighbour.Supports(capability))
+                    .. _all.Where(neighbour => neighbour.Role != LinkRole.Leaf && neighbour.Supports(capability))
                     .Select(neighbour => new WayNeighbour(neighbour.Peer, neighbour.AcksHops))]);
         }
 

@@ -133,6 +133,12 @@ public static partial class NetworkRouterProtocol
     /// <summary>Flood a beacon; answered with <see cref="BeaconSent"/>.</summary>
     public sealed record PublishBeacon : ICommand;
 
+    /// <summary>Floods a wake notice, which resumes the beacons.</summary>
+    internal sealed record PublishWake : ICommand;
+
+    /// <summary>A wake notice has arrived.</summary>
+    internal sealed record WakeReceived : IEvent;
+
     /// <summary>The broadcast has been sent. For a tracked broadcast, the collection of confirmations has also ended.</summary>
     public sealed record Published(FrameId Id, NetworkName Network, SentConfirmations? Confirmations = null);
 

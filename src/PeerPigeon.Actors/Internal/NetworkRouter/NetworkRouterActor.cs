@@ -64,7 +64,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _credit = new(mesh.Settings.Topology, _neighbours, Context.Parent);
         _routes = new(mesh, _neighbours, _clock);
         _checks = new(mesh, _memory, _routes);
-        _beacons = new(mesh, _neighbours, _frames, Context.Parent);
+        _beacons = new(mesh, _neighbours, _frames, MonotonicTime.Of(Context.System.Scheduler), Context.Parent);
         _backpressure = new(mesh.Settings, _neighbours);
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
@@ -101,6 +101,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case PublishDirect m when _globalRouter is { } router: router.Forward(new GlobalRouterProtocol.Escalated(m)); break;
             case IPublication m: Publish(m, Sender); break;
             case PublishBeacon: Sender.Tell(new BeaconSent(_beacons.Send(_clock.Now))); break;
+            case PublishWake: _beacons.Wake(); break;
             case Escalate m: OnEscalate(m); break;
             case ReturnHome: OnReturnHome(); break;
             case Rest m: OnRest(m); break;
@@ -238,7 +239,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnAttach(LinkEntry attach)
     {
         ForgetSlot(_neighbours.Remove(attach.Peer));
-        _neighbours.Add(new(attach.Peer, attach.Actor, _clock.Now) { IsSealed = attach.IsSealed });
+        _neighbours.Add(new(attach.Peer, attach.Actor, _clock.Now) { IsSealed = attach.IsSealed, Role = attach.Role });
         while (_neighbours.Count > 0 && _waiting.TryTake(out (IPublication Command, IActorRef Asker) first))
             Publish(first.Command, first.Asker);
     }

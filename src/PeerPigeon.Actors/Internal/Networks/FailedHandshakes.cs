@@ -55,7 +55,7 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
             _failures.Remove(peer);
 
         // Refusals by full peers are normal. They are reported only when they leave this peer without any link.
-        bool isCutOff = topology.State.Links.IsEmpty && topology.State.Known.Keys.All(_failures.ContainsKey);
+        bool isCutOff = !topology.Links.Any() && topology.State.Known.Keys.All(_failures.ContainsKey);
         peers =
         [
             .. _failures

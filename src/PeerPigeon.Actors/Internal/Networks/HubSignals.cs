@@ -43,6 +43,10 @@ internal sealed class HubSignals(
                 _paths.Learn(found.PeerId, path);
                 if (!found.IsHub)
                     Discover(found.PeerId, found.Capabilities);
+
+                // A server that lost power and restarted has a new hub session long before its old links time out.
+                if (topology.IsUplink(found.PeerId))
+                    peers.Find(found.PeerId)?.Probe(hasLeftHub: true);
                 break;
             case SignalKind.Announce when message.From is { } announced:
                 Discover(announced, []);
@@ -110,12 +114,22 @@ internal sealed class HubSignals(
         peers.Introduce(peer, capabilities, topology.IsKnown);
         if (topology.IsOfferUndeliverable(peer))
             peers.Find(peer)?.Actor.Tell(new RemotePeerProtocol.AbandonHandshake(LinkReasons.OfferedTooEarly));
-        bool isNative = capabilities.Contains(Capabilities.Topology);
-        topology.Discovered(peer, new(isNative, mesh.LinkFor(capabilities) is not null)
-        {
-            IsPartial = isNative && RemotePeer.IsPartial(capabilities)
-        });
+        topology.Discovered(peer, capabilities, canLink: mesh.LinkFor(capabilities) is not null);
         decisions.DecideSoon();
+    }
+
+    /// <summary>Records the servers of the member list, which a hub of an older version may never introduce to a leaf.</summary>
+    public void DiscoverServers(ImmutableArray<MemberFact> members)
+    {
+        foreach (MemberFact server in members.Where(member => !member.IsSuspected && member.Capabilities.Contains(Capabilities.Server)))
+        {
+            if (mesh.LinkFor(server.Capabilities) is null)
+                continue;
+            peers.Introduce(server.Id, server.Capabilities, topology.IsKnown);
+            topology.OnServer(server);
+        }
+
+        decisions.Arm();
     }
 
     private void OnOffer(PeerId peer, RawJson offer)

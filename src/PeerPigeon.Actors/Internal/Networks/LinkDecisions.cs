@@ -24,6 +24,8 @@ internal sealed class LinkDecisions(
     {
         graylist.ReleaseRecovered();
         Perform(topology.Decide());
+        if (topology.TryTakeWake())
+            router.Tell(new NetworkRouterProtocol.PublishWake());
         counts.SendToAll();
         Report();
         Arm();
@@ -39,7 +41,7 @@ internal sealed class LinkDecisions(
     }
 
     /// <summary>Moves the timer forward if an event requires an earlier decision.</summary>
-    /// <remarks>An idle network needs no decision until the leader's next beacon or its timeout. Events before that are handled then.</remarks>
+    /// <remarks>An idle network needs no decision until the leader's next probe.</remarks>
     public void Arm()
     {
         DateTimeOffset soonest = clock.Now + _times.Tick;
@@ -89,7 +91,7 @@ internal sealed class LinkDecisions(
     {
         if (failures.TryTakeChange(out ImmutableArray<UnreachablePeer> unreachable))
             application.Tell(new NetworkProtocol.PeersUnreachable(network, unreachable));
-        var counted = new NetworkProtocol.PeersCounted(network, topology.State.Known.Count, topology.State.Attempts.Count);
+        var counted = new NetworkProtocol.PeersCounted(network, topology.State.Known.Count, topology.Attempts.Count());
         if (counted == _counted)
             return;
         _counted = counted;

@@ -9,9 +9,9 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
 {
     public LinkTable Table { get; private set; } = LinkTable.Empty with { Network = network };
 
-    public void Open(RemotePeer remote, RemotePeerProtocol.LinkOpened opened, DateTimeOffset now)
+    public void Open(RemotePeer remote, RemotePeerProtocol.LinkOpened opened, LinkRole role, DateTimeOffset now)
     {
-        router.Tell(Table = Table.Set(new(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now)));
+        router.Tell(Table = Table.Set(new(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now) { Role = role }));
         // The DHT would treat a peer without capabilities as a legacy peer.
         if (remote.IsNative)
             Identify(remote, remote.Agent);
@@ -30,7 +30,10 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
     public void Close(RemotePeerProtocol.LinkClosed closed)
     {
         bool isLost = !closed.OnPurpose && !closed.LeftNetwork && closed.Reason != LinkReasons.Replaced;
-        router.Tell(Table = Table.Close(new(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)));
+        router.Tell(Table = Table.Close(new(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)
+        {
+            RemoteLinks = topology.State.Links.GetValueOrDefault(closed.Peer)?.RemoteLinks ?? 0,
+        }));
         dht.Tell(Table);
         members.Tell(Table);
     }

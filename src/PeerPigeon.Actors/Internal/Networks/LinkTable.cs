@@ -59,10 +59,29 @@ internal sealed record LinkEntry(PeerId Peer, IActorRef Actor, ILink? Link = nul
     public ImmutableArray<string>? Capabilities { get; init; }
 
     public string? Agent { get; init; }
+
+    public LinkRole Role { get; init; }
+}
+
+/// <summary>What the other end of a link is to this peer.</summary>
+internal enum LinkRole
+{
+    /// <summary>A neighbour in the overlay.</summary>
+    Peer,
+
+    /// <summary>A member that serves this peer, which is a leaf.</summary>
+    Uplink,
+
+    /// <summary>A leaf that this peer serves.</summary>
+    Leaf,
 }
 
 /// <summary>Why a link closed. It is lost if neither side chose to close it. The peer may be gone if the link was lost or the peer left.</summary>
-internal sealed record LinkClosure(PeerId Peer, string Reason, bool IsLost = false, bool MayBeGone = false);
+internal sealed record LinkClosure(PeerId Peer, string Reason, bool IsLost = false, bool MayBeGone = false)
+{
+    /// <summary>The number of overlay links that the peer last reported, and so of members that notice if it fails.</summary>
+    public int RemoteLinks { get; init; }
+}
 
 /// <summary>One difference between two snapshots. <see cref="Opened"/> replaces any earlier link to the same peer.</summary>
 internal abstract record LinkChange(LinkEntry Entry)

@@ -38,7 +38,7 @@ internal sealed class MeshSignals(
     /// <summary>Introduces random members as link candidates, if links are missing and no hub introduces peers.</summary>
     public void IntroduceMembers()
     {
-        if (!_isNeeded || topology.State.Links.Count >= topology.Rules.MinPeers)
+        if (!_isNeeded || !topology.IsInOverlay || topology.State.Links.Count >= topology.Rules.MinPeers)
             return;
         MemberFact[] others = [.. _members.Where(member => !member.IsSuspected && !topology.IsLinked(member.Id))];
         random.Shuffle(others);
@@ -50,7 +50,7 @@ internal sealed class MeshSignals(
     public void Send(SignalingProtocol.SendSignal unsent)
     {
         byte[] signal = SignalCodec.Encode(SignalMessage.Create(unsent.Kind, unsent.Data));
-        if (topology.State.Links.Count > 0 && unsent.Kind is (SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
+        if (topology.Links.Any() && unsent.Kind is (SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
             && RawJson.TryParse(signal, ProtocolLimits.Default, out RawJson payload, out _))
             router.Tell(new Unicast(unsent.To, UnicastKind.Signal, payload));
         else

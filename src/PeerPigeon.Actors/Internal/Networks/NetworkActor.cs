@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
@@ -37,6 +36,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly HubSignals _signals;
     private readonly MeshSignals _meshSignals;
     private readonly Newcomers _newcomers;
+    private readonly HubReports _hubReports;
     private IActorRef? _bootstrap;
     private bool _isSuspended;
     private bool _isLeaving;
@@ -58,9 +58,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _dht = Context.ActorOf(DhtActor.Props(mesh, network, _router, _members), "dht");
         _streams = Context.ActorOf(StreamsActor.Props(mesh, network, application, _router), "streams");
 
-        var clock = new ActorClock(this, Context.System.Scheduler);
+        var clock = new ActorClock(this, MonotonicTime.Of(Context.System.Scheduler));
         TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
-        _topology = new(mesh.Self, rules, _random, clock);
+        _topology = new(mesh.Self, rules, mesh.Settings.NodeType, _random, clock);
         _links = new(network, _topology, _router, _members, _dht);
         _peers = new(
             rules.KnownPeers,
@@ -75,6 +75,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _streams, _log);
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
+        _hubReports = new(_topology, _members);
     }
 
     /// <inheritdoc />
@@ -86,9 +87,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case MeshSignalReceived m: _meshSignals.Receive(m.From, m.Payload); break;
             case SignalingProtocol.SignalUnsent m: _meshSignals.Send(m.Signal); break;
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
-            case HubAvailability m: _meshSignals.OnHub(m); break;
+            case HubAvailability m: _meshSignals.OnHub(m); _hubReports.OnHub(m); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
-            case MembersProtocol.MembersChanged m: OnMembers(m.Members); _streams.Tell(m); _router.Tell(m); break;
+            case MembersProtocol.MembersChanged m: OnMembers(m); _streams.Tell(m); _router.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
             case ToDht m: _dht.Forward(m.Command); break;
             case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;
@@ -121,6 +122,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case MembersProtocol.ProbeWanted m when _topology.IsLinked(m.Peer): _peers.Find(m.Peer)?.Probe(); break;
             case MembersProtocol.ProbeWanted: break;
             case NetworkRouterProtocol.BeaconHeard m: OnBeacon(m); break;
+            case NetworkRouterProtocol.WakeReceived: _topology.OnWake(); _decisions.Decide(); break;
             case NetworkRouterProtocol.BeaconRepeated m: _topology.OnDuplicateBeacon(m); break;
             case NetworkRouterProtocol.BeaconSent m: _topology.SentBeacon(m.Id); break;
             case ScoringProtocol.Misbehaved m: OnMisbehaved(m); break;
@@ -188,11 +190,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private void OnLinkOpened(RemotePeerProtocol.LinkOpened opened)
     {
-        _topology.Opened(opened.Peer);
+        LinkRole role = _topology.Opened(opened.Peer);
         RemotePeer remote = _peers.GetOrAdd(opened.Peer);
+        if (role != LinkRole.Peer)
+            remote.Actor.Tell(new RemotePeerProtocol.TellLinks(0));      // the hello has to precede a leaf's interest
         if (opened.Link.IsProven)
             _mesh.Ports.PeerKeys.AddProvenOnLink(opened.Peer);
-        _links.Open(remote, opened, Context.System.Scheduler.Now);
+        _links.Open(remote, opened, role, Context.System.Scheduler.Now);
         CloseImpostors();
         _graylist.OnLinked(opened.Peer);
         _meshActor.Tell(new PeerJoined(_network, opened.Peer, opened.Link, opened.IsOutgoing) { Links = _links.Table });
@@ -205,7 +209,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     // A link can open without a proof before the key behind its id is known.
     private void CloseImpostors()
     {
-        foreach (PeerId peer in _topology.State.Links.Keys)
+        foreach (PeerId peer in _topology.Links)
         {
             if (_links.Table.Find(peer) is { Link.IsProven: false } link && _mesh.Ports.PeerKeys.IsProven(peer))
                 link.Actor.Tell(new RemotePeerProtocol.CloseLink(MeshErrors.KeyMissing, Notify: true));
@@ -260,7 +264,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             _meshActor.Tell(new PeerAgent(_network, hello.Peer, hello.Agent) { Links = _links.Table });
         }
 
-        _topology.OnLinkCount(hello.Peer, hello.Links, RemotePeer.IsPartial(hello.Capabilities));
+        _topology.OnHello(hello);
         _decisions.Arm();
     }
 
@@ -288,12 +292,17 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _signals.Receive(signal.Message, signal.By);
         if (signal.By is not null)
             _newcomers.OnSignal(signal.Message);
+        else
+            _hubReports.OnSignal(signal.Message);
     }
 
-    private void OnMembers(ImmutableArray<MemberFact> members)
+    private void OnMembers(MembersProtocol.MembersChanged changed)
     {
-        _meshSignals.OnMembers(members);
-        _newcomers.OnMembers(members);
+        _topology.OnMembers(changed);
+        _meshSignals.OnMembers(changed.Members);
+        _newcomers.OnMembers(changed.Members);
+        if (_mesh.Settings.NodeType == NodeType.Leaf)
+            _signals.DiscoverServers(changed.Members);
     }
 
     private void OnMeetNewcomers(MeetNewcomers meet)
@@ -350,8 +359,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private void CloseLinks()
     {
-        _decisions.Perform([.. _topology.State.Attempts.Keys.Select(peer => new TopologyEffect.Abandon(peer, LinkReasons.LeftNetwork))]);
-        foreach (PeerId peer in _topology.State.Links.Keys)
+        _decisions.Perform([.. _topology.Attempts.Select(peer => new TopologyEffect.Abandon(peer, LinkReasons.LeftNetwork))]);
+        foreach (PeerId peer in _topology.Links)
             _peers.Find(peer)!.Actor.Tell(new RemotePeerProtocol.LeaveLink());
         Timers.StartSingleTimer("leave", LeaveOverdue.Instance, _mesh.Settings.Link.LeaveTimeout);
         if (_isLeaving)

@@ -6,8 +6,8 @@ using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.I
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Holds the topology state of one network and passes each event to the pure functions of <see cref="Topology"/>. <see cref="LinkDecisions"/>
-/// performs the resulting effects.
+/// Holds the link state of one network and passes each event to the policy for that link: the pure functions of <see cref="Topology"/> for the
+/// overlay, <see cref="Uplinks"/> at a leaf, and <see cref="ServedLeaves"/> at its server. <see cref="LinkDecisions"/> performs the effects.
 /// </summary>
 internal sealed class NetworkTopology
 {
@@ -16,69 +16,230 @@ internal sealed class NetworkTopology
     private readonly Random _random;
     private readonly IActorClock _clock;
     private readonly PeerId _self;
+    private readonly ServedLeaves _leaves;
+    private Uplinks? _uplinks;      // null unless this peer is a leaf
 
     /// <summary>Starts with no known peers.</summary>
-    public NetworkTopology(PeerId self, TopologyRules rules, Random random, IActorClock clock)
+    public NetworkTopology(PeerId self, TopologyRules rules, NodeType type, Random random, IActorClock clock)
     {
         (_self, _rules, _random, _clock) = (self, rules, random, clock);
         _passiveRules = rules with { AutoDiscovery = false };
+        _leaves = new(type == NodeType.Server ? rules.ServerLeaves : rules.MemberLeaves, rules.AttemptTimeout);
+        _uplinks = type == NodeType.Leaf ? new(rules, clock.Now) : null;
         State = TopologyState.Start(self, clock.Now);
     }
 
+    /// <summary>The overlay.</summary>
     public TopologyState State { get; private set; }
 
     /// <summary>Whether this peer answers offers but makes none.</summary>
     public bool IsPassive { get; set; }
 
-    public TopologyRules Rules => IsPassive ? _passiveRules : _rules;
+    /// <summary>Whether this peer takes part in the overlay. A leaf does so only while nobody serves it.</summary>
+    public bool IsInOverlay => _uplinks is not { IsStandalone: false };
+
+    public TopologyRules Rules => IsPassive || !IsInOverlay ? _passiveRules : _rules;
+
+    /// <summary>The peers with an open link, in any role.</summary>
+    public IEnumerable<PeerId> Links => State.Links.Keys.Concat(_leaves.Links).Concat(_uplinks?.Links ?? Enumerable.Empty<PeerId>());
+
+    /// <summary>The peers with a handshake in progress, in any role.</summary>
+    public IEnumerable<PeerId> Attempts => State.Attempts.Keys.Concat(_leaves.Attempts).Concat(_uplinks?.Attempts ?? []);
 
     /// <summary>Whether there are no links and no handshakes in progress.</summary>
-    public bool IsEmpty => State.Links.IsEmpty && State.Attempts.IsEmpty;
+    public bool IsEmpty => !Links.Any() && !Attempts.Any();
 
     /// <summary>The link count that is advertised to neighbours.</summary>
     public int AdvertisedLinks => Topology.LinksToTell(State, Rules, _clock.Now);
 
     /// <summary>When the next decision is due if no event arrives.</summary>
-    public DateTimeOffset NextDeadline => Topology.NextDeadline(State, Rules, _clock.Now);
+    public DateTimeOffset NextDeadline => new[]
+    {
+        Topology.NextDeadline(State, Rules, _clock.Now), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
+    }.Min()!.Value;
+
+    private bool SeeksUplinks => !IsPassive && _rules.AutoDiscovery;
 
     /// <summary>Whether there is a link with the peer, or a handshake.</summary>
-    public bool HasLinkOrHandshake(PeerId peer) => State.Links.ContainsKey(peer) || State.Attempts.ContainsKey(peer);
+    public bool HasLinkOrHandshake(PeerId peer) =>
+        IsLinked(peer) || State.Attempts.ContainsKey(peer) || _leaves.IsAttempt(peer) || _uplinks?.IsAttempt(peer) == true;
 
-    public bool IsLinked(PeerId peer) => State.Links.ContainsKey(peer);
+    public bool IsLinked(PeerId peer) => State.Links.ContainsKey(peer) || _leaves.Links.Contains(peer) || IsUplink(peer);
 
-    public bool IsKnown(PeerId peer) => State.Known.ContainsKey(peer);
+    public bool IsUplink(PeerId peer) => _uplinks?.Links.Contains(peer) == true;
+
+    public bool IsKnown(PeerId peer) => State.Known.ContainsKey(peer) || _uplinks?.IsCandidate(peer) == true;
 
     /// <summary>Whether our offer was sent while the peer could not receive it, and so cannot succeed.</summary>
-    public bool IsOfferUndeliverable(PeerId peer) => Topology.OffersInVain(State, peer);
+    public bool IsOfferUndeliverable(PeerId peer) => Topology.OffersInVain(State, peer) || _uplinks?.IsUndeliverable(peer) == true;
 
     /// <summary>Forgets all peers.</summary>
-    public void Reset() => State = TopologyState.Start(_self, _clock.Now);
+    public void Reset()
+    {
+        State = TopologyState.Start(_self, _clock.Now);
+        _uplinks = _uplinks is null ? null : new(_rules, _clock.Now);
+    }
 
-    public ImmutableArray<TopologyEffect> Decide() => Apply(Topology.Decide(State, Rules, _random, _clock.Now));
+    public ImmutableArray<TopologyEffect> Decide()
+    {
+        DateTimeOffset now = _clock.Now;
+        if (_uplinks is null)
+            return [.. _leaves.Expire(now), .. Apply(Topology.Decide(State, Rules, _random, now))];
+
+        ImmutableArray<TopologyEffect> effects = _uplinks.Decide(
+            SeeksUplinks, peer => State.Attempts.ContainsKey(peer) || KnownPeers.IsBanned(State, peer, now), _random, now);
+        if (_uplinks.Links.Count > 0)
+        {
+            return
+            [
+                .. effects, .. State.Links.Keys.Select(peer => new TopologyEffect.Close(peer, LinkReasons.Leaf, Notify: !State.Links[peer].IsOurs)),
+                .. State.Attempts.Keys.Select(peer => new TopologyEffect.Abandon(peer, LinkReasons.Leaf)),
+            ];
+        }
+
+        // A peer has one handshake at a time, and the one for an uplink takes precedence.
+        ImmutableArray<TopologyEffect> overlay = Apply(Topology.Decide(State, Rules, _random, now));
+        State = State with { Attempts = State.Attempts.RemoveRange(_uplinks.Attempts) };
+        return [.. effects, .. overlay.Where(effect => effect is not TopologyEffect.Offer offer || !_uplinks.IsAttempt(offer.Peer))];
+    }
+
+    /// <summary>Returns whether a wake notice is due, and records it as sent.</summary>
+    public bool TryTakeWake()
+    {
+        if (!(Beacons.WakeDue(State, _rules) <= _clock.Now))
+            return false;
+        OnWake();
+        return true;
+    }
+
+    public void OnWake() => State = Beacons.OnWake(State, _rules, _clock.Now);
 
     /// <summary>Offers a link to a peer that may belong to another component.</summary>
-    public ImmutableArray<TopologyEffect> Merge(PeerId peer) => Apply(Topology.Merge(State, peer, Rules, _clock.Now));
+    public ImmutableArray<TopologyEffect> Merge(PeerId peer) => IsInOverlay ? Apply(Topology.Merge(State, peer, Rules, _clock.Now)) : [];
 
-    public void Discovered(PeerId peer, PeerTraits traits) => State = Topology.Discovered(State, peer, traits, Rules, _clock.Now);
+    public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
+    {
+        bool isNative = capabilities.Contains(Capabilities.Topology), isQuiet = capabilities.Contains(Capabilities.Quiet);
+        if (canLink && isQuiet && !capabilities.Contains(Capabilities.Leaf))
+            _uplinks?.Add(peer, capabilities.Contains(Capabilities.Server));
+        _uplinks?.OnPresent(peer, _clock.Now);
+        var traits = new PeerTraits(isNative, canLink) { IsPartial = isNative && RemotePeer.IsPartial(capabilities), IsQuiet = isQuiet };
+        State = Topology.Discovered(State, peer, traits, Rules, _clock.Now);
+        ForgetIfLeaf(peer);
+    }
+
+    /// <summary>Records the network size that the hub reports.</summary>
+    public void OnCount(int peers) => _uplinks?.NetworkSize = peers;
+
+    /// <summary>Records which known peers the overlay reaches.</summary>
+    public void OnMembers(MembersProtocol.MembersChanged changed)
+    {
+        Dictionary<PeerIdentity, bool?> reachable = [];
+        foreach (PeerId gone in changed.Gone)
+            reachable[gone] = false;
+        foreach (MemberFact member in changed.Members)
+            reachable[member.Id] = !member.IsSuspected;
+        State = KnownPeers.OnMembers(State, peer => reachable.GetValueOrDefault(peer, changed.IsPartial ? null : false), changed.IsPartial);
+    }
+
+    /// <summary>Records a server of the member list as a candidate for an uplink.</summary>
+    public void OnServer(MemberFact server) => _uplinks?.OnServer(server.Id, server.Incarnation, _clock.Now);
 
     /// <returns>The effects. The first one is the decision on the offer.</returns>
-    public ImmutableArray<TopologyEffect> Offered(PeerId peer, OfferHints hints) =>
-        Apply(Topology.Offered(State, peer, hints.IsNative, hints.Need, hints.Component, Rules, _clock.Now));
+    public ImmutableArray<TopologyEffect> Offered(PeerId peer, OfferHints hints)
+    {
+        DateTimeOffset now = _clock.Now;
+        if (_uplinks?.IsAttempt(peer) == true)
+            return [new TopologyEffect.Ignore(peer, LinkReasons.Glare)];
+        if (_uplinks is not null && (!IsInOverlay || hints.Need == LinkNeed.Uplink))
+            return [new TopologyEffect.Refuse(peer, hints.IsNative ? LinkReasons.Leaf : LinkReasons.MaxPeersReached, [.. _uplinks.Links])];
 
-    public void Opened(PeerId peer) => State = Topology.Opened(State, peer, _clock.Now);
+        if (hints.Need != LinkNeed.Uplink || peer.SameBytes(_self) || KnownPeers.IsBanned(State, peer, now))
+        {
+            ImmutableArray<TopologyEffect> effects = Apply(Topology.Offered(State, peer, hints.IsNative, hints.Need, hints.Component, Rules, now));
+            if (effects[0] is TopologyEffect.Accept)
+                _leaves.OnFailed(peer);
+            ForgetIfLeaf(peer);
+            return effects;
+        }
 
-    public void Lost(PeerId peer, bool onPurpose) => State = Topology.Lost(State, peer, onPurpose, Rules, _clock.Now);
+        if (!_leaves.TryAccept(peer, now))
+            return [new TopologyEffect.Refuse(peer, LinkReasons.MaxPeersReached, [])];
+        State = State with { Attempts = State.Attempts.Remove(peer) };
+        ForgetIfLeaf(peer);
+        return [new TopologyEffect.Accept(peer)];
+    }
 
-    public ImmutableArray<TopologyEffect> LeftNetwork(PeerId peer) => Apply(Topology.LeftNetwork(State, peer));
+    /// <returns>What the peer is to this one.</returns>
+    public LinkRole Opened(PeerId peer)
+    {
+        if (_leaves.OnOpened(peer))
+        {
+            ForgetIfLeaf(peer);
+            return LinkRole.Leaf;
+        }
 
-    public void Vanished(PeerId peer) => State = Topology.Vanished(State, peer);
+        if (_uplinks?.IsAttempt(peer) == true)
+        {
+            _uplinks.OnOpened(peer, _clock.Now);
+            return LinkRole.Uplink;
+        }
 
-    public void Failed(PeerId peer, string reason, ImmutableArray<PeerId> tryInstead) =>
-        State = Topology.Failed(State, peer, reason, tryInstead, Rules, _clock.Now);
+        State = Topology.Opened(State, peer, _clock.Now);
+        if (State.Links[peer].IsOurs)
+            OnNativeLink();
+        return LinkRole.Peer;
+    }
 
-    public void OnLinkCount(PeerId peer, int links, bool isPartial) => State = Topology.HeardLinks(State, peer, links, isPartial);
+    public void Lost(PeerId peer, bool onPurpose)
+    {
+        _leaves.OnClosed(peer);
+        _uplinks?.OnClosed(peer, _clock.Now);
+        State = Topology.Lost(State, peer, onPurpose, Rules, _clock.Now);
+        ForgetIfLeaf(peer);
+    }
 
-    public void HandedOver(PeerId peer, ImmutableArray<PeerId> peers) => State = Topology.HandedOver(State, peer, peers, Rules, _clock.Now);
+    public ImmutableArray<TopologyEffect> LeftNetwork(PeerId peer)
+    {
+        _uplinks?.OnAbsent(peer);
+        return Apply(Topology.LeftNetwork(State, peer));
+    }
+
+    public void Vanished(PeerId peer)
+    {
+        _uplinks?.OnAbsent(peer);
+        State = Topology.Vanished(State, peer);
+    }
+
+    public void Failed(PeerId peer, string reason, ImmutableArray<PeerId> tryInstead)
+    {
+        if (_leaves.OnFailed(peer))
+            return;
+        foreach (PeerId uplink in tryInstead.Where(other => reason == LinkReasons.Leaf && !other.SameBytes(_self)))
+            _uplinks?.Add(uplink, isServer: null);
+        if (_uplinks?.IsAttempt(peer) == true)
+            _uplinks.OnFailed(peer, _random, _clock.Now);
+        else
+            State = Topology.Failed(State, peer, reason, tryInstead, Rules, _clock.Now);
+        foreach (PeerId other in tryInstead)
+            ForgetIfLeaf(other);
+    }
+
+    public void OnHello(RemotePeerProtocol.HelloHeard hello)
+    {
+        if (IsUplink(hello.Peer))
+            _uplinks!.Add(hello.Peer, hello.Capabilities.Contains(Capabilities.Server));
+        if (State.Links.GetValueOrDefault(hello.Peer) is { IsOurs: false })
+            OnNativeLink();
+        State = Topology.HeardLinks(State, hello.Peer, hello.Links, RemotePeer.IsPartial(hello.Capabilities));
+    }
+
+    public void HandedOver(PeerId peer, ImmutableArray<PeerId> peers)
+    {
+        State = Topology.HandedOver(State, peer, peers, Rules, _clock.Now);
+        foreach (PeerId other in peers)
+            ForgetIfLeaf(other);
+    }
 
     public void Ban(PeerId peer, DateTimeOffset until) => State = Topology.Shun(State, peer, until, Rules, _clock.Now);
 
@@ -96,6 +257,15 @@ internal sealed class NetworkTopology
     public void SentBeacon(FrameId beacon) => State = Topology.SentBeacon(State, beacon, Rules, _clock.Now);
 
     public void OnGossip(ScoringProtocol.Yield report) => State = Topology.HeardYield(State, report.Frames, report.Bearing, report.Own, _clock.Now);
+
+    private void OnNativeLink() => State = State with { Component = Beacons.OnChange(State.Component, _rules, _clock.Now) };
+
+    // An offer for the overlay would replace the link to a leaf that this peer serves.
+    private void ForgetIfLeaf(PeerId peer)
+    {
+        if ((_leaves.Links.Contains(peer) || _leaves.IsAttempt(peer)) && State.Known.ContainsKey(peer))
+            State = State with { Known = State.Known.Remove(peer) };
+    }
 
     private ImmutableArray<TopologyEffect> Apply(Step step)
     {

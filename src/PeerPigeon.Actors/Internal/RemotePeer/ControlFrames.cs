@@ -43,7 +43,7 @@ internal sealed class ControlFrames(
             case LinkControl.Handover handover:
                 network.Tell(new HandoverHeard(remote.Id, handover.Peers));
                 break;
-            case LinkControl.KnownMembers or LinkControl.Announcements:
+            case LinkControl.KnownMembers or LinkControl.Announcements or LinkControl.Membership:
                 network.Tell(new MembersHeard(remote.Id, control));
                 break;
             case LinkControl.Goodbye goodbye:
@@ -52,7 +52,7 @@ internal sealed class ControlFrames(
                 end(new(goodbye.Reason, OnPurpose: true, LeftNetwork: goodbye.Reason == LinkReasons.LeftNetwork));
                 break;
             case LinkControl.Have or LinkControl.Want or LinkControl.DontWant or LinkControl.Prune or LinkControl.Graft or LinkControl.Sync
-                or LinkControl.Behind or LinkControl.Skipped:
+                or LinkControl.Behind or LinkControl.Skipped or LinkControl.Wake:
                 router.Tell(new NetworkRouterProtocol.TakeNotice(remote.Id, control));
                 break;
         }

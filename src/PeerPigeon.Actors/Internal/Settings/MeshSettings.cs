@@ -90,6 +90,8 @@ public sealed record MeshSettings(
             ShedAfter = read.Time("topology.shed-after"),
             KnownPeers = read.Count("topology.known-peers", 8, 100_000),
             KnownAge = read.Time("topology.known-age"),
+            ServerLeaves = read.Count("topology.server-leaves", 0, 100_000),
+            MemberLeaves = read.Count("topology.member-leaves", 0, 100_000),
         };
         rules = ScoringSettings.Apply(read, rules);
         SettingsReader.AtLeast("topology.retry-cap", rules.RetryCap, "topology.retry-base", rules.RetryBase);

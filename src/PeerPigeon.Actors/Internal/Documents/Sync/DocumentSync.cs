@@ -33,13 +33,14 @@ internal sealed class DocumentSync : IComparisonHost
         (_views, _clocks) = (new(table), new(mesh, context.Log, clock));
         _intake = new(mesh, table, pending, isUnwanted, _clocks, context.Log, clock);
         _comparison = new(table, _views, pending, this, clock, context.Random);
-        Scheduler = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents.CompareAfter, clock, context.Random);
+        Scheduler = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents, clock, context.Random);
         Confirmations = new(
             table, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Send, Scheduler.ScheduleWith, clock, context.Random);
         _publisher = new(table.Network, context.Networks, clock, Scheduler.Schedule);
         _legacy = new(mesh, table, context.Memory, _views.IsOffered, _publisher.Add, clock);
         _readers = new(table, _views, writes, enqueue, OnReleased);
         table.Replica.Changed += (_, after) => OnChanged(after);
+        Scheduler.OnActivity();
     }
 
     /// <summary>Raised with the wall clock that a member reports during a comparison.</summary>
@@ -181,6 +182,7 @@ internal sealed class DocumentSync : IComparisonHost
     // Deferred, because both actions write and the table is in the middle of a change.
     private void OnChanged(IReadOnlyList<EntryHead> versions)
     {
+        Scheduler.OnActivity();
         if (_legacy.OnChanged(versions))
             Later(() => _legacy.Review(_writers));
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head is { IsPrivate: true, IsQueued: false })

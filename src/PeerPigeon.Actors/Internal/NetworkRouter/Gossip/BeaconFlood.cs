@@ -8,11 +8,28 @@ namespace PeerPigeon.Actors;
 
 /// <summary>
 /// Sends and forwards the leader's beacons. Beacons are flooded, because their duplicates reveal which links are redundant (decision 4).
+/// They run only for a few seconds after a wake notice, which a peer floods when one of its links has opened or closed.
 /// </summary>
-internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFrames frames, IActorRef network)
+internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFrames frames, ITimeProvider time, IActorRef network)
 {
+    private const int RememberedWakes = 64;
+
     private readonly LeaderWatch _leaders = new(mesh.Settings.Topology.BeaconExpiry);
     private readonly BeaconBranches _branches = new();
+    private readonly Queue<FrameId> _wakes = [];
+    private DateTimeOffset _wokeAt = DateTimeOffset.MinValue;
+
+    /// <summary>Floods a wake notice.</summary>
+    public void Wake() => Forward(new LinkControl.Wake(frames.NewId()), via: null);
+
+    /// <summary>Handles a wake notice. One that closely follows another adds nothing, which also bounds what a hostile member can cause.</summary>
+    public void OnWake(LinkControl.Wake wake, Neighbour via)
+    {
+        if (via.Role != LinkRole.Peer || _wakes.Contains(wake.Id) || time.Now - _wokeAt < mesh.Settings.Topology.BeaconInterval / 4)
+            return;
+        network.Tell(new WakeReceived());
+        Forward(wake, via);
+    }
 
     /// <summary>Floods a beacon that names this peer as the leader.</summary>
     public FrameId Send(DateTimeOffset now)
@@ -25,10 +42,10 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     }
 
     /// <summary>Handles the first copy of a beacon.</summary>
-    /// <returns>False if a better leader is known; the beacon must then not be forwarded.</returns>
+    /// <returns>False if a better leader is known, or beacons have paused; the beacon must then not be forwarded.</returns>
     public bool TryAccept(GossipFrame frame, PeerId via, DateTimeOffset now)
     {
-        if (!_leaders.Heard(frame.From, now))
+        if (IsUnwanted(neighbours.Find(via)) || !_leaders.Heard(frame.From, now))
             return false;
         _branches.Begin(frame.Id, now);
         network.Tell(new BeaconHeard(frame.From, frame.Id, via));
@@ -57,6 +74,24 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot) => _branches.Forget(slot);
 
+    // Peers that cannot pause keep sending beacons, which must not spread through a quiet network.
+    private bool IsUnwanted(Neighbour? via) => via is not null
+        && (via.Role != LinkRole.Peer
+            || (!via.Supports(Capabilities.Quiet) && _wakes.Count > 0 && time.Now - _wokeAt > mesh.Settings.Topology.BeaconPeriod));
+
+    private void Forward(LinkControl.Wake wake, Neighbour? via)
+    {
+        _wokeAt = time.Now;
+        _wakes.Enqueue(wake.Id);
+        if (_wakes.Count > RememberedWakes)
+            _wakes.Dequeue();
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (link != via && link.Role == LinkRole.Peer && link.Supports(Capabilities.Quiet))
+                link.SendControl(wake);
+        }
+    }
+
     private int Flood(GossipFrame frame, ReadOnlyMemory<byte> utf8, PeerId? via)
     {
         var send = new RemotePeerProtocol.SendFrame(utf8);
@@ -64,7 +99,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
         string? capability = Subtypes.CapabilityFor(frame.Subtype);
         foreach (Neighbour link in neighbours.All)
         {
-            if (link.Peer == via || link.Peer == frame.From || !link.Supports(capability))
+            if (link.Peer == via || link.Peer == frame.From || link.Role != LinkRole.Peer || !link.Supports(capability))
                 continue;
             link.Send(send);
             count++;

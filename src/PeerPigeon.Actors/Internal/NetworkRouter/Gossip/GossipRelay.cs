@@ -36,6 +36,7 @@ internal sealed class GossipRelay
     private readonly KeptFrames _kept;
     private readonly IdAdvertiser _ids;
     private readonly FramePulls _pulls;
+    private readonly LeafGossip _leaves;
     private readonly Backlog _backlog;
     private readonly MissedBroadcasts _missed;
     private readonly IActorRef _network;
@@ -68,6 +69,7 @@ internal sealed class GossipRelay
         _trees = new(_rules.Origins);
         _kept = new(_rules, _counts);
         _ids = new(_rules, _advertisesAll, neighbours, _kept, _counts, clock);
+        _leaves = new(_rules, _kept, seen, _ids);
         _pulls = new(_rules, neighbours, _counts, clock, network, _ids.Resync);
     }
 
@@ -134,7 +136,8 @@ internal sealed class GossipRelay
     public void Spread(GossipFrame frame, PeerId via, bool isUnchecked)
     {
         DateTimeOffset now = _clock.Now;
-        int slot = _neighbours.Find(via)?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
+        Neighbour? from = _neighbours.Find(via);
+        int slot = from?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
         MissedFrame awaited = _pulls.OnReceived(frame, now);
         _missed.Add(frame, awaited.AcceptedAt);
         _counts.CountReceived(hops);
@@ -146,6 +149,9 @@ internal sealed class GossipRelay
         if (!frame.CanForward)
             return;
 
+        // A leaf keeps the frame only to choose between its uplinks.
+        bool isForwarded = from?.Role != LinkRole.Uplink;
+
         var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.EncodeForward(_mesh.Self), awaited.AcceptedAt, now)
         {
             Via = slot,
@@ -156,7 +162,8 @@ internal sealed class GossipRelay
         Keep(kept);
         if (!late && awaited.Nearest != LinkSet.None)
             SwitchToShorterPath(kept, awaited.Nearest, awaited.NearestHops);
-        Forward(kept, via, now);
+        if (isForwarded)
+            Forward(kept, via, now);
     }
 
     /// <summary>Handles a duplicate broadcast: one of the two paths is pruned from the origin's tree.</summary>
@@ -183,14 +190,20 @@ internal sealed class GossipRelay
     /// <summary>Handles a gossip control frame from a neighbour.</summary>
     public void OnNotice(PeerId from, LinkControl notice)
     {
-        if (_neighbours.Find(from) is not { Slot: not LinkSet.None } link)
+        if (_neighbours.Find(from) is not { UsesLazyGossip: true } link)
         {
             _mesh.Counters.Drop(DropReason.UnknownType);
             return;
         }
 
+        if (link.Role == LinkRole.Leaf && _leaves.TryHandle(link, notice))
+            return;
+
         switch (notice)
         {
+            case LinkControl.Wake wake:
+                _beacons.OnWake(wake, link);
+                break;
             case LinkControl.Have have:
                 OnHave(link, have);
                 break;
@@ -265,7 +278,7 @@ internal sealed class GossipRelay
         {
             if (_kept.Find(id) is not { IsForged: false } kept)
                 continue;
-            if (link.Since > kept.AcceptedAt || !link.Supports(Subtypes.CapabilityFor(kept.Subtype)))
+            if (link.Since > kept.AcceptedAt || !link.Receives(kept.Subtype))
             {
                 _counts.CountPullRefused();
                 continue;
@@ -278,6 +291,8 @@ internal sealed class GossipRelay
                 // Graft even if the rate limit refuses this frame. Otherwise the neighbour would have to request all later frames too.
                 _counts.CountGraft();
                 _trees.Graft(kept.Origin, link.Slot);
+                if (link.Role == LinkRole.Leaf)
+                    link.PrunedOrigins.Remove(kept.Origin);
             }
 
             if (!link.MayPull(kept.Utf8.Length, _rules.ServeBytes, now))
@@ -324,9 +339,13 @@ internal sealed class GossipRelay
         var count = 0;
         foreach (Neighbour link in _neighbours.All)
         {
-            if (!link.Supports(capability) || (late && link.Since > kept.AcceptedAt))
+            if (!link.Receives(kept.Subtype) || (late && link.Since > kept.AcceptedAt))
                 continue;
-            if (link.Slot != LinkSet.None && (late || kept.Known.Contains(link.Slot) || lazy.Contains(link.Slot) || link.Peer == kept.Origin))
+            if (link.Role == LinkRole.Leaf && link.UsesLazyGossip && (late || link.Peer == kept.Origin || link.PrunedOrigins.Contains(kept.Origin)))
+            {
+                _ids.Add(link, kept);
+            }
+            else if (link.Slot != LinkSet.None && (late || kept.Known.Contains(link.Slot) || lazy.Contains(link.Slot) || link.Peer == kept.Origin))
             {
                 if (!canWait || link.Peer != kept.Origin || _advertisesAll)
                     _ids.Add(link, kept);

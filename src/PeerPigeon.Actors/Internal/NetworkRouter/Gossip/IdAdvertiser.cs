@@ -8,8 +8,7 @@ namespace PeerPigeon.Actors;
 /// advertises what a neighbour missed when its link opens.
 /// </summary>
 /// <remarks>
-/// Member announcements are most of the traffic in an idle network. They are repeated periodically and neighbours compare member lists, so their ids
-/// can wait for the next round.
+/// Neighbours compare their member lists, so the ids of member announcements can wait for the next round.
 /// </remarks>
 internal sealed class IdAdvertiser(
     GossipRules rules, bool advertisesAll, Neighbours neighbours, KeptFrames kept, GossipCounters counts, IActorClock clock)
@@ -81,15 +80,17 @@ internal sealed class IdAdvertiser(
         kept.Expire(now);
         foreach (KeptFrame frame in kept.Messages.Newest.Concat(kept.Services.Newest).Reverse())
         {
-            if (Lacks(link, frame))
+            if (link.Role == LinkRole.Leaf ? IsFor(link, frame) : Lacks(link, frame))
                 Add(link, frame);
         }
     }
 
-    // A neighbour lacks a frame only if it was already a member when the frame was published.
-    private static bool Lacks(Neighbour link, KeptFrame frame) =>
-        link.Slot != LinkSet.None && !frame.Known.Contains(link.Slot) && link.Since <= frame.AcceptedAt && link.Peer != frame.Origin
-        && link.Supports(Subtypes.CapabilityFor(frame.Subtype));
+    private static bool Lacks(Neighbour link, KeptFrame frame) => link.Slot != LinkSet.None && !frame.Known.Contains(link.Slot) && IsFor(link, frame);
+
+    // A neighbour needs a frame only if it was already a member when the frame was published. A leaf offers its uplinks only its own frames.
+    private static bool IsFor(Neighbour link, KeptFrame frame) =>
+        link.Since <= frame.AcceptedAt && link.Peer != frame.Origin && link.Receives(frame.Subtype)
+        && (link.Role != LinkRole.Uplink || frame.Hops == 0);
 
     private void Sync(Neighbour link)
     {

@@ -23,11 +23,13 @@ internal sealed class NextHops(Neighbours neighbours, KnownRoutes routes)
         return Ways.Out(to, routes.NextHopsTo(to), routes.IsKeyed(to), Candidates(frame), index);
     }
 
-    /// <summary>The next hops of another member's frame.</summary>
+    /// <summary>The next hops of another member's frame. A leaf has none.</summary>
     public ImmutableArray<PeerId> ForForwarded(GossipFrame frame, PeerId via)
     {
         PeerId to = frame.To!.Value;
-        return frame.CanForward ? Ways.On(to, routes.NextHopsTo(to), routes.IsKeyed(to), Candidates(frame), frame.Path, via) : [];
+        return frame.CanForward && neighbours.Find(via)?.Role != LinkRole.Uplink
+            ? Ways.On(to, routes.NextHopsTo(to), routes.IsKeyed(to), Candidates(frame), frame.Path, via)
+            : [];
     }
 
     // The addressee is a candidate even if it forwards nothing for others.

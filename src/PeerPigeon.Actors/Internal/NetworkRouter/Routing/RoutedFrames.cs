@@ -109,13 +109,13 @@ internal sealed class RoutedFrames
     /// <summary>Notifies the previous hop that it must try another route for the frame.</summary>
     public void Refuse(GossipFrame frame, PeerId via) => _neighbours.SendHopReply(via, new LinkControl.NoWay(frame.Id));
 
-    /// <summary>Responds to a search for this peer, or for a legacy neighbour, which cannot respond itself.</summary>
+    /// <summary>Responds to a search for this peer, or for a legacy neighbour or a leaf, which do not respond themselves.</summary>
     public void AnswerSearch(GossipFrame frame, PeerId via)
     {
         if (!frame.Content.TryGetMember("peer", out RawJson member)
             || !member.TryGetString(out string? text) || !PeerId.TryParse(text, out PeerId wanted))
             return;
-        if (!wanted.SameBytes(_mesh.Self) && _neighbours.Find(wanted) is not { IsNative: false })
+        if (!wanted.SameBytes(_mesh.Self) && _neighbours.Find(wanted) is not ({ IsNative: false } or { Role: LinkRole.Leaf }))
             return;
         Count(RoutingEvent.SearchAnswered);
         Notify(frame.From, new RouteNotice.Found(frame.Id, wanted), via);

@@ -1,0 +1,120 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Passes to each leaf that this peer serves the membership notices that concern it. Leaves receive no floods of them.</summary>
+internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresence own, IActorClock clock)
+{
+    // An interest is matched against every member, so a leaf must not send them continuously.
+    private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly SortedDictionary<PeerId, Feed> _feeds = [];
+
+    public void OnLinkUp(MemberLink link) => SendOwn(link);
+
+    public void OnLinkDown(MemberLink link) => _feeds.Remove(link.Peer);
+
+    public void Receive(MemberLink link, LinkControl.Interest interest)
+    {
+        if (!_feeds.TryGetValue(link.Peer, out Feed? feed))
+            _feeds[link.Peer] = feed = new(link);
+        (feed.Interests, feed.Unanswered) = (new(interest.Selectors), interest.Version);
+        if (!clock.IsRunning(feed))
+            clock.Once(feed, feed.AnsweredAt + MinAnswerInterval - clock.Now, () => Answer(feed));
+    }
+
+    /// <summary>Confirms the interests that had to wait for this peer's own directory.</summary>
+    public void OnDirectoryComplete()
+    {
+        foreach (Feed feed in _feeds.Values.Where(feed => feed.Unanswered > 0))
+            Answer(feed);
+    }
+
+    public void OnOwnAnnouncement()
+    {
+        foreach (MemberLink link in links.With(LinkRole.Leaf))
+            SendOwn(link);
+    }
+
+    public void OnAlive(MemberAnnouncement member)
+    {
+        foreach (Feed feed in _feeds.Values)
+        {
+            if (feed.Followed.Contains(member.Id) || feed.TryFollow(member))
+                feed.Link.Transfer.Enqueue([member.Id]);
+        }
+    }
+
+    /// <summary>Passes a suspicion to the leaves that follow its subject, and to the subject itself, which has to refute it.</summary>
+    public void OnSuspicion(PeerId subject, GossipFrame frame)
+    {
+        foreach (Feed feed in _feeds.Values.Where(feed => feed.Followed.Contains(subject)))
+            Pass(feed.Link, frame);
+        if (links.Find(subject) is { Role: LinkRole.Leaf } leaf)
+            Pass(leaf, frame);
+    }
+
+    public void OnRollCall(GossipFrame frame)
+    {
+        foreach (Feed feed in _feeds.Values)
+            Pass(feed.Link, frame);
+    }
+
+    public void OnGone(IReadOnlyCollection<PeerId> gone)
+    {
+        if (gone.Count == 0)
+            return;
+        foreach (Feed feed in _feeds.Values)
+        {
+            foreach (PeerId[] batch in gone.Where(member => feed.Followed.Remove(member)).Chunk(KnownMember.MaxCount))
+                feed.Link.Transfer.Send(new LinkControl.Departed([.. batch]));
+        }
+    }
+
+    private static void Pass(MemberLink leaf, GossipFrame frame) => leaf.Transfer.Send([new(frame.ToJson(), Left: 0)]);
+
+    private void SendOwn(MemberLink leaf)
+    {
+        if (own.Handed is { } announcement)
+            leaf.Transfer.Send([announcement]);
+    }
+
+    private void Answer(Feed feed)
+    {
+        if (!links.IsOpen(feed.Link))
+            return;
+        feed.AnsweredAt = clock.Now;
+        LinkControl.MembersEnd? end = null;
+        if (members.Directory == DirectoryState.Complete && feed.Unanswered > 0)
+            (end, feed.Unanswered) = (new(IsComplete: true, members.Estimate, feed.Unanswered), 0);
+        feed.Link.Transfer.Enqueue(members.View.Entries.Select(member => member.Announcement).Where(IsNew).Select(member => member.Id), end);
+        feed.Answered = feed.Interests;
+
+        // The leaf may have dropped a followed member that had stopped matching.
+        bool IsNew(MemberAnnouncement member) =>
+            feed.TryFollow(member) || (feed.Followed.Contains(member.Id) && !feed.Answered.Matches(member) && feed.Interests.Matches(member));
+    }
+
+    /// <summary>The state of a leaf that uses this peer as its directory.</summary>
+    private sealed class Feed(MemberLink link)
+    {
+        public MemberLink Link => link;
+
+        public MemberInterests Interests { get; set; } = MemberInterests.None;
+
+        /// <summary>The interests for which the members were last selected.</summary>
+        public MemberInterests Answered { get; set; } = MemberInterests.None;
+
+        /// <summary>The members that the leaf was sent. It gets their notices until they depart, even if their profiles no longer match.</summary>
+        public HashSet<PeerIdentity> Followed { get; } = [];
+
+        /// <summary>The version of the interest that has not been confirmed yet, or 0.</summary>
+        public long Unanswered { get; set; }
+
+        public DateTimeOffset AnsweredAt { get; set; } = DateTimeOffset.MinValue;
+
+        public bool TryFollow(MemberAnnouncement member) =>
+            !member.Id.SameBytes(link.Peer) && !Followed.Contains(member.Id) && Interests.Matches(member) && Followed.Add(member.Id);
+    }
+}

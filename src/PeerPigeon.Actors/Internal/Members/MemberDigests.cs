@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Sends digests of the member list to neighbours in the overlay, and answers theirs with the announcements that they lack.</summary>
+internal sealed class MemberDigests(
+    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, Random random, IActorRef router, IActorClock clock)
+{
+    private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
+
+    // A neighbour may have a larger directory than this peer, but not an unbounded one.
+    private readonly int _maxDigest = Math.Max(16_384, 2 * mesh.Settings.Members.Rules.Directory);
+
+    public void Send(MemberLink link)
+    {
+        MemberView view = members.View;
+        IEnumerable<KnownMember> known = link.IsQuiet ? view.Confirmed() : view.Digest(random);
+        KnownMember[][] parts = [.. (own.Known is { } self ? known.Append(self) : known).Chunk(KnownMember.MaxCount).DefaultIfEmpty([])];
+        foreach (KnownMember[] part in parts[..^1])
+            link.Transfer.Send(new LinkControl.KnownMembers([.. part], []) { HasMore = true });
+        link.Transfer.Send(new LinkControl.KnownMembers([.. parts[^1]], view.LastGone()));
+    }
+
+    public void Receive(MemberLink link, LinkControl.KnownMembers part)
+    {
+        link.Digest.AddRange(part.Known.Take(_maxDigest - link.Digest.Count));
+        if (part.HasMore)
+            return;
+        var digest = new LinkControl.KnownMembers([.. link.Digest], part.Gone);
+        link.Digest.Clear();
+
+        TimeSpan wait = link.AnsweredAt + MinAnswerInterval - clock.Now;
+        if (wait <= TimeSpan.Zero)
+            Answer(link, digest);
+        else if (link.IsQuiet)
+            clock.Once(link, wait, () => Answer(link, digest));      // it waits for the answer, and does not ask again
+        else
+            mesh.Counters.Drop(DropReason.MemberOverBudget);
+    }
+
+    public void Forget(MemberLink closed) => clock.Cancel(closed);
+
+    private void Answer(MemberLink link, LinkControl.KnownMembers digest)
+    {
+        (MemberView view, DateTimeOffset now) = (members.View, clock.Now);
+        link.AnsweredAt = now;
+        if (link.IsQuiet && view.HasManyDeparted(digest.Known))
+        {
+            rollCalls.Schedule();
+        }
+        else
+        {
+            foreach (MemberNotice.Suspect suspicion in view.Contradict(digest.Known, now))
+                router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
+        }
+
+        ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now);
+        link.Transfer.Stop();
+        link.Transfer.Send(own.LackedBy(digest) is { } announcement ? missing.Insert(0, announcement) : missing);
+        IEnumerable<MemberEntry> directory = link.KeepsDirectory ? view.DirectoryLackedBy(link.Peer, digest, link.IsQuiet, now) : [];
+        link.Transfer.Enqueue(
+            directory.Where(member => !missing.Contains(MemberExchange.HandOn(member, now))).Select(member => member.Announcement.Id),
+            link.IsQuiet ? new LinkControl.MembersEnd(members.Directory == DirectoryState.Complete, members.Estimate) : null);
+    }
+}

@@ -1,0 +1,64 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The open links of one network whose other end takes part in membership.</summary>
+internal sealed class MemberLinks(MembersSettings settings, MemberList members, IActorClock clock)
+{
+    private readonly SortedDictionary<PeerId, MemberLink> _links = [];
+
+    public int Count => _links.Count;
+
+    public MemberLink? Find(PeerId peer) => _links.GetValueOrDefault(peer);
+
+    public IEnumerable<MemberLink> With(LinkRole role) => _links.Values.Where(link => link.Role == role);
+
+    /// <summary>Whether the link is still the open one to its peer.</summary>
+    public bool IsOpen(MemberLink link) => Find(link.Peer) == link;
+
+    public MemberLink Add(LinkEntry entry) =>
+        _links[entry.Peer] = new(entry, new(settings.VerificationsPerSecond, settings.VerificationBurst), new(entry.Actor, members, clock));
+
+    /// <returns>Null if the peer had no link.</returns>
+    public MemberLink? Remove(PeerId peer)
+    {
+        if (_links.Remove(peer, out MemberLink? link))
+            link.Transfer.Stop();
+        return link;
+    }
+}
+
+/// <summary>The membership state of one link.</summary>
+/// <param name="entry">The link.</param>
+/// <param name="budget">Limits the signature checks for the neighbour's notices.</param>
+/// <param name="transfer">Sends to the neighbour.</param>
+internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTransfer transfer)
+{
+    public PeerId Peer => entry.Peer;
+
+    public LinkRole Role => entry.Role;
+
+    public RateLimit Budget => budget;
+
+    public DirectoryTransfer Transfer => transfer;
+
+    /// <summary>Whether the neighbour compares hashes instead of sending digests periodically.</summary>
+    public bool IsQuiet { get; } = entry.Capabilities?.Contains(Capabilities.Quiet) == true;
+
+    public bool KeepsDirectory { get; } = entry.Capabilities?.Contains(Capabilities.Messaging) == true;
+
+    public bool IsServer { get; } = entry.Capabilities?.Contains(Capabilities.Server) == true;
+
+    /// <summary>When its digest was last answered.</summary>
+    public DateTimeOffset AnsweredAt { get; set; } = DateTimeOffset.MinValue;
+
+    /// <summary>The parts of its digest that have arrived so far.</summary>
+    public List<KnownMember> Digest { get; } = [];
+
+    /// <summary>Whether the two member lists have been equal, or this peer has fetched the difference, since the link opened.</summary>
+    public bool IsSynchronized { get; set; }
+
+    /// <summary>Whether an entry describes this link, with the same capabilities.</summary>
+    public bool IsSame(LinkEntry other) => other.Identity == entry.Identity && other.Capabilities!.Value.SequenceEqual(entry.Capabilities!.Value);
+}

@@ -1,0 +1,42 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Reports to the members actor what the hub knows about members: how many there should be, and which have disconnected.</summary>
+internal sealed class HubReports(NetworkTopology topology, IActorRef members)
+{
+    private bool _hasHub = true;
+    private int? _active;
+    private int? _reported;
+
+    /// <summary>A member's hub knows only newcomers, so its count is not that of the network.</summary>
+    public void OnHub(NetworkProtocol.HubAvailability hub)
+    {
+        (_hasHub, _active) = (hub is { IsGone: false, IsMember: false }, null);
+        Report();
+    }
+
+    /// <summary>Handles a signal of the regular hub, after the topology has.</summary>
+    public void OnSignal(SignalMessage message)
+    {
+        if (message is { Kind: SignalKind.NetworkCounts, FromSystem: true }
+            && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _))
+            topology.OnCount((_active = counts.Active).Value);
+        else if (message.Kind == SignalKind.PeerDisconnected && PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _))
+            members.Tell(new MembersProtocol.LeftHub(gone.PeerId));
+        if (message.Kind is SignalKind.NetworkCounts or SignalKind.PeerDiscovered or SignalKind.PeerDisconnected or SignalKind.Goodbye)
+            Report();
+    }
+
+    // Legacy peers are counted by the hub, but never announce themselves. A hub without counts shows only that a peer is alone.
+    private void Report()
+    {
+        bool[] areNative = [.. topology.State.Known.Values.Where(known => !known.IsAbsent).Select(known => known.Traits.IsOurs)];
+        int? expected = !_hasHub ? null
+            : _active is { } active ? active - areNative.Count(isNative => !isNative)
+            : areNative.Contains(true) ? null : 1;
+        if (expected != _reported)
+            members.Tell(new MembersProtocol.Expect(_reported = expected));
+    }
+}

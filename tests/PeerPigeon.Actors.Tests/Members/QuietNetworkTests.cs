@@ -1,0 +1,125 @@
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class QuietNetworkTests : MessagingSpec
+{
+    private static readonly To Shops = To.Tag("role", "shop");
+
+    [Fact, Trait("Category", "Long")]
+    public void Idle_member_uses_less_than_a_megabyte_of_frames_a_day_and_stays_listed()
+    {
+        TestPeer[] shops = AddShops(12);
+        Pass(600);
+        long before = World.Links.Counters.BytesDelivered;
+
+        World.Advance(TimeSpan.FromDays(1));
+
+        Assert.InRange(2 * (World.Links.Counters.BytesDelivered - before) / shops.Length, 1, 1_000_000);
+        Assert.All(shops, shop => Assert.Equal(11, shop.Mesh.FindMembers(Shops).Count));
+    }
+
+    [Fact]
+    public void Member_that_loses_power_is_unlisted_within_a_minute_without_a_roll_call()
+    {
+        TestPeer[] shops = AddShops(12);
+        Pass(3600);
+        long before = World.Links.Counters.BytesDelivered;
+
+        shops[5].Crash(isNoticed: false);
+        Pass(60);
+
+        Assert.All(shops.Where(shop => shop.IsRunning), shop => Assert.Equal(10, shop.Mesh.FindMembers(Shops).Count));
+        Pass(120);
+
+        // A roll call alone would bring each member eleven announcements of over 1 kB.
+        Assert.InRange((World.Links.Counters.BytesDelivered - before) / shops.Length, 1, 20_000);
+    }
+
+    [Fact]
+    public void Member_that_fails_with_all_its_neighbours_is_found_by_a_roll_call()
+    {
+        TestPeer[] shops = AddShops(16);
+        Pass(3600);
+        TestPeer[] failing = [shops[5], .. shops.Where(shop => shops[5].Mesh.GetPeers().Any(link => link.PeerId == shop.Id))];
+
+        World.Hub.Crash();
+        Array.ForEach(failing, shop => shop.Crash(isNoticed: false));
+        Pass(5);
+        World.Hub.Start();
+        Pass(300);
+
+        Assert.All(shops.Except(failing), shop => Assert.Equal(15 - failing.Length, shop.Mesh.FindMembers(Shops).Count));
+    }
+
+    [Theory, InlineData(1), InlineData(4), InlineData(12)]
+    public void Partition_after_hours_of_silence_is_noticed_on_both_sides_and_heals(int minority)
+    {
+        TestPeer[] shops = AddShops(24);
+        Pass(2 * 3600);
+
+        using (World.Partition(shops[..minority]))
+        {
+            Pass(1800);
+            Assert.All(shops[..minority], shop => Assert.Equal(minority - 1, shop.Mesh.FindMembers(Shops).Count));
+            Assert.All(shops[minority..], shop => Assert.Equal(23 - minority, shop.Mesh.FindMembers(Shops).Count));
+        }
+
+        Pass(300);
+        Assert.All(shops, shop => Assert.Equal(23, shop.Mesh.FindMembers(Shops).Count));
+    }
+
+    [Fact]
+    public void Last_seen_is_the_present_for_a_silent_member_and_stops_when_the_peer_is_cut_off()
+    {
+        TestPeer[] shops = AddShops(2);
+        Pass(600);
+        Assert.Equal(World.Time.GetUtcNow(), Assert.Single(shops[0].Mesh.FindMembers(Shops)).LastSeen);
+
+        using IDisposable cut = World.Partition([shops[0]]);
+        Pass(60);
+
+        Assert.InRange((World.Time.GetUtcNow() - Assert.Single(shops[0].Mesh.FindMembers(Shops)).LastSeen!.Value).TotalSeconds, 30, 60);
+    }
+
+    [Fact]
+    public void Ask_all_on_a_slow_line_waits_for_the_whole_directory_or_fails()
+    {
+        AddShops(40);
+        TestPeer office = Add("office");
+        World.Links.LimitBandwidth(office.Id, 8_000, 8_000);
+
+        MeshException error = Fails(MeshErrors.NotConnected, () => Count(office, TimeSpan.FromSeconds(5)));
+
+        Assert.Contains("raise the timeout", error.Message, StringComparison.Ordinal);
+        Assert.Equal(40, Count(office, TimeSpan.FromMinutes(2)));
+    }
+
+    [Fact]
+    public void Ask_all_fails_while_the_peer_is_cut_off_and_is_empty_when_it_is_alone()
+    {
+        TestPeer[] shops = AddShops(2);
+        using (World.Partition([shops[0]]))
+        {
+            Pass(600);
+            MeshException error = Fails(MeshErrors.NotConnected, () => Count(shops[0], TimeSpan.FromSeconds(10)));
+            Assert.Contains("no link", error.Message, StringComparison.Ordinal);
+        }
+
+        Pass(60);
+        shops[1].Leave();
+        Pass(5);
+        Assert.Empty(AskAll(shops[0], To.Name("shop-1")));
+    }
+
+    private int Count(TestPeer peer, TimeSpan timeout) =>
+        World.Run(() => peer.Mesh.AskAllAsync<string>(Shops, "work", 1, new CallOptions { Timeout = timeout }).CountAsync().AsTask());
+
+    private TestPeer[] AddShops(int count)
+    {
+        TestPeer[] shops = [.. Enumerable.Range(0, count).Select(number => Add($"shop-{number}"))];
+        Array.ForEach(shops, shop => Serve(shop));
+        Pass(60);
+        return shops;
+    }
+}

@@ -1,0 +1,251 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Protocol;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leaves = 4")
+{
+    private static readonly To Shops = To.Tag("role", "shop");
+
+    [Fact]
+    public void Leaves_link_to_two_servers_and_know_only_the_servers()
+    {
+        TestPeer[] servers = AddServers(3);
+        Add("till");
+        TestPeer[] leaves = AddLeaves(12);
+
+        Assert.All(leaves, leaf =>
+        {
+            Assert.Equal(2, LinksOf(leaf).Count);
+            Assert.Subset(IdsOf(servers), LinksOf(leaf));
+            Assert.Equal(IdsOf(servers), leaf.Mesh.GetMembers().Members.Select(member => member.PeerId).ToHashSet());
+        });
+        Assert.All(servers, server => Assert.Equal(12, AskAll(server, Shops).Count(reply => reply.Error is null)));
+    }
+
+    [Fact]
+    public void Leaf_learns_a_member_when_it_needs_it_and_follows_it_from_then_on()
+    {
+        AddServers(2);
+        TestPeer[] leaves = AddLeaves(6);
+        List<TopicMessage<int>> received = Subscribe<int>(leaves[2], "prices.*");
+        Pass(1);
+
+        Assert.Equal("shop-1", Ask(leaves[0], To.Name("shop-1")));
+        Publish(leaves[0], "prices.tea", 1, 2, 3);
+        Pass(2);
+
+        Assert.Equal([1, 2, 3], received.Select(message => message.Value));
+        Assert.Equal(["shop-1", "shop-2"], NamesKnownTo(leaves[0]));
+        Fails(MeshErrors.UnknownPeer, () => Ask(leaves[0], To.Name("shop-6")));
+
+        leaves[1].Leave();
+        leaves[2].Crash(isNoticed: false);
+        Add("shop-6", AsLeaf);
+        Pass(70);
+        Assert.Equal(["shop-6"], NamesKnownTo(leaves[0]));
+    }
+
+    [Fact]
+    public void Ask_all_from_a_leaf_reaches_every_match_on_every_server()
+    {
+        AddServers(3);
+        TestPeer[] leaves = AddLeaves(10);
+
+        Assert.Equal(10, AskAll(leaves[0], Shops).Count(reply => reply.Error is null));
+    }
+
+    [Fact]
+    public void Leaf_that_publishes_to_ever_new_topics_loses_none()
+    {
+        AddServers(1);
+        TestPeer[] leaves = AddLeaves(3);
+        List<TopicMessage<int>> received = Subscribe<int>(leaves[1], $"sales.{3 * MemberSelector.MaxCount}");
+        Pass(1);
+
+        for (var number = 0; number <= 3 * MemberSelector.MaxCount; number++)
+            Publish(leaves[0], $"sales.{number}", number);
+        Pass(3);
+
+        Assert.Equal(3 * MemberSelector.MaxCount, Assert.Single(received).Value);
+        Assert.Equal(["shop-1"], NamesKnownTo(leaves[0]));
+    }
+
+    [Fact]
+    public void Leaves_get_broadcasts_records_and_documents_but_forward_and_hold_nothing()
+    {
+        TestPeer[] servers = AddServers(2);
+        TestPeer[] leaves = AddLeaves(6);
+        var received = 0;
+        Array.ForEach(leaves, leaf => leaf.Mesh.MessageReceived += (_, _) => received++);
+
+        for (var round = 0; round < 10; round++)
+        {
+            World.Run(() => leaves[0].Mesh.SendMessageAsync("hello"));
+            World.Run(() => leaves[0].Mesh.Dht.PutAsync($"key-{round}", new JValue(round)));
+            Pass(1);
+        }
+
+        World.Run(() => servers[0].Mesh.Storage.StoreAsync("config", new JValue(7), new() { Space = DocumentSpace.Public }));
+        Pass(30);
+
+        Assert.Equal(10 * 5, received);
+        Assert.Equal(4, (int)World.Run(() => leaves[3].Mesh.Dht.GetAsync("key-4"))!.Value);
+        var owned = new DocumentOptions { Owner = servers[0].Id };
+        Assert.All(leaves, leaf => Assert.Equal(7, (int)World.Run(() => leaf.Mesh.Storage.GetAsync("config", owned))!.Value));
+        Assert.All(leaves, leaf => Assert.Equal(0, leaf.Mesh.GetStatus().Traffic.Forwarding.Sent));
+        Assert.All(leaves[1..], leaf => Assert.Equal(0, leaf.Mesh.Dht.GetShards().Sum()));
+    }
+
+    [Fact]
+    public void Leaf_with_two_uplinks_receives_each_broadcast_once()
+    {
+        TestPeer[] servers = AddServers(2);
+        TestPeer leaf = AddLeaves(1)[0];
+        long before = leaf.Mesh.GetPeers().Sum(link => link.BytesIn);
+
+        for (var round = 0; round < 20; round++)
+        {
+            World.Run(() => servers[0].Mesh.SendMessageAsync(new string('x', 5000)));
+            Pass(1);
+        }
+
+        Assert.InRange(leaf.Mesh.GetPeers().Sum(link => link.BytesIn) - before, 20 * 5000, 26 * 5000);
+    }
+
+    [Fact]
+    public void Broadcasts_to_and_from_a_leaf_catch_up_after_its_link_was_lost()
+    {
+        TestPeer server = AddServers(1)[0], leaf = AddLeaves(1)[0];
+        List<string> received = [];
+        server.Mesh.MessageReceived += (_, message) => received.Add(message.Content.ToString());
+        leaf.Mesh.MessageReceived += (_, message) => received.Add(message.Content.ToString());
+
+        using (World.Partition([leaf]))
+        {
+            World.Run(() => leaf.Mesh.SendMessageAsync("up"));
+            World.Run(() => server.Mesh.SendMessageAsync("down"));
+            Pass(20);
+        }
+
+        Pass(30);
+        Assert.Equal(["down", "up"], received.Order(StringComparer.Ordinal));
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public void Idle_leaf_uses_less_than_100_kB_of_frames_a_day_whatever_other_leaves_do()
+    {
+        AddServers(2);
+        TestPeer[] leaves = AddLeaves(8);
+        Pass(3600);
+        long before = leaves[0].Mesh.GetPeers().Sum(link => link.BytesIn + link.BytesOut);
+
+        for (var hour = 0; hour < 24; hour++)
+        {
+            leaves[1].Crash(isNoticed: hour % 2 == 0);
+            Pass(1800);
+            leaves[1].Start();
+            Pass(1800);
+        }
+
+        Assert.InRange(leaves[0].Mesh.GetPeers().Sum(link => link.BytesIn + link.BytesOut) - before, 1, 100_000);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Leaves_are_served_again_soon_after_their_only_server_restarts(bool losesPower)
+    {
+        TestPeer server = AddServers(1)[0];
+        TestPeer[] leaves = AddLeaves(30);
+        Pass(3600);
+
+        if (losesPower)
+            server.Crash(isNoticed: false);
+        else
+            server.Leave();
+        Pass(5);
+        server.Start();
+        Serve(server);
+
+        Assert.Equal(30, AskAll(server, Shops).Count(reply => reply.Error is null));
+        Assert.All(leaves, leaf => Assert.Equal("office-0", Ask(leaf, To.Name("office-0"))));
+    }
+
+    [Fact]
+    public void Network_of_leaves_works_and_moves_to_a_server_that_appears()
+    {
+        TestPeer[] leaves = AddLeaves(8);
+        World.Run(() => leaves[0].Mesh.Dht.PutAsync("key", new JValue(1)));
+        leaves[0].Leave();
+        Pass(30);
+        Assert.Equal(7, AskAll(leaves[1], Shops).Count(reply => reply.Error is null));
+        Assert.NotNull(World.Run(() => leaves[5].Mesh.Dht.GetAsync("key")));
+
+        TestPeer server = AddServers(1)[0];
+        Pass(60);
+
+        Assert.All(leaves[1..], leaf => Assert.Equal([server.Id], LinksOf(leaf)));
+        Assert.Equal(7, AskAll(leaves[1], Shops).Count(reply => reply.Error is null));
+        Assert.NotNull(World.Run(() => leaves[5].Mesh.Dht.GetAsync("key")));
+        Assert.Empty(NamesKnownTo(leaves[2]));
+
+        server.Crash();
+        Pass(120);
+        Assert.Equal(7, AskAll(leaves[2], Shops).Count(reply => reply.Error is null));
+    }
+
+    [Fact]
+    public void Ordinary_member_serves_a_limited_number_of_leaves_and_the_others_join_the_overlay()
+    {
+        TestPeer member = Add("till");
+        Pass(1);
+        TestPeer[] leaves = AddLeaves(8);
+        Pass(60);
+
+        Assert.Equal(4, leaves.Count(leaf => NamesKnownTo(leaf).Length == 0));
+        Assert.Equal(8, AskAll(member, Shops).Count(reply => reply.Error is null));
+    }
+
+    [Fact]
+    public void Leaf_counts_as_a_peer_for_fallback()
+    {
+        TestPeer server = Add("office", mesh => (mesh.NodeType, mesh.AllowGlobalFallback) = (NodeType.Server, true));
+        TestPeer leaf = Add("shop", mesh => (mesh.NodeType, mesh.AllowGlobalFallback) = (NodeType.Leaf, true));
+        Pass(300);
+        Assert.False(server.Mesh.GetStatus().IsInFallbackMode);
+
+        server.Leave();
+        Pass(30);
+        Assert.True(leaf.Mesh.GetStatus().IsInFallbackMode);
+
+        server.Start();
+        Pass(20);
+        Assert.False(leaf.Mesh.GetStatus().IsInFallbackMode);
+        Assert.Equal([server.Id], LinksOf(leaf));
+    }
+
+    private static void AsLeaf(MeshOptions mesh) => mesh.NodeType = NodeType.Leaf;
+
+    private static HashSet<PeerId> IdsOf(IEnumerable<TestPeer> peers) => [.. peers.Select(peer => peer.Id)];
+
+    private static HashSet<PeerId> LinksOf(TestPeer peer) => [.. peer.Mesh.GetPeers().Select(link => link.PeerId)];
+
+    private static string[] NamesKnownTo(TestPeer leaf) => [.. leaf.Mesh.GetMembers().Members
+        .Where(member => member.NodeType == NodeType.Leaf).Select(member => member.Name!).Order(StringComparer.Ordinal)];
+
+    private TestPeer[] AddServers(int count) => AddAll(count, "office", mesh => mesh.NodeType = NodeType.Server);
+
+    private TestPeer[] AddLeaves(int count) => AddAll(count, "shop", AsLeaf);
+
+    private TestPeer[] AddAll(int count, string role, Action<MeshOptions> configure)
+    {
+        TestPeer[] peers = [.. Enumerable.Range(0, count).Select(number => Add($"{role}-{number}", mesh =>
+        {
+            mesh.StatePath = mesh.Name;
+            configure(mesh);
+        }))];
+        Array.ForEach(peers, peer => Serve(peer));
+        Pass(30);
+        return peers;
+    }
+}
