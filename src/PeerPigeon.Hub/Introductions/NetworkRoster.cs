@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The ids of one network by role, and the choice of peers to introduce. Leaves are chosen last, and never while there is a server.</summary>
+/// <summary>The ids of one network by role, and the choice of peers to introduce. Leaves are chosen last, and only without a server.</summary>
 internal sealed class NetworkRoster
 {
     /// <summary>The number of servers that a leaf is introduced to.</summary>

@@ -191,7 +191,8 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     private void AwaitRound(Member member)
     {
-        if (member.AwaitsTopUp || IsServed(member) || _rules.TopUp == 0 || member.SignaledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
+        if (member.AwaitsTopUp || IsServed(member) || _rules.TopUp == 0
+            || member.SignaledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
             return;
         member.AwaitsTopUp = true;
         _rounds.Enqueue((member, Now + _rules.TopUpInterval));

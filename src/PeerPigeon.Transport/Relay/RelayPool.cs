@@ -15,8 +15,8 @@ internal sealed class RelayPool(Func<RelayClient> newClient) : IPacketRelay, IDi
     private bool _isDisposed;
 
     /// <summary>Why the first connection, or another one with channels, cannot be used; null if none has failed.</summary>
-    public RelayFault? Fault =>
-        Clients.Where((client, index) => index == 0 || client.ChannelCount > 0).Select(client => client.Fault).FirstOrDefault(fault => fault is not null);
+    public RelayFault? Fault => Clients.Where((client, index) => index == 0 || client.ChannelCount > 0)
+        .Select(client => client.Fault).FirstOrDefault(fault => fault is not null);
 
     /// <summary>Whether the hub has accepted a connection, and refused none.</summary>
     public bool IsConnected => Fault is null && Clients.Any(client => client.IsConnected);

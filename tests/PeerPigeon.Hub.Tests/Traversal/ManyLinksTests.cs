@@ -96,7 +96,8 @@ public sealed class ManyLinksTests(ITestOutputHelper output)
 
         public void OnChannelOpen(DataChannel channel) => Opened.TrySetResult(channel);
 
-        public void OnMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) => Received.TrySetResult(BitConverter.ToInt32(message.Span));
+        public void OnMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) =>
+            Received.TrySetResult(BitConverter.ToInt32(message.Span));
 
         public void OnBufferedLow(PeerConnection connection)
         {

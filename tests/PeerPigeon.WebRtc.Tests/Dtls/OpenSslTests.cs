@@ -75,7 +75,8 @@ public sealed class OpenSslTests
 
         Assert.Contains(Path.Combine("/opt/homebrew/lib", "libssl.3.dylib"), mac);
         Assert.DoesNotContain(mac, name => name.EndsWith("libssl.dylib", StringComparison.Ordinal));
-        Assert.All(OpenSslLibraries.Candidates(OSPlatform.Linux, "mine"), name => Assert.Equal(Path.GetFullPath("mine"), Path.GetDirectoryName(name)));
+        Assert.All(
+            OpenSslLibraries.Candidates(OSPlatform.Linux, "mine"), name => Assert.Equal(Path.GetFullPath("mine"), Path.GetDirectoryName(name)));
     }
 
     [Fact]

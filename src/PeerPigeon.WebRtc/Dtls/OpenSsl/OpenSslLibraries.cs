@@ -55,7 +55,8 @@ internal static class OpenSslLibraries
             : platform == OSPlatform.OSX ? [.. MajorVersions.Select(v => $"libssl.{v}.dylib")]
             : [.. MajorVersions.Select(v => $"libssl.so.{v}"), "libssl.so"];
         string[] directories = !string.IsNullOrEmpty(directory) ? [Path.GetFullPath(directory)]
-            : platform == OSPlatform.Windows ? [.. (searchPath ?? "").Split(';').Prepend(Environment.SystemDirectory).Where(Path.IsPathFullyQualified)]
+            : platform == OSPlatform.Windows
+                ? [.. (searchPath ?? "").Split(';').Prepend(Environment.SystemDirectory).Where(Path.IsPathFullyQualified)]
             : platform == OSPlatform.OSX ? ["/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib"]
             : [""];
         return [.. directories.SelectMany(one => names.Select(name => Path.Combine(one, name)))];
