@@ -19,6 +19,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     private static readonly TimeSpan HubGracePeriod = TimeSpan.FromSeconds(15);
 
     private readonly MemberRules _rules = mesh.Settings.Members.Rules;
+    private readonly RateLimit _requests = new(perSecond: 1, burst: 16);
     private readonly SortedDictionary<PeerId, Pending> _pending = [];
     private readonly SortedDictionary<PeerId, (Suspicion Suspicion, int Witnesses)> _suspected = [];
     private readonly SortedDictionary<PeerId, int> _unreported = [];      // lost while there was no link to flood on
@@ -37,6 +38,13 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
     {
         if (members.View.Knows(peer))
             _pending.TryAdd(peer, new(clock.Now, Witnesses: 0, Unchanged: null));
+    }
+
+    /// <summary>Makes a member outside a partial view announce itself, by suspecting a version that nobody holds. The member refutes that.</summary>
+    public void RequestAnnouncement(PeerId peer)
+    {
+        if (members.View.IsPartial && !members.View.Knows(peer) && _requests.TryTake(clock.Now))
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, new MemberNotice.Suspect(peer, Incarnation: 0, Sequence: 1).ToJson()));
     }
 
     /// <summary>Schedules a suspicion of a member that has left the hub, in case it had no link on which that is noticed.</summary>

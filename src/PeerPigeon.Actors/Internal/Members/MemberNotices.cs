@@ -166,7 +166,7 @@ internal sealed class MemberNotices(
     {
         DateTimeOffset now = clock.Now;
         bool isOwn = suspect.Peer.SameBytes(mesh.Self);
-        if (!isOwn && !members.View.Knows(suspect.Peer))
+        if (!isOwn && (!members.View.Knows(suspect.Peer) || suspect.Incarnation == 0))      // 0 only requests an announcement
             return;
         if (Verify(received) is not { } isProven)
             return;

@@ -22,7 +22,7 @@ public static partial class MembersProtocol
     /// <summary>Reports a member that does not respond. It becomes suspected, and refutes that if it is alive.</summary>
     public sealed record Doubt(PeerId Peer);
 
-    /// <summary>This peer, if it is a leaf, needs to know these members.</summary>
+    /// <summary>This peer needs these members, which a leaf or a partial view may lack.</summary>
     internal sealed record Need(MemberSelector Selector) : IDeadLetterSuppression;
 
     /// <summary>The hub reports that a peer's session has ended.</summary>

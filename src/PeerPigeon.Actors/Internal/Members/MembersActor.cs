@@ -85,7 +85,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case LeftHub m when !_uplinks.IsServed: _lost.AddOffHub(m.Peer); break;
             case LeftHub: break;
             case Expect m: _progress.Expected = m.Members; break;
-            case Need m: _uplinks.Need(m.Selector); break;
+            case Need m: OnNeed(m.Selector); break;
             case MayHaveMerged: _own.MayHaveMerged(); break;
             case Depart: OnDepart(); break;
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
@@ -230,6 +230,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             return;
         _lost.Clear();
         _members.Clear();
+    }
+
+    private void OnNeed(MemberSelector selector)
+    {
+        _uplinks.Need(selector);
+        if (selector.Id is { } member && !_uplinks.IsServed)
+            _lost.RequestAnnouncement(member.Id);
     }
 
     private void OnUnresponsive(PeerId peer)
