@@ -18,12 +18,16 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     // Forming an overlay costs every leaf the announcements of all others, so a larger network waits longer for its server.
     private static readonly TimeSpan MinWait = TimeSpan.FromSeconds(2), WaitPerMember = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PromptRetryCap = TimeSpan.FromSeconds(8), ServerRetryCap = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan IdleRetryCap = TimeSpan.FromHours(1);
+    private static readonly TimeSpan IdleRetryCap = TimeSpan.FromHours(1), RelayedRetry = TimeSpan.FromHours(12);
+
+    // A link often opens through the relay and then moves to a direct path.
+    private static readonly TimeSpan PathCheckInterval = TimeSpan.FromSeconds(20);
 
     private readonly SortedDictionary<PeerId, Candidate> _candidates = [];
     private readonly SortedDictionary<PeerId, DateTimeOffset> _attempts = [];
     private readonly SortedSet<PeerId> _links = [];
     private DateTimeOffset _unlinkedAt = startedAt;
+    private DateTimeOffset _nextPathCheck;
     private bool _wasLinked;
 
     /// <summary>Whether the leaf acts as an ordinary member, because nobody serves it.</summary>
@@ -87,7 +91,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         _attempts.Remove(peer);
         _links.Add(peer);
         OnPresent(peer, now);
-        (IsStandalone, _wasLinked) = (false, true);
+        (IsStandalone, _wasLinked, _nextPathCheck) = (false, true, now + PathCheckInterval);
     }
 
     public void OnClosed(PeerId peer, DateTimeOffset now)
@@ -95,7 +99,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         if (!_links.Remove(peer))
             return;
         if (_candidates.TryGetValue(peer, out Candidate? closed))
-            closed.RetryAt = now + rules.RetryBase;
+            closed.RetryAt = Times.Later(closed.RetryAt, now + rules.RetryBase);
         if (_links.Count > 0)
             return;
         _unlinkedAt = now;
@@ -117,9 +121,11 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     /// <summary>Returns the offers to make, and the handshakes and links to end.</summary>
     /// <param name="mayOffer">Whether offers are allowed now.</param>
     /// <param name="isBusy">Whether a peer cannot get an offer now.</param>
+    /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
     /// <param name="random">Chooses among equal candidates.</param>
     /// <param name="now">The time.</param>
-    public ImmutableArray<TopologyEffect> Decide(bool mayOffer, Func<PeerId, bool> isBusy, Random random, DateTimeOffset now)
+    public ImmutableArray<TopologyEffect> Decide(
+        bool mayOffer, Func<PeerId, bool> isBusy, Func<PeerId, bool> isRelayed, Random random, DateTimeOffset now)
     {
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
         foreach (PeerId peer in _attempts.Where(attempt => now - attempt.Value >= rules.AttemptTimeout).Select(attempt => attempt.Key).ToArray())
@@ -131,6 +137,8 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         int servers = _links.Count(IsServer);
         PeerId[] surplus = [.. _links.OrderByDescending(IsServer).Skip(servers > 0 ? Math.Min(servers, Wanted) : Wanted)];
         effects.AddRange(surplus.Select(peer => new TopologyEffect.Close(peer, LinkReasons.Leaf, Notify: false)));
+        if (surplus.Length == 0 && now >= _nextPathCheck && TakeRelayedSpare(isRelayed, now) is { } relayed)
+            effects.Add(new TopologyEffect.Close(relayed, LinkReasons.Leaf, Notify: false));
 
         while (mayOffer && Sought().Where(peer => _candidates[peer].RetryAt <= now && !isBusy(peer)).ToArray() is { Length: > 0 } ready)
         {
@@ -148,7 +156,18 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     public DateTimeOffset? NextDeadline(bool mayOffer) => _attempts.Values.Select(started => (DateTimeOffset?)(started + rules.AttemptTimeout))
         .Concat(mayOffer ? Sought().Select(peer => (DateTimeOffset?)_candidates[peer].RetryAt) : [])
         .Append(StandaloneAt())
+        .Append(_links.Count == Wanted ? _nextPathCheck : null)
         .Min();
+
+    // The keepalives of a relayed link cost more than twice those of a direct one, which a spare is not worth.
+    private PeerId? TakeRelayedSpare(Func<PeerId, bool> isRelayed, DateTimeOffset now)
+    {
+        _nextPathCheck = now + PathCheckInterval;
+        if (_links.Count < Wanted || _links.Where(isRelayed).ToArray() is not [.., var spare])
+            return null;
+        _candidates[spare].RetryAt = now + RelayedRetry;
+        return spare;
+    }
 
     private DateTimeOffset? StandaloneAt()
     {

@@ -7,7 +7,7 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Receives, forwards and sends all gossip frames of one network (docs/architecture.md, "Three flows").</summary>
+/// <summary>Receives, forwards and sends all gossip frames of one network (docs/architecture.md, "Four flows").</summary>
 /// <remarks>
 /// An incoming frame is checked for its network first, then for duplicates, TTL and loops, and is then delivered once and forwarded. An outgoing
 /// publication is stamped with this network, signed and sent, or waits in the outbox while there is no link.

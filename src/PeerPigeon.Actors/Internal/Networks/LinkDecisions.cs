@@ -23,7 +23,7 @@ internal sealed class LinkDecisions(
     public void Decide()
     {
         graylist.ReleaseRecovered();
-        Perform(topology.Decide());
+        Perform(topology.Decide(peers.IsRelayed));
         if (topology.TryTakeWake())
             router.Tell(new NetworkRouterProtocol.PublishWake());
         counts.SendToAll();

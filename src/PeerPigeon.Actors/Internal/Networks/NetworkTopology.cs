@@ -80,14 +80,15 @@ internal sealed class NetworkTopology
         _uplinks = _uplinks is null ? null : new(_rules, _clock.Now);
     }
 
-    public ImmutableArray<TopologyEffect> Decide()
+    /// <param name="isRelayed">Whether the link to a peer runs through a relay.</param>
+    public ImmutableArray<TopologyEffect> Decide(Func<PeerId, bool> isRelayed)
     {
         DateTimeOffset now = _clock.Now;
         if (_uplinks is null)
             return [.. _leaves.Expire(now), .. Apply(Topology.Decide(State, Rules, _random, now))];
 
         ImmutableArray<TopologyEffect> effects = _uplinks.Decide(
-            SeeksUplinks, peer => State.Attempts.ContainsKey(peer) || KnownPeers.IsBanned(State, peer, now), _random, now);
+            SeeksUplinks, peer => State.Attempts.ContainsKey(peer) || KnownPeers.IsBanned(State, peer, now), isRelayed, _random, now);
         if (_uplinks.Links.Count > 0)
         {
             return

@@ -22,6 +22,8 @@ internal sealed class RemotePeers(
     /// <summary>The peer, if it has an actor.</summary>
     public RemotePeer? Find(PeerId peer) => _peers.GetValueOrDefault(peer);
 
+    public bool IsRelayed(PeerId peer) => links.Table.Find(peer)?.Link?.IsRelayed == true;
+
     /// <summary>Finds the peer that an actor represents; null if the actor was retired.</summary>
     public RemotePeer? FindByActor(IActorRef actor) => _peers.Values.FirstOrDefault(peer => peer.Actor.Equals(actor));
 
