@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.Tests.Frames;
+using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
@@ -20,7 +20,7 @@ public sealed class OwnAnnouncementTests : IDisposable
         {
             Ports = _actors.Mesh.Ports with { Cipher = _cipher, WallClock = () => _actors.Time.Now + _clockOffset },
         };
-        (IActorRef members, _) = _actors.StartBelow(MembersActor.Props(mesh, VirtualActors.Team, _router.Ref, _actors.NewProbe().Ref));
+        (IActorRef members, _) = _actors.StartBelow(MembersActor.Props(mesh, Team, _router.Ref, _actors.NewProbe().Ref));
         _actors.Tell(members, new MembersProtocol.LinkUp(Peer(1), _actors.NewProbe().Ref));
         _actors.Time.Advance(TimeSpan.FromMinutes(1));
     }

@@ -1,0 +1,34 @@
+using Akka.Configuration;
+using Akka.Event;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class MonotonicTimeTests
+{
+    [Fact]
+    public void Time_keeps_advancing_when_the_wall_clock_is_set_back()
+    {
+        var machine = new SettableTime();
+        using var scheduler = new TicklessScheduler(Config.Empty, NoLogger.Instance, machine);
+        DateTimeOffset start = MonotonicTime.Of(scheduler).Now;
+
+        machine.Elapsed += TimeSpan.FromSeconds(5);
+        machine.WallClock -= TimeSpan.FromHours(1);
+
+        Assert.Equal(start + TimeSpan.FromSeconds(5), MonotonicTime.Of(scheduler).Now);
+        Assert.Equal(machine.WallClock - TimeSpan.FromSeconds(5), MonotonicTime.Of(scheduler).ToWallClock(start));
+    }
+
+    private sealed class SettableTime : TimeProvider
+    {
+        public DateTimeOffset WallClock { get; set; } = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+        public TimeSpan Elapsed { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override DateTimeOffset GetUtcNow() => WallClock;
+
+        public override long GetTimestamp() => Elapsed.Ticks;
+    }
+}
