@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors;
 /// <summary>One peer's view of the members of a network.</summary>
 /// <param name="NetworkName">The network.</param>
 /// <param name="Members">The other members. In a small network (up to 64 by default) the list is complete. In a larger one it holds the closest
-/// members on the id ring, the neighbours, a random sample, and all members with a name, tag, subscription or handler.</param>
+/// members on the id ring, the neighbours, a random sample, and all members with a name, tag, subscription or handler. A leaf lists only the
+/// servers and the members that it has used.</param>
 /// <param name="Estimate">The size of the network, including this peer. It is exact if all members are known, and otherwise an estimate, typically
 /// within 18 %.</param>
 public sealed record MeshMembers(NetworkName NetworkName, ImmutableArray<MeshMember> Members, int Estimate);
@@ -34,7 +35,10 @@ public sealed record MeshMember(
         : Capabilities.Contains(Protocol.Capabilities.Leaf) ? NodeType.Leaf
         : NodeType.Member;
 
-    /// <summary>When the member last announced itself, by this peer's clock. Only <see cref="IPeerPigeonMesh.FindMembers"/> sets it.</summary>
+    /// <summary>
+    /// When the member was last known to be alive, by this peer's clock: the present, unless it is suspected or this peer has no link. Only
+    /// <see cref="IPeerPigeonMesh.FindMembers"/> sets it.
+    /// </summary>
     public DateTimeOffset? LastSeen { get; init; }
 }
 

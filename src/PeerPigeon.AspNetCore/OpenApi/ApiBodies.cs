@@ -88,7 +88,7 @@ internal sealed record PeerBody(
 internal sealed record MembersBody(
     [property: Description("The network.")] string NetworkName,
     [property: Description("The estimated member count, including this peer. It can exceed the list in a large network.")] int Estimate,
-    [property: Description("The known members that match the search, sorted by name.")] MemberBody[] Members);
+    [property: Description("The known members that match the search, sorted by name. A leaf knows the servers and the members that it has used.")] MemberBody[] Members);
 
 [Description("A member of a network.")]
 internal sealed record MemberBody(
@@ -97,7 +97,7 @@ internal sealed record MemberBody(
     [property: Description("The tags that it claims.")] Dictionary<string, string> Tags,
     [property: Description("member, server or leaf.")] string NodeType,
     [property: Description("direct or relay if there is a link to it; forwarded if it is reached through other members.")] string Path,
-    [property: Description("When it last announced itself, ms since the Unix epoch, by this peer's clock.")] long? LastSeen,
+    [property: Description("When it was last known to be alive, ms since the Unix epoch, by this peer's clock.")] long? LastSeen,
     [property: Description("Its network.")] string NetworkName,
     [property: Description("The software that it reports; null if unknown.")] string? Agent,
     [property: Description("The protocol capabilities that it declares.")] string[] Capabilities,

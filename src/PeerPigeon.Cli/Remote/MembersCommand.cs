@@ -25,8 +25,9 @@ internal static class MembersCommand
             [
                 "type       member, server or leaf",
                 "path       direct or relay if there is a link to it; forwarded if it is reached through other members",
-                "last seen  when it last announced itself",
+                "last seen  when it was last known to be alive",
             ]),
+            ("On a leaf", ["Only the servers and the members that the leaf has used are listed. Ask a server for the whole network."]),
             ("With --json",
             [
                 "One member-listed line for each: peerId, name, tags, nodeType, path, lastSeen (ms since 1970), networkName, agent,",
