@@ -27,6 +27,7 @@ public sealed class ScenarioTests
     [InlineData("cut-off", 4)]
     [InlineData("storage", 6)]
     [InlineData("services", 5)]
+    [InlineData("fleet", 6)]
     [InlineData("topic-cost", 8)]
     [InlineData("soak", 6)]
     public void All_invariants_hold_with_few_peers(string name, int nodes) => ScenarioAssert.NoViolations(Play(name, nodes, 1), name, nodes, 1);
@@ -57,6 +58,7 @@ public sealed class ScenarioTests
     [InlineData("storage", 12, 5)]
     [InlineData("storage", 40, 1)]
     [InlineData("services", 8, 4)]
+    [InlineData("fleet", 30, 2)]
     public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds)
     {
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)

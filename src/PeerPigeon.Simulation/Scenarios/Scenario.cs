@@ -124,6 +124,9 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
         new(
             "services", "services publish, ask and enqueue while members crash, are partitioned and fall back; no request runs twice by mistake", 12,
             ServicesScenario.Run),
+        new(
+            "fleet", "two servers and their leaves on slow lines, with churn and a restart of each server; leaves are served, and stay quiet", 50,
+            FleetScenario.Run),
         new("topic-cost", "compares the bytes of a topic message with five subscribers to those of a broadcast", 200, TopicCostScenario.Run),
         new("soak", "injects every kind of fault in a run of at least ten minutes, with native and legacy hubs and peers", 30, SoakScenario.Run),
     ];
