@@ -97,14 +97,19 @@ internal static class LabFile
 
     private static IEnumerable<LabPeer> ReadPeers(string name, LabFileSection fields, NameResolver names)
     {
-        fields.RejectUnknown("network", "count", "strict", "max-peers", "link", "state");
+        fields.RejectUnknown("network", "count", "strict", "max-peers", "link", "state", "node-type");
         ImmutableArray<string> members = names.Group(name, fields.Number("count", 1, 1, MaxPeers), fields);
         string link = fields.OptionalText("link") ?? DirectLinkTransport.KindName;
         if (link is not (DirectLinkTransport.KindName or WebRtcLinkTransport.KindName))
             throw fields.Fault("link", $"'{Printable.Input(link)}' is not a link type; use direct or webrtc");
         LabPeer peer = new(
             name, fields.Network("network", NetworkName.Global), fields.Flag("strict"), fields.Number("max-peers", 3, 1, 50), link,
-            fields.Flag("state"));
+            fields.Flag("state"))
+        {
+            NodeType = fields.Has("node-type")
+                ? fields.Choice("node-type", [.. Enum.GetValues<NodeType>().Select(type => (type.ToText(), type))])
+                : null,
+        };
         return members.Select(member => peer with { Name = member });
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors;
 using PeerPigeon.Hocon;
 using PeerPigeon.Lab.Clients;
 using PeerPigeon.Lab.Machines;
@@ -56,7 +57,11 @@ internal sealed record LabHub(string Name, string? Cluster = null, int? Port = n
 /// <param name="MaxPeers">The maximum number of links.</param>
 /// <param name="Link">The kind of link that it offers.</param>
 /// <param name="KeepsState">Whether its key and its records survive a restart.</param>
-internal sealed record LabPeer(string Name, NetworkName Network, bool IsStrict, int MaxPeers, string Link, bool KeepsState);
+internal sealed record LabPeer(string Name, NetworkName Network, bool IsStrict, int MaxPeers, string Link, bool KeepsState)
+{
+    /// <summary>Its node type; null leaves that to the settings, and works with builds that have no node types.</summary>
+    public NodeType? NodeType { get; init; }
+}
 
 /// <summary>One step of a lab: an action or an expectation. The subtypes are named after the verbs of the lab file.</summary>
 /// <param name="Text">The step as written in the file, on one line.</param>
@@ -105,7 +110,11 @@ internal abstract record LabStep(string Text)
     public sealed record Unbroken(string Text, ImmutableArray<string> Peers) : LabStep(Text);
 
     /// <summary>Every two of these peers have a link on this path, and it stays on that path.</summary>
-    public sealed record Path(string Text, string Name, ImmutableArray<string> Between, TimeSpan Lasts) : LabStep(Text);
+    public sealed record Path(string Text, string Name, ImmutableArray<string> Between, TimeSpan Lasts) : LabStep(Text)
+    {
+        /// <summary>If not empty, only the links from <see cref="Between"/> to these peers are expected.</summary>
+        public ImmutableArray<string> And { get; init; } = [];
+    }
 
     /// <summary>Expects all clients to be connected to a hub.</summary>
     public sealed record Connected(string Text, ImmutableArray<string> Names) : LabStep(Text);
@@ -132,6 +141,14 @@ internal abstract record LabStep(string Text)
     /// Sends direct messages round-robin over all pairs, by default one per pair, and expects each to be acknowledged and delivered.
     /// </summary>
     public sealed record Direct(string Text, string Line, ImmutableArray<string> From, ImmutableArray<string> To, int? Count) : LabStep(Text);
+
+    /// <summary>
+    /// Each sender makes <paramref name="Count"/> requests to each addressee, and expects the replies. Meanwhile none of <paramref name="By"/> may
+    /// forward more than <paramref name="Forwarded"/> bytes.
+    /// </summary>
+    public sealed record Ask(
+        string Text, string Topic, ImmutableArray<string> From, ImmutableArray<string> To, int Count, int Forwarded, ImmutableArray<string> By)
+        : LabStep(Text);
 
     /// <summary>Writes records, round-robin over the listed peers.</summary>
     public sealed record Put(string Text, ImmutableArray<(string Key, string Value)> Records, ImmutableArray<string> By) : LabStep(Text);

@@ -31,6 +31,7 @@ internal sealed class LabProcess : IAsyncDisposable
         _output = new(name, onMessage, eventLog);
         TextWriter outputLog = OpenLog("jsonl"), errorLog = OpenLog("err");
         _process = new(start, (Action<string>)outputLog.WriteLine + _output.OnLine, errorLog.WriteLine);
+        _output.Requested += Echo;
         _end = AwaitExitAsync(outputLog, errorLog);
 
         TextWriter OpenLog(string extension) =>
@@ -154,6 +155,9 @@ internal sealed class LabProcess : IAsyncDisposable
         await _end;
         await _process.DisposeAsync();
     }
+
+    private void Echo(JObject request) => _process.WriteLine(
+        new JObject { ["cmd"] = "answer", ["requestId"] = request["requestId"], ["content"] = request["content"] }.ToString(Formatting.None));
 
     // Signals are sent by name through a shell, because their numbers differ between systems.
     private static Process Shell(string script) =>

@@ -30,8 +30,8 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         ("wait", [], 0, "wait = TIME"),
         ("linked", [], 30, "linked = NAMES: expect one connected mesh in one network"),
         ("unbroken", [], 0, "unbroken = NAMES: expect that none of these peers has lost a link since it was ready"),
-        ("path", ["between", "lasts"], 30,
-            "path = direct|relay, between = NAMES: expect a link on that path between each pair; lasts = TIME requires it to stay"),
+        ("path", ["between", "and", "lasts"], 30,
+            "path = direct|relay, between = NAMES: expect a link on that path between each pair, or with and = NAMES from each to each of those; lasts = TIME requires it to stay"),
         ("connected", [], 5, "connected = NAMES: expect all these clients to be connected to a hub"),
         ("served", [], 5, "served = NAMES: expect all these clients to exchange signals through a hub"),
         ("counted", [], 30, "counted = NAMES: expect all these clients to receive correct member counts"),
@@ -40,6 +40,8 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         ("talk", ["every"], 0, "talk = NAMES, every = 100 ms: broadcast at this interval until a hush step"),
         ("hush", ["heard-by", "reaches"], 10, "hush = NAMES, heard-by = NAMES: stop talk, and expect each message at every receiver, or with reaches = NAMES at any"),
         ("dm", ["from", "to", "count"], 20, "dm = TEXT, from = NAMES, to = NAMES: send a direct message per pair, or count = N in total, and expect delivery"),
+        ("ask", ["from", "to", "count", "forwarded", "by"], 30,
+            "ask = TOPIC, from = NAMES, to = NAMES: make count = N requests of 1 kB per pair, and expect replies; forwarded = BYTES, by = NAMES limits what each forwards meanwhile"),
         ("put", ["value", "by", "count"], 10, "put = KEY, value = TEXT, by = NAMES: write a record; count = N writes KEY-1 to KEY-N, round-robin over the peers"),
         ("get", ["is", "by", "count"], 10, "get = KEY, is = TEXT, by = NAMES: expect each peer to read that value, or no record if 'is' is omitted; count as in put"),
     ];
@@ -76,7 +78,10 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
         "linked" => new LabStep.Linked(text, names.Peers(fields, verb)),
         "unbroken" => new LabStep.Unbroken(text, names.Peers(fields, verb)),
         "path" => new LabStep.Path(
-            text, fields.Choice(verb, [.. LinkPathCheck.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero)),
+            text, fields.Choice(verb, [.. LinkPathCheck.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero))
+        {
+            And = fields.Has("and") ? names.Peers(fields, "and") : [],
+        },
         "connected" => new LabStep.Connected(text, names.Clients(fields, verb)),
         "served" => new LabStep.Served(text, names.Clients(fields, verb)),
         "counted" => new LabStep.Counted(text, names.Clients(fields, verb)),
@@ -91,6 +96,11 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
             text, names.Peers(fields, verb), names.Peers(fields, fields.Has("reaches") ? "reaches" : "heard-by"), fields.Has("reaches")),
         "dm" => new LabStep.Direct(
             text, fields.Text(verb), names.Peers(fields, "from"), names.Peers(fields, "to"), fields.Has("count") ? Count(fields) : null),
+        "ask" when fields.Has("forwarded") != fields.Has("by") => throw fields.Fault(
+            "needs both of forwarded and by, or neither; write forwarded = BYTES, by = NAMES"),
+        "ask" => new LabStep.Ask(
+            text, fields.Text(verb), names.Peers(fields, "from"), names.Peers(fields, "to"), Count(fields),
+            fields.Number("forwarded", 0, 0, int.MaxValue), fields.Has("by") ? names.Peers(fields, "by") : []),
         "put" => new LabStep.Put(
             text, [.. Numbered(fields, fields.Text(verb)).Zip(Numbered(fields, fields.Text("value")))], names.Peers(fields, "by")),
         _ => new LabStep.Get(
@@ -111,7 +121,7 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
     private ImmutableArray<string> LinkEnds(LabFileSection fields)
     {
         ImmutableArray<string> peers = names.Peers(fields, "between");
-        return peers is [not LabPlan.AllPeers]
+        return peers is [not LabPlan.AllPeers] && !fields.Has("and")
             ? throw fields.Fault("between", $"names only {peers[0]}, and a link needs two peers; write between = [A, B]")
             : peers;
     }

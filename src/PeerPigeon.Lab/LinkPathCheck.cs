@@ -11,17 +11,19 @@ internal static class LinkPathCheck
 
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Asks each peer for its links.</summary>
-    /// <returns>Why not every pair has an open link on this path at both ends; null if every pair has.</returns>
-    public static async Task<string?> CheckAsync(IReadOnlyList<LabProcess> peers, string path, CancellationToken stop)
+    /// <summary>Asks each peer for its links, including those opened on demand.</summary>
+    /// <returns>Why not each of one group has an open link on this path to each of the other, at both ends; null if each has.</returns>
+    public static async Task<string?> CheckAsync(
+        IReadOnlyList<LabProcess> these, IReadOnlyList<LabProcess> those, string path, CancellationToken stop)
     {
-        if (peers.Count < 2)
+        if (!these.Any(peer => those.Any(other => other != peer)))
             throw new LabException("a link needs two peers; start another one first");
-        return StepRunner.JoinFailures(await Task.WhenAll(peers.Select(async peer =>
+        return StepRunner.JoinFailures(await Task.WhenAll(these.Union(those).Select(async peer =>
         {
-            (JToken? links, string? fault) = await peer.CommandAsync("peers", [], ReplyTimeout, stop);
+            (JToken? links, string? fault) = await peer.CommandAsync("peers", new() { ["all"] = true }, ReplyTimeout, stop);
+            IEnumerable<LabProcess> others = (these.Contains(peer) ? those : []).Union(those.Contains(peer) ? these : []);
             return fault ?? StepRunner.JoinFailures(
-                peers.Where(other => other != peer).Select(other => Check(peer.Snapshot, links!, other.Snapshot, path)));
+                others.Where(other => other != peer).Select(other => Check(peer.Snapshot, links!, other.Snapshot, path)));
         })));
     }
 
@@ -29,7 +31,7 @@ internal static class LinkPathCheck
     public static string? Check(PeerSnapshot peer, JToken links, PeerSnapshot other, string path)
     {
         JToken? link = links.FirstOrDefault(link => (string?)link["peerId"] == other.Id && (string?)link["networkName"] == peer.Network);
-        if (link is null || !peer.Links.Contains(other.Id))
+        if (link is null || !(peer.Links.Contains(other.Id) || (bool?)link["onDemand"] == true))
             return $"{peer.Name} has no link to {other.Name}";
         return (string?)link["path"] switch
         {

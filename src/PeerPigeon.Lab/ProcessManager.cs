@@ -142,6 +142,7 @@ internal sealed class ProcessManager : IAsyncDisposable
     [
         "join", "--config", Settings(peer.Name), .. _hubs.UrlsFor(peer).SelectMany((hub, index) => index == 0 ? [hub] : new[] { "--hub", hub }),
         "--network", peer.Network.Value, "--link", peer.Link, "--max-peers", $"{peer.MaxPeers}",
+        .. peer.NodeType is { } type ? ["--node-type", type.ToText()] : Array.Empty<string>(),
         .. peer.IsStrict ? ["--no-fallback"] : Array.Empty<string>(),
         .. peer.KeepsState ? ["--state", Path.Combine(_directory, $"{peer.Name}.state")] : Array.Empty<string>(),
     ];

@@ -20,6 +20,9 @@ internal sealed class ProcessOutputParser(string name, Action<JObject> onMessage
     private string _peer = "";
     private string? _network;
 
+    /// <summary>Raised for each request that waits for an answer.</summary>
+    public event Action<JObject>? Requested;
+
     /// <summary>Completes with the <c>ready</c> event.</summary>
     public Task<JObject> Ready => _ready.Task;
 
@@ -75,6 +78,9 @@ internal sealed class ProcessOutputParser(string name, Action<JObject> onMessage
                 break;
             case "message":
                 onMessage(json);
+                break;
+            case "request":
+                Requested?.Invoke(json);
                 break;
             case "reply" when (long?)json["id"] is { } id && _replies.TryGetValue(id, out TaskCompletionSource<JObject>? waiting):
                 waiting.TrySetResult(json);

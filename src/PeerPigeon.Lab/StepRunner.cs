@@ -120,6 +120,8 @@ internal sealed class StepRunner
                 return await _messageSteps.RunAsync(hush);
             case LabStep.Direct direct:
                 return await _messageSteps.RunAsync(direct, number);
+            case LabStep.Ask ask:
+                return await new RequestStep(ask, _processes, _poller, _stop).RunAsync();
             case LabStep.Put put:
                 IReadOnlyList<LabProcess> writers = FindAtLeastOne(put.By);
                 return JoinFailures(
@@ -138,7 +140,8 @@ internal sealed class StepRunner
     private string? Check(IEnumerable<string> clients, Func<ClientsReport, string?> check) => JoinFailures(_processes.Find(clients).Select(
         process => process.Clients is { } report ? check(report) : $"{process.Name} has not reported yet"));
 
-    private Task<string?> CheckPathAsync(LabStep.Path step) => LinkPathCheck.CheckAsync(_processes.Find(step.Between), step.Name, _stop);
+    private Task<string?> CheckPathAsync(LabStep.Path step) =>
+        LinkPathCheck.CheckAsync(_processes.Find(step.Between), _processes.Find(step.And.IsEmpty ? step.Between : step.And), step.Name, _stop);
 
     private string? CheckNetwork(LabStep.Network step) =>
         _processes.Find(step.Of).Select(peer => peer.Snapshot).FirstOrDefault(peer => peer.Network != step.Name.Value) is { } other

@@ -25,6 +25,7 @@ internal static class LabCommand
                 "pigeon lab hocon/lab/records.conf --json",
                 "sudo pigeon lab hocon/lab/lossy-wan.conf        machines with delay and packet loss",
                 "sudo pigeon lab hocon/lab/routers.conf          peers behind NATs and firewalls",
+                "sudo pigeon lab hocon/lab/fleet.conf            an office and ten shops behind NATs",
             ]),
             ("File format",
             [
@@ -32,7 +33,7 @@ internal static class LabCommand
                 "  description = TEXT",
                 "  settings { peerpigeon.… }      overrides for the hub and every peer",
                 "  hubs { NAME { count = 1, cluster = off } }    the default is one, called hub; cluster = on clusters the group",
-                "  peers { NAME { network = global, count = 1, strict = off, max-peers = 3, link = direct, state = off } }",
+                "  peers { NAME { network = global, count = 1, strict = off, max-peers = 3, link = direct, state = off, node-type = member } }",
                 "  clients { NAME { count = 1000, networks = 10 } }    hub clients without links, in one process",
                 "  machines { NAME { runs = NAMES, delay = 0, jitter = 0, loss = 0 %, behind = ROUTER } }    per direction; needs Linux and root",
                 "  routers { NAME { kind = KIND, ip = 4, behind = ROUTER } }    ip: 4, 6 or both; behind nests it in another router's LAN",

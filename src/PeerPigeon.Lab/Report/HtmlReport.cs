@@ -86,7 +86,8 @@ internal static class HtmlReport
             .. plan.Hubs.Select(hub => Row(hub.Name, "hub", "", "", "", "")),
             .. plan.Clients.Select(clients => Row(clients.Name, $"{clients.Count} clients", $"{clients.Networks} generated", "", "", "")),
             .. plan.Peers.Select(peer => Row(
-                peer.Name, "peer", peer.Network.Value, $"{peer.MaxPeers} at most, {peer.Link}", YesNo(peer.IsStrict), YesNo(peer.KeepsState))),
+                peer.Name, peer.NodeType?.ToText() ?? "peer", peer.Network.Value, $"{peer.MaxPeers} at most, {peer.Link}",
+                YesNo(peer.IsStrict), YesNo(peer.KeepsState))),
         ]);
 
     private static IEnumerable<XElement> Machines(LabResult result) =>

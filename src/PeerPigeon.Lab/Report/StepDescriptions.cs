@@ -26,7 +26,7 @@ internal static class StepDescriptions
         LabStep.Linked linked => $"Expect {Names(linked.Peers)} to form one connected mesh",
         LabStep.Unbroken unbroken => $"Expect {Names(unbroken.Peers)} to have kept all their links",
         LabStep.Path path =>
-            $"Expect the links between {Names(path.Between)} to be on path “{path.Name}”"
+            $"Expect the links between {Names(path.Between)}{(path.And.IsEmpty ? "" : $" and {Names(path.And)}")} to be on path “{path.Name}”"
             + (path.Lasts > TimeSpan.Zero ? $" for {Time(path.Lasts)}" : ""),
         LabStep.Connected connected => $"Expect the clients of {Names(connected.Names)} to be connected to a hub",
         LabStep.Served served => $"Expect the clients of {Names(served.Names)} to exchange signals through a hub",
@@ -39,6 +39,9 @@ internal static class StepDescriptions
         LabStep.Hush hush => $"Stop broadcasting from {Names(hush.Peers)}; expect {Names(hush.Receivers)} to have received every message",
         LabStep.Direct direct =>
             $"Send {(direct.Count is { } count ? $"{count} direct messages" : "direct messages")} from {Names(direct.From)} to {Names(direct.To)}; expect each to be acknowledged, and to arrive",
+        LabStep.Ask ask =>
+            $"Ask {Names(ask.To)} from {Names(ask.From)}{(ask.Count > 1 ? $" {ask.Count} times" : "")}; expect every reply"
+            + (ask.By.IsEmpty ? "" : $", and {Names(ask.By)} to forward at most {ask.Forwarded} bytes"),
         LabStep.Put { Records: [var (key, value)] } put => $"Write “{value}” under “{key}” from {Names(put.By)}",
         LabStep.Put put => $"Write {put.Records.Length} records from {Names(put.By)}",
         LabStep.Get { Records: [var (key, value)] } get =>

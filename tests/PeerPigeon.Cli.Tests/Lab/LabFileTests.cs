@@ -84,6 +84,8 @@ public sealed class LabFileTests : IDisposable
     [InlineData("peers { p {} }, stpes = 3", "lab.stpes is unknown; did you mean steps?")]
     [InlineData("peers { p { count = 0 } }", "lab.peers.p.count '0' must be a whole number from 1 to 200")]
     [InlineData("peers { p { count = 150 }, q { count = 60 } }", "lab.peers defines 210 peers; there must be 1 to 200")]
+    [InlineData("peers { p { node-type = edge } }", "lab.peers.p.node-type 'edge' is unknown; write one of member, server, leaf")]
+    [InlineData("peers { p {}, q {} }, steps = [ { ask = x, from = p, to = q, forwarded = 0 } ]", "needs both of forwarded and by")]
     [InlineData("peers { p { count = 2 }, p-1 {} }", "lab.peers.p-1 defines 'p-1' a second time; choose another name")]
     [InlineData("peers { hub {} }", "lab.peers.hub defines 'hub' a second time")]
     [InlineData("peers { \"a b\" {} }", "lab.peers.a b is not a name: use 1 to 40 letters, digits and -")]
