@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -14,7 +15,9 @@ namespace PeerPigeon.Actors;
 /// <param name="frames">Creates the key exchange response.</param>
 /// <param name="neighbours">The router's open links.</param>
 /// <param name="clock">The actor's clock.</param>
-internal sealed class LegacyEncryption(MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock)
+/// <param name="wallClock">Selects the current key.</param>
+internal sealed class LegacyEncryption(
+    MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock, ITimeProvider wallClock)
 {
     // Each message costs up to three elliptic-curve operations, and its sender may be unknown.
     private const int OpenedPerSecond = 200;
@@ -59,7 +62,7 @@ internal sealed class LegacyEncryption(MeshContext mesh, RecipientKeys legacyKey
         ["type"] = Subtypes.KeyExchangeResponse,
         ["publicKey"] = new JObject
         {
-            ["pub"] = BrowserCipher.SigningKeyOf(mesh.Ports.Key!), ["epub"] = cipher.PublicKeyAt(clock.Now),
+            ["pub"] = BrowserCipher.SigningKeyOf(mesh.Ports.Key!), ["epub"] = cipher.PublicKeyAt(wallClock.Now),
         },
         ["timestamp"] = mesh.Stamp(clock.Now),
     });

@@ -1,4 +1,5 @@
 using System.Text;
+using Akka.Actor;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -9,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// The ciphertext is bound to sender, recipient, network and message id, so it cannot be replayed under another name or in another network.
 /// </remarks>
 internal sealed class MessageEncryption(
-    MeshContext mesh, NetworkName network, Neighbours neighbours, LegacyEncryption legacyEncryption, IActorClock clock)
+    MeshContext mesh, NetworkName network, Neighbours neighbours, LegacyEncryption legacyEncryption, IActorClock clock, ITimeProvider wallClock)
 {
     private readonly NetworkCipher? _members = mesh.Ports.Networks?.Find(network);
 
@@ -30,7 +31,7 @@ internal sealed class MessageEncryption(
     /// <summary>Encrypts content for one recipient.</summary>
     /// <returns>Null if the peer has not announced a valid key.</returns>
     public RawJson? Seal(PeerId to, FrameId message, RawJson content) => mesh.Ports.PeerKeys.Encryption.Use(to) is { } key
-        ? mesh.Ports.Cipher!.Seal(key, Info(mesh.Self, to), content.Utf8.Span, AssociatedData(message), clock.Now)?.Encode()
+        ? mesh.Ports.Cipher!.Seal(key, Info(mesh.Self, to), content.Utf8.Span, AssociatedData(message), wallClock.Now)?.Encode()
         : null;
 
     /// <summary>Whether the peer is a legacy neighbour whose encryption key is known.</summary>

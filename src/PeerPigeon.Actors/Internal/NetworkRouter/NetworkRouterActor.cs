@@ -31,6 +31,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly GossipRelay _gossip;
     private readonly NextHops _nextHops;
     private readonly RoutedFrames _routed;
+    private readonly MemberInquiries _members;
     private readonly RouteSearches _searches;
     private readonly UnicastSender _unicast;
     private readonly UnicastDispatcher _dispatcher;
@@ -56,15 +57,17 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     /// <param name="memory">The state left by an earlier router of this network, or null.</param>
     public NetworkRouterActor(MeshContext mesh, NetworkName network, IActorRef application, NetworkMemory? memory)
     {
-        (_mesh, _network, _meshActor) = (mesh, network, application);
+        ArgumentNullException.ThrowIfNull(mesh);
+        IScheduler scheduler = Context.System.Scheduler;
+        (_mesh, _network, _meshActor) = (mesh = mesh.WithWallClock(scheduler), network, application);
         Random random = mesh.Ports.NewRandom();
-        _clock = new(this, Context.System.Scheduler);
+        _clock = new(this, MonotonicTime.Of(scheduler));
         _memory = memory ?? new(mesh.Settings.Router, _clock.Now);
         _frames = new(mesh, network, _memory, _neighbours, random, _clock);
         _credit = new(mesh.Settings.Topology, _neighbours, Context.Parent);
         _routes = new(mesh, _neighbours, _clock);
         _checks = new(mesh, _memory, _routes);
-        _beacons = new(mesh, _neighbours, _frames, MonotonicTime.Of(Context.System.Scheduler), Context.Parent);
+        _beacons = new(mesh, _neighbours, _frames, MonotonicTime.Of(scheduler), Context.Parent);
         _backpressure = new(mesh.Settings, _neighbours);
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
@@ -72,12 +75,13 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         LinkQueues queues = new(() => _links, _clock);
         _nextHops = new(_neighbours, _routes);
         _routed = new(mesh, _neighbours, _routes, _nextHops, queues, _frames, _clock, Context.Parent);
-        _searches = new(mesh, _neighbours, _routes, _frames, _gossip, queues, _clock);
+        _members = new(() => _handlers.GetValueOrDefault(Subtypes.Member));
+        _searches = new(mesh, _neighbours, _routes, _frames, _gossip, queues, _members, _clock);
         _unicast = new(mesh, _neighbours, _nextHops, _frames, _routed, _searches);
         _dispatcher = new(mesh, network, _neighbours, Context.Parent, _clock);
-        _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
-        _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock);
-        _direct = new(mesh, _neighbours, _routes, _frames, _routed, _searches, queues, _backpressure, _encryption, _clock);
+        _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock, scheduler);
+        _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock, scheduler);
+        _direct = new(mesh, _neighbours, _routes, _frames, _routed, _searches, queues, _members, _backpressure, _encryption, _clock);
         _received = new(mesh.Counters.Routing, _memory, _encryption, _routed, application, _clock);
         _tracked = new(mesh.Settings.Gossip, network, _clock);
         _confirmations = new(mesh, _frames, _routed, random, _clock);
@@ -112,7 +116,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case Serve m: _handlers[m.Subtype] = m.Server; break;
             case Unicast m: _unicast.Send(m); break;
             case SendRouted m: _unicast.Send(m); break;
-            case MembersProtocol.MembersChanged m: _dispatcher.Members = m.Members; break;
+            case MembersProtocol.MembersChanged m: OnMembers(m); break;
+            case MembersProtocol.Need m: _handlers.GetValueOrDefault(Subtypes.Member)?.Tell(m); break;
             case LinkRecordsReceived m: OnLinkRecords(m); break;
             case LearnRoute m: OnAnnounced(m); break;
             case ConfirmRoute m: _routes.Learn(m); break;
@@ -234,6 +239,12 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             _searches.OnHeard(links.Changed);
         else if (!_neighbours.Contains(links.Changed))
             _checks.Forget(links.Changed);
+    }
+
+    private void OnMembers(MembersProtocol.MembersChanged list)
+    {
+        (_dispatcher.Members, _members.List) = (list.Members, list);
+        _direct.OnMembers();
     }
 
     private void OnAttach(LinkEntry attach)

@@ -17,6 +17,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
     private readonly OnDemandLinks _links;
     private readonly StreamLinks _streamLinks;
     private readonly SessionLinks _sessionLinks;
+    private readonly AwaitedMembers _awaited;
 
     private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef router)
     {
@@ -26,6 +27,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         _links = new(mesh, network, Context, router, _incoming.Uses, clock);
         _streamLinks = new(mesh, network, _links);
         _sessionLinks = new(mesh, _links, clock);
+        _awaited = new(router, clock);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -43,9 +45,9 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
             case TransferProtocol.FrameReceived m: _incoming.Take(m, Sender); break;
             case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
             case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
-            case TransferProtocol.OpenToMember m: _streamLinks.Open(m, Sender); break;
-            case TransferProtocol.Signal m: OnSignal(m); break;
-            case MembersProtocol.MembersChanged m: _links.OnMembers(m.Members); break;
+            case TransferProtocol.OpenToMember m: OnOpen(m, Sender); break;
+            case TransferProtocol.Signal m: _awaited.Run(m.Peer, isRunning => OnSignal(m, isRunning)); break;
+            case MembersProtocol.MembersChanged m: _links.OnMembers(m.Members); _awaited.OnMembers(m); break;
             case SessionProtocol.LinkWanted m: _sessionLinks.Request(m); break;
             case NetworkRouterProtocol.RouteFrame m when link is { Entry.IsSealed: true } && IsForThisPeer(m): _router.Tell(m); break;
             case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
@@ -60,6 +62,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
 
     protected override void PostStop()
     {
+        _awaited.CancelAll();
         _streamLinks.RefuseAll();
         _incoming.BreakAll($"the link ended ({(HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork)})");
     }
@@ -80,8 +83,18 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         sessions.Tell(SessionProtocol.PacketReceived.OnLink(_network, received));
     }
 
-    private void OnSignal(TransferProtocol.Signal signal)
+    private void OnOpen(TransferProtocol.OpenToMember open, IActorRef asker) => _awaited.Run(open.To, isRunning =>
     {
+        if (isRunning)
+            _streamLinks.Open(open, asker);
+        else
+            asker.Tell(NetworkActor.NoLinkTo(open.To));
+    });
+
+    private void OnSignal(TransferProtocol.Signal signal, bool isRunning)
+    {
+        if (!isRunning)
+            return;
         if (!StreamLinkSignals.TryUnwrap(signal.Data, out RawJson data, out LinkUse use))
             _mesh.Counters.Drop(DropReason.MalformedSignal);
         else if (signal.Kind == SignalKind.Offer && use == LinkUse.IncomingStreams)

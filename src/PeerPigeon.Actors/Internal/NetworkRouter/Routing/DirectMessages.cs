@@ -22,6 +22,7 @@ internal sealed class DirectMessages
     private readonly RoutedFrames _routed;
     private readonly RouteSearches _searches;
     private readonly LinkQueues _queues;
+    private readonly MemberInquiries _members;
     private readonly PublisherBackpressure _backpressure;
     private readonly MessageEncryption _encryption;
     private readonly IActorClock _clock;
@@ -38,16 +39,17 @@ internal sealed class DirectMessages
     /// <param name="routed">Sends the frames.</param>
     /// <param name="searches">Searches for routes, and limits the traffic to unreachable members.</param>
     /// <param name="queues">Tells whether this peer's line is congested.</param>
+    /// <param name="members">Fetches the announcement of a recipient whose key is unknown.</param>
     /// <param name="backpressure">Replies to the publisher.</param>
     /// <param name="encryption">Encrypts the messages.</param>
     /// <param name="clock">The actor's clock.</param>
     public DirectMessages(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, RoutedFrames routed, RouteSearches searches,
-        LinkQueues queues, PublisherBackpressure backpressure, MessageEncryption encryption, IActorClock clock)
+        LinkQueues queues, MemberInquiries members, PublisherBackpressure backpressure, MessageEncryption encryption, IActorClock clock)
     {
         (_mesh, _neighbours, _routes, _frames, _routed, _searches, _queues, _backpressure, _encryption, _clock) =
             (mesh, neighbours, routes, frames, routed, searches, queues, backpressure, encryption, clock);
-        _settings = mesh.Settings.Router;
+        (_settings, _members) = (mesh.Settings.Router, members);
         _keyless = new(_settings.Routes, _settings.SeenWindow, clock.Now);
         _legacy = new(_settings.Routes, _settings.SeenWindow, clock.Now);
         routed.NoNextHop += OnNoNextHop;
@@ -93,6 +95,13 @@ internal sealed class DirectMessages
             new PendingMessage(message, command, replyTo, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To), Salt = salt };
         _pending.Add(message, pending);
         Count(RoutingEvent.DirectSent);
+        if (MayHaveUnknownKey(command.To, now))
+        {
+            (pending.AwaitsKey, pending.NextAt) = (true, now + _settings.RetryAfter);
+            _members.Fetch(command.To);
+            return;
+        }
+
         if (frame is not null)
             Attempt(pending, frame, first: null, now);
         // Without a known route, search at once instead of after the first attempt has failed.
@@ -104,6 +113,13 @@ internal sealed class DirectMessages
     public void OnAnnounced(PeerId peer)
     {
         foreach (PendingMessage pending in PendingTo(peer).Where(pending => pending.Attempts == 0))
+            Attempt(pending, frame: null, first: null, _clock.Now);
+    }
+
+    /// <summary>Sends the messages whose recipient has entered the member list.</summary>
+    public void OnMembers()
+    {
+        foreach (PendingMessage pending in _pending.Values.Where(pending => pending.AwaitsKey && !_members.MayOmit(pending.Command.To)).ToArray())
             Attempt(pending, frame: null, first: null, _clock.Now);
     }
 
@@ -178,6 +194,10 @@ internal sealed class DirectMessages
         pending.Attempts > 0 && now + (2 * _settings.RetryAfter) < pending.Deadline
         && (_queues.IsLineQueued || _queues.IsQueuedFor(pending.Command.To));
 
+    // A message must not go unencrypted just because this peer does not keep every member's announcement.
+    private bool MayHaveUnknownKey(PeerId to, DateTimeOffset now) => _mesh.Ports.Cipher is not null && !_encryption.HasKey(to)
+        && !_neighbours.Contains(to) && !_keyless.Contains(to, now) && !_legacy.Contains(to, now) && _members.MayOmit(to);
+
     private PendingMessage[] PendingTo(PeerId peer) => [.. _pending.Values.Where(pending => pending.Command.To.SameBytes(peer))];
 
     private bool IsEndToEnd(PublishDirect command) => command.Options.RequireEncryption || _encryption.IsRequired(command.To);
@@ -208,6 +228,7 @@ internal sealed class DirectMessages
 
     private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, DateTimeOffset now)
     {
+        pending.AwaitsKey = false;
         pending.IsHeld = !_searches.TrySend(pending.Command.To);
         pending.NextAt = pending.IsHeld ? now : now + _settings.RetryAfter;
         if (pending.IsHeld)
@@ -268,7 +289,7 @@ internal sealed class DirectMessages
         foreach (PendingMessage pending in PendingTo(peer))
         {
             pending.WasFound = true;
-            if (pending.UnverifiedAckAt is null)
+            if (pending is { UnverifiedAckAt: null, AwaitsKey: false })
                 Attempt(pending, frame: null, via, _clock.Now);
         }
     }
@@ -368,6 +389,9 @@ internal sealed class DirectMessages
         public int FirstHopIndex { get; set; }
 
         public bool WasFound { get; set; }
+
+        /// <summary>Whether its first attempt waits for the recipient's announcement.</summary>
+        public bool AwaitsKey { get; set; }
 
         /// <summary>Whether its next attempt waits because the recipient is unreachable.</summary>
         public bool IsHeld { get; set; }

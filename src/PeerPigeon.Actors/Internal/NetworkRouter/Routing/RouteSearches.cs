@@ -10,10 +10,11 @@ namespace PeerPigeon.Actors;
 /// unreachable until any frame of it arrives. In the meantime one frame per interval probes it, and the others are held or dropped.
 /// </remarks>
 internal sealed class RouteSearches(
-    MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, GossipRelay gossip, LinkQueues queues, IActorClock clock)
+    MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, GossipRelay gossip, LinkQueues queues,
+    MemberInquiries members, IActorClock clock)
 {
     // Doublings of direct-message.retry-after. Probes stay frequent enough that a direct message to a member that is back gets a turn.
-    private const int MaxSearchDoublings = 4, MaxProbeDoublings = 2, RememberedSearches = 3;
+    private const int MaxSearchDoublings = 4, MaxProbeDoublings = 2, RememberedSearches = 3, SearchesBeforeDoubt = 3;
 
     private readonly RouterSettings _settings = mesh.Settings.Router;
     private readonly TwoGenerationDictionary<PeerIdentity, Backoff> _backoffs = new(1024);
@@ -35,6 +36,8 @@ internal sealed class RouteSearches(
         _backoffs.Set(member, backoff ??= new());
         if (backoff.Unanswered++ == 0)
             backoff.NextProbeAt = backoff.UnreachableAt = now + _settings.SearchTimeout;
+        if (backoff.Unanswered == SearchesBeforeDoubt && routes.IsKeyed(member))
+            members.Doubt(member);
         backoff.SearchedAt = now;
         backoff.Searches = [frame.Id, .. backoff.Searches.Take(RememberedSearches - 1)];
         gossip.Publish(frame);
@@ -54,7 +57,8 @@ internal sealed class RouteSearches(
             return false;
         }
 
-        backoff.NextProbeAt = now + Interval(backoff.Unanswered - 2, MaxProbeDoublings);
+        // Probes slow down later than searches, so that a single message keeps all of its attempts.
+        backoff.NextProbeAt = now + Interval(backoff.Unanswered - 4, MaxProbeDoublings);
         return true;
     }
 

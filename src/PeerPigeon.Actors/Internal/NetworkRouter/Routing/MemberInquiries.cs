@@ -1,0 +1,20 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What a router asks of its network's members actor, which does not hear from idle members by itself.</summary>
+internal sealed class MemberInquiries(Func<IActorRef?> members)
+{
+    public MembersProtocol.MembersChanged? List { get; set; }
+
+    /// <summary>Whether the peer may be a member although the list lacks it.</summary>
+    public static bool MayOmit(MembersProtocol.MembersChanged? list, PeerId peer) =>
+        list is { IsPartial: true } or { Coverage: not null } && !list.Members.Any(member => member.Id.SameBytes(peer));
+
+    public bool MayOmit(PeerId peer) => MayOmit(List, peer);
+
+    public void Fetch(PeerId peer) => members()?.Tell(new MembersProtocol.Need(new() { Id = peer }));
+
+    public void Doubt(PeerId peer) => members()?.Tell(new MembersProtocol.Doubt(peer));
+}

@@ -1,0 +1,57 @@
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Delays the streams and signals of a member that the list may omit, as a leaf's does, while its announcement is fetched.</summary>
+/// <param name="router">Passes the request to the members actor.</param>
+/// <param name="clock">Limits the delay.</param>
+internal sealed class AwaitedMembers(IActorRef router, IActorClock clock)
+{
+    private const int MaxMembers = 64, MaxActions = 64;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<PeerIdentity, List<Action<bool>>> _waiting = [];
+    private MembersProtocol.MembersChanged? _list;
+
+    /// <summary>Runs an action when the member is known, or waiting for it is pointless. Actions for one member keep their order.</summary>
+    /// <remarks>Its argument is false if the actor stops first.</remarks>
+    public void Run(PeerId member, Action<bool> action)
+    {
+        if (!_waiting.TryGetValue(member, out List<Action<bool>>? actions)
+            && _waiting.Count < MaxMembers && MemberInquiries.MayOmit(_list, member))
+        {
+            _waiting[member] = actions = [];
+            router.Tell(new MembersProtocol.Need(new() { Id = member }));
+            clock.Once(actions, Timeout, () => Release(member));
+        }
+
+        if (actions is { Count: < MaxActions })
+            actions.Add(action);
+        else
+            action(true);
+    }
+
+    public void OnMembers(MembersProtocol.MembersChanged list)
+    {
+        _list = list;
+        foreach (MemberFact member in list.Members)
+            Release(member.Id);
+    }
+
+    /// <summary>Calls all actions with false, because the actor is stopping.</summary>
+    public void CancelAll()
+    {
+        foreach (Action<bool> action in _waiting.Values.SelectMany(actions => actions))
+            action(false);
+    }
+
+    private void Release(PeerId member)
+    {
+        if (!_waiting.Remove(member, out List<Action<bool>>? actions))
+            return;
+        clock.Cancel(actions);
+        actions.ForEach(action => action(true));
+    }
+}
