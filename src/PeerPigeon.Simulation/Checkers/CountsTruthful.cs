@@ -1,3 +1,4 @@
+using PeerPigeon.Actors;
 using PeerPigeon.Hub;
 using PeerPigeon.Protocol;
 
@@ -8,6 +9,8 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
 {
     /// <summary>Time for a change to be reported: the hub sends it at once, or with the next push within five seconds.</summary>
     public static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(8);
+
+    private const int ExactForLeavesUpTo = 48;
 
     private readonly Dictionary<PeerId, NetworkCountsData> _reported = [];
     private readonly Dictionary<(SimulatedHub, NetworkName), DateTimeOffset> _changed = [];
@@ -45,7 +48,7 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
                 counted.Add((peer.Hub, peer.Home), actual = ActualListing(peer.Hub, peer.Home));
             if (!_reported.TryGetValue(peer.Id, out NetworkCountsData? counts))
                 Report($"silent {peer.Id}", $"{peer.Id} received no counts for '{peer.Home}'");
-            else if (counts.Active != actual.Active || counts.Away != actual.Fallback)
+            else if (!IsAccurate(counts, actual, peer.Status.NodeType))
                 Report(
                     $"wrong {peer.Id} {counts.Active} {counts.Away}",
                     $"{peer.Id} received the counts {counts.Active} active and {counts.Away} away for '{peer.Home}', but the actual counts are {actual.Active} and {actual.Fallback}");
@@ -64,6 +67,14 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
                 && World.MembersOf(listed.Name).Any(member => member.Hub == hub && member is SimulatedPeer { IsStrict: true }))
                 Report($"unlisted {listed.Name}", $"{hub.Address} lists '{listed.Name}', the home of a strict peer");
         }
+    }
+
+    // In a large network a leaf is sent new counts only when they have changed by an eighth.
+    private static bool IsAccurate(NetworkCountsData counts, NetworkListing actual, NodeType type)
+    {
+        int drift = Math.Max(Math.Abs(counts.Active - actual.Active), Math.Abs(counts.Away - actual.Fallback));
+        return drift == 0
+            || (type == NodeType.Leaf && Math.Min(counts.Active, actual.Active) > ExactForLeavesUpTo && drift * 8 < counts.Active + counts.Away);
     }
 
     private NetworkListing ActualListing(SimulatedHub hub, NetworkName network)
