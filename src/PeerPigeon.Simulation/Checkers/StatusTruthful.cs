@@ -48,9 +48,9 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
 
     private void CheckLinks(SimulatedPeer peer, MeshStatus status)
     {
-        IReadOnlyList<MeshPeer> shown = peer.Mesh.GetPeers();
+        IReadOnlyList<MeshPeer> shown = [.. peer.Mesh.GetPeers(), .. peer.Mesh.GetOnDemandLinks()];
         int distinct = CountRemotes(peer.Links);
-        if (status.ConnectedCount != shown.Count || shown.Count < distinct || shown.Count > peer.Links.Count)
+        if (status.ConnectedCount + status.OnDemandLinkCount != shown.Count || shown.Count < distinct || shown.Count > peer.Links.Count)
             ReportStatus(
                 peer,
                 "count",
