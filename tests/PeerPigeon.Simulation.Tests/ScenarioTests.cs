@@ -59,6 +59,7 @@ public sealed class ScenarioTests
     [InlineData("storage", 40, 1)]
     [InlineData("services", 8, 4)]
     [InlineData("fleet", 30, 2)]
+    [InlineData("fleet", 500, 1)]
     public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds)
     {
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)

@@ -17,7 +17,7 @@ public class CompletionTests
     [InlineData("pigeon store ", "put get list delete watch grant revoke map set counter usage block unblock reencrypt export import --help")]
     [InlineData("pigeon store list --space s", "shared")]
     [InlineData("pigeon join --link ", "webrtc direct")]
-    [InlineData("pigeon join ws://h --no", "--no-fallback")]
+    [InlineData("pigeon join ws://h --no-", "--no-fallback")]
     [InlineData("pigeon sim me", "mesh members merge")]
     [InlineData("pigeon completion z", "zsh")]
     [InlineData("pigeon join --network g", "")]

@@ -25,7 +25,7 @@ public sealed class PowerShellTests(PowerShellTests.Engine engine) : IClassFixtu
     [InlineData("pigeon join --link ", "webrtc direct")]
     [InlineData("pigeon join --link w", "webrtc")]
     [InlineData("pigeon join --link=w", "--link=webrtc")]
-    [InlineData("pigeon join ws://h --no", "--no-fallback")]
+    [InlineData("pigeon join ws://h --no-", "--no-fallback")]
     [InlineData("pigeon join --network ", "")]
     public void PowerShell_offers_the_valid_completions(string typed, string offered)
     {

@@ -69,7 +69,7 @@ public sealed class ShellTests : IDisposable
     [InlineData("pigeon sim me", "members merge mesh")]
     [InlineData("pigeon sim mesh ", "")]
     [InlineData("pigeon join --link ", "direct webrtc")]
-    [InlineData("pigeon join ws://h --no", "--no-fallback")]
+    [InlineData("pigeon join ws://h --no-", "--no-fallback")]
     [InlineData("pigeon hub --config m", "my file.conf")]
     [InlineData("pigeon join --network ", "")]
     public async Task Fish_offers_the_valid_completions(string typed, string offered)
