@@ -53,7 +53,8 @@ internal static class LinkAdmission
         if (!hasSlot && ((isUnsolicited && IsFullOfUnsolicited(state, rules)) || relays.RefusesUnproven(state, isUnsolicited, now)))
             return Refuse(state, peer, LinkReasons.MaxPeersReached);
 
-        TopologyState accepted = Handshakes.Accept(state, peer, isMerge: offer.Need == LinkNeed.Merge, isUnsolicited, now);
+        bool isMerge = offer.Need == LinkNeed.Merge || (offer.Component is { } other && other != state.Component.Leader);
+        TopologyState accepted = Handshakes.Accept(state, peer, isMerge, isUnsolicited, now);
         int taken = state.UsedSlots - (hasSlot ? 1 : 0);
         bool inNeed = offer.Need != LinkNeed.None || !offer.IsNative;
         if (taken < (inNeed ? rules.MaxLinksWithReserve : rules.MaxPeers))

@@ -186,8 +186,11 @@ internal sealed class NetworkTopology
             return LinkRole.Uplink;
         }
 
+        // A spare link within the component leaves its leader and its spanning tree as they are.
+        bool isSpare = State.Attempts.GetValueOrDefault(peer) is { IsMerge: false } && State.Links.Count < _rules.MaxPeers && !State.Links.IsEmpty
+            && State.Component.IsQuiet(_rules, _clock.Now);
         State = Topology.Opened(State, peer, _clock.Now);
-        if (State.Links[peer].IsOurs)
+        if (State.Links[peer].IsOurs && !isSpare)
             OnNativeLink();
         return LinkRole.Peer;
     }

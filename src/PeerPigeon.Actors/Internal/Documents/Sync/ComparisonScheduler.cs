@@ -1,4 +1,3 @@
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -18,7 +17,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ComparisonScheduler(
     StorageMemory memory, DocumentComparison comparison, CatchUp catchUp, DocumentSettings settings, IActorClock clock, Random random)
 {
-    private const int FarComparisons = 4, SoonerWhileBehind = 5, MaxSooner = 20, PromptRounds = 2;
+    private const int FarComparisons = 4, SoonerWhileBehind = 5, MaxSooner = 20;
 
     private const string Periodic = "compare";
 
@@ -26,27 +25,47 @@ internal sealed class ComparisonScheduler(
 
     private readonly SortedSet<PeerId> _behind = [];      // members that may lack what is here
 
-    private int _idleRounds;
+    private LinkTable _links = LinkTable.Empty;
+    private DateTimeOffset _changedAt = DateTimeOffset.MinValue, _periodicAt = DateTimeOffset.MaxValue;
     private bool _isStopped;
 
     /// <summary>Schedules a comparison after a local or remote change.</summary>
     public void Schedule()
     {
-        OnActivity();
-
         // A server has hundreds of neighbours to pass a change to.
         int sooner = Math.Max(catchUp.HasCompared ? 1 : SoonerWhileBehind, Math.Min(_behind.Count / 4, MaxSooner));
         if (!clock.IsRunning(this))
             clock.Once(this, settings.CompareAfter * (0.5 + random.NextDouble()) / sooner, Begin);
     }
 
-    /// <summary>Returns to the short interval, because something has changed that a member may have missed.</summary>
-    public void OnActivity()
+    /// <summary>Returns to the short interval, because a document has changed and a member may have missed that.</summary>
+    public void OnChanged()
     {
-        if (_isStopped || (_idleRounds == 0 && clock.IsRunning(Periodic)))
+        _changedAt = clock.Now;
+        if (_periodicAt > _changedAt + settings.CompareEvery)
+            SchedulePeriodic(settings.CompareEvery);
+    }
+
+    /// <summary>Schedules the next periodic comparison. The longer nothing has changed, the later it is.</summary>
+    /// <param name="isDiskBehind">Whether entries were refused until the disk catches up.</param>
+    public void OnCompared(bool isDiskBehind)
+    {
+        double ticks = catchUp.HasCompared && !isDiskBehind ? Math.Min(4.0 * (clock.Now - _changedAt).Ticks, MaxInterval.Ticks) : 0;
+        SchedulePeriodic(TimeSpan.FromTicks((long)Math.Max(ticks, settings.CompareEvery.Ticks)));
+    }
+
+    /// <summary>Schedules a comparison over each new link, which may end a partition. A leaf begins its own.</summary>
+    public void OnLinks()
+    {
+        if (ReferenceEquals(_links, memory.Links))
             return;
-        _idleRounds = 0;
-        clock.Once(Periodic, settings.CompareEvery, OnPeriodic);
+        foreach (LinkChange.Opened link in memory.Links.ChangesSince(_links).OfType<LinkChange.Opened>())
+        {
+            if (link.Entry.Role != LinkRole.Leaf)
+                ScheduleWith(link.Entry.Peer);
+        }
+
+        _links = memory.Links;
     }
 
     /// <summary>Schedules comparisons with the other neighbours, which may also lack the entries just received from a member.</summary>
@@ -77,6 +96,7 @@ internal sealed class ComparisonScheduler(
         _behind.IntersectWith(memory.Holders.Keys);
         PeerId other = _behind.Count > 0 ? _behind.Min : Choose();
         _behind.Remove(other);
+        SchedulePeriodic(settings.CompareEvery);      // in case it does not complete
         comparison.Begin(other, memory.Holders[other]);
         if (_behind.Count > 0 || catchUp.State == CatchUpState.Pending)
             Schedule();
@@ -85,13 +105,16 @@ internal sealed class ComparisonScheduler(
     /// <summary>Stops scheduling, because the members now belong to another network.</summary>
     public void End() => _isStopped = true;
 
-    private void OnPeriodic()
+    private void SchedulePeriodic(TimeSpan delay)
     {
         if (_isStopped)
             return;
-        _idleRounds = catchUp.HasCompared ? _idleRounds + 1 : 0;
-        clock.Once(Periodic, Handshakes.Backoff(settings.CompareEvery, 2 * (_idleRounds - PromptRounds), MaxInterval), OnPeriodic);
-        Begin();
+        _periodicAt = clock.Now + delay;
+        clock.Once(Periodic, delay, () =>
+        {
+            _periodicAt = DateTimeOffset.MaxValue;
+            Begin();
+        });
     }
 
     private PeerId Choose()

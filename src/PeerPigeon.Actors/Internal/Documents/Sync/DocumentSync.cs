@@ -40,7 +40,6 @@ internal sealed class DocumentSync : IComparisonHost
         _legacy = new(mesh, table, context.Memory, _views.IsOffered, _publisher.Add, clock);
         _readers = new(table, _views, writes, enqueue, OnReleased);
         table.Replica.Changed += (_, after) => OnChanged(after);
-        Scheduler.OnActivity();
     }
 
     /// <summary>Raised with the wall clock that a member reports during a comparison.</summary>
@@ -87,6 +86,7 @@ internal sealed class DocumentSync : IComparisonHost
     public void OnMembers(bool isAnyNew)
     {
         _legacy.Review(_writers);
+        Scheduler.OnLinks();
         if (isAnyNew)
             Scheduler.Schedule();
     }
@@ -166,6 +166,7 @@ internal sealed class DocumentSync : IComparisonHost
             Compared?.Invoke(other);
         }
 
+        Scheduler.OnCompared(_isDiskBehind());
         if (CatchUp.HasCompared)
             _readers.RepairAll();
         else if (!_isDiskBehind())
@@ -182,7 +183,7 @@ internal sealed class DocumentSync : IComparisonHost
     // Deferred, because both actions write and the table is in the middle of a change.
     private void OnChanged(IReadOnlyList<EntryHead> versions)
     {
-        Scheduler.OnActivity();
+        Scheduler.OnChanged();
         if (_legacy.OnChanged(versions))
             Later(() => _legacy.Review(_writers));
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head is { IsPrivate: true, IsQueued: false })
