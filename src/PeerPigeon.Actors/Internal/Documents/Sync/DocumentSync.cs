@@ -183,7 +183,8 @@ internal sealed class DocumentSync : IComparisonHost
     // Deferred, because both actions write and the table is in the middle of a change.
     private void OnChanged(IReadOnlyList<EntryHead> versions)
     {
-        Scheduler.OnChanged();
+        if (versions is not [{ Kind: DocumentKind.Note }])
+            Scheduler.OnChanged();
         if (_legacy.OnChanged(versions))
             Later(() => _legacy.Review(_writers));
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head is { IsPrivate: true, IsQueued: false })
