@@ -13,6 +13,10 @@ internal static class Eviction
     {
         if (!rules.Eviction || !rules.XorRouting || state.UsedSlots > rules.MaxPeers)
             return null;
+
+        // The evicted peer would look for another link in turn, which is not worth waking a quiet network for.
+        if (isNative && state.Component.IsQuiet(rules, now))
+            return null;
         if (isNative && state.Links.Keys.Count(peer => PeerId.CompareDistance(state.Self, peer, newcomer) < 0) >= rules.NearLinks)
             return null;
 

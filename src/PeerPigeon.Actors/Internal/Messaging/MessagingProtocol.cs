@@ -74,9 +74,6 @@ internal static class MessagingProtocol
         public void Fail(MeshException error) => Result.TrySetException(error);
     }
 
-    /// <summary>To the actor of a link. If the link has just closed, the session retransmits the packet.</summary>
-    public sealed record SendPacket(ReadOnlyMemory<byte> Utf8) : IDeadLetterSuppression;
-
     /// <summary>A handler has finished.</summary>
     public sealed record Handled(IncomingMessages Server, SessionMessage.Reply Reply) : IDeadLetterSuppression;
 }

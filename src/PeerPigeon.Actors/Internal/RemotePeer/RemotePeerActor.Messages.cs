@@ -116,6 +116,9 @@ public static class RemotePeerProtocol
     /// <summary>Sends the neighbour a hello with this peer's number of links.</summary>
     public sealed record TellLinks(int Links) : ICommand;
 
+    /// <summary>Sends a datagram for the other end of the link. If the link has just closed, the datagram's protocol retransmits it.</summary>
+    internal sealed record SendPacket(ReadOnlyMemory<byte> Utf8) : IDeadLetterSuppression;
+
     /// <summary>Sends a control frame. The neighbour must have declared support for it.</summary>
     public sealed record Say(LinkControl Control) : ICommand;
 

@@ -77,7 +77,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case SendFrame { IsBroadcast: true } m: _output.SendBroadcast(m.Utf8); break;
             case BacklogFetched m: _output.OnBacklogFetched(m.IsBlocked); break;
             case SendFrame m: _output.Send(m.Utf8, m.IsControl); break;
-            case MessagingProtocol.SendPacket m: _output.Send(m.Utf8, isControl: false); break;
+            case SendPacket m: _output.Send(m.Utf8, isControl: false); break;
             case SendForReceipt m: _receipts.Send(m.Utf8, m.Message); break;
             case MakeOffer m: _handshakes.Offer(m); break;
             case TakeOffer m: _handshakes.Answer(m); break;

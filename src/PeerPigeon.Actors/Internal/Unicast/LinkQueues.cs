@@ -70,7 +70,7 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
 
         public DateTimeOffset AskedAt { get; set; }
 
-        /// <summary>Whether the queue takes long to drain, which is assumed at first. Null if the link has sent nothing since the last sample.</summary>
+        /// <summary>Whether the queue drains slowly, which is assumed at first. Null if the link has sent nothing since the last sample.</summary>
         public bool? IsLong { get; set; } = true;
     }
 }

@@ -37,7 +37,7 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
     };
 
     /// <summary>Writes to a sealed link to the member, which needs no signature and no hop acknowledgement.</summary>
-    public void SendOn(IActorRef link) => link.Tell(new MessagingProtocol.SendPacket(new LinkControl.Records(Encode()).Encode()));
+    public void SendOn(IActorRef link) => link.Tell(new RemotePeerProtocol.SendPacket(new LinkControl.Records(Encode()).Encode()));
 
     public static UnicastKind KindOf(RawJson content) =>
         SessionPacket.IsPacket(content) ? UnicastKind.Session

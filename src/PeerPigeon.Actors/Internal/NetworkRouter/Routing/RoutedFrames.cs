@@ -79,7 +79,7 @@ internal sealed class RoutedFrames
     {
         if (_nextHops.OnDemandLinkTo(frame.To!.Value) is not { } link)
             return false;
-        link.Actor.Tell(new MessagingProtocol.SendPacket(frame.Utf8));
+        link.Actor.Tell(new RemotePeerProtocol.SendPacket(frame.Utf8));
         return true;
     }
 
