@@ -203,6 +203,9 @@ public sealed class MemberView
     /// <summary>Removes a member without a tombstone, because it is not known to be gone.</summary>
     internal void Evict(MemberEntry member) => Changed(_ring.Remove(member));
 
+    /// <summary>Lets the last announcement of a departed member list it again.</summary>
+    internal void RemoveTombstone(PeerId peer) => _departures.Remove(RingPosition.OfPeer(peer));
+
     /// <summary>Marks a member as suspected by this peer only.</summary>
     internal void Suspect(MemberEntry member, DateTimeOffset now)
     {

@@ -94,17 +94,18 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         (IsStandalone, _wasLinked, _nextPathCheck) = (false, true, now + PathCheckInterval);
     }
 
-    public void OnClosed(PeerId peer, DateTimeOffset now)
+    /// <summary>Records a closed link. A lost one counts as a failure, because the hub still lists a peer that has lost power.</summary>
+    public void OnClosed(PeerId peer, bool isLost, DateTimeOffset now)
     {
         if (!_links.Remove(peer))
             return;
         if (_candidates.TryGetValue(peer, out Candidate? closed))
-            closed.RetryAt = Times.Later(closed.RetryAt, now + rules.RetryBase);
+            (closed.Failures, closed.RetryAt) = (isLost ? 1 : 0, Times.Later(closed.RetryAt, now + rules.RetryBase));
         if (_links.Count > 0)
             return;
         _unlinkedAt = now;
         foreach (Candidate candidate in _candidates.Values)
-            (candidate.Failures, candidate.RetryAt) = (0, Times.Earlier(candidate.RetryAt, now + rules.RetryBase));
+            (candidate.Failures, candidate.RetryAt) = (Math.Min(candidate.Failures, 1), Times.Earlier(candidate.RetryAt, now + rules.RetryBase));
     }
 
     public void OnFailed(PeerId peer, Random random, DateTimeOffset now)

@@ -180,6 +180,24 @@ public sealed class MembersExchangeTests : IDisposable
         Assert.Equal(said + 1, _bench.SentNotices.Count);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Roll_call_expires_silent_members_only_if_it_was_flooded(bool isFlooded)
+    {
+        _bench.Link(_near);
+        _bench.Receive(_bench.Key(), new MemberNotice.Alive(1000, 1, MemberNotice.MaxLease, [Capabilities.Quiet]), via: _near);
+        _bench.Advance(60);
+        int announced = _bench.SentNotices.Count;
+        GossipFrame call = _bench.Frame(_bench.Key(), new MemberNotice.RollCall(Within: 30_000));
+
+        if (isFlooded)
+            _bench.Receive(call, _near);
+        else
+            _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.Announcements([new(call.ToJson(), 0)])));
+        _bench.Advance(100);
+
+        Assert.Equal(isFlooded ? (0, announced + 1) : (1, announced), (_bench.Known.Members.Length, _bench.SentNotices.Count));
+    }
+
     private GossipFrame Own(MemberNotice notice)
     {
         GossipFrame Create(FrameSignature? signature) => GossipFrame.Create(

@@ -73,6 +73,88 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    public void First_burst_of_a_leaf_reaches_the_subscribers_that_it_does_not_know_yet()
+    {
+        TestPeer server = AddServers(1)[0];
+        TestPeer[] leaves = AddLeaves(2);
+        List<TopicMessage<string>> atServer = Subscribe<string>(server, "sales"), atLeaf = Subscribe<string>(leaves[1], "sales");
+        Pass(2);
+
+        World.Run(() => Task.WhenAll(Enumerable.Range(0, 300).Select(_ => leaves[0].Mesh.PublishAsync("sales", new string('x', 10_000)))));
+        Pass(10);
+
+        Assert.Equal((300, 300), (atServer.Count, atLeaf.Count));
+    }
+
+    [Fact]
+    public void Leaf_encrypts_for_members_that_it_has_not_used()
+    {
+        AddServers(1);
+        TestPeer[] leaves = AddLeaves(4);
+        IPeerPigeonMesh mesh = leaves[0].Mesh;
+        World.Run(() => mesh.Storage.StoreAsync("secret", new JValue(1), new() { Space = DocumentSpace.Private }));
+
+        World.Run(() => mesh.Storage.GrantAsync("secret", leaves[1].Id));
+        DhtPutResult record = World.Run(() => mesh.Dht.PutAsync("secret", new JValue(2), new() { Readers = [leaves[2].Id] }));
+        World.Run(() => mesh.EnqueueAsync(leaves[3].Id, "orders", 3, TimeSpan.FromHours(1)));
+        Pass(10);
+
+        Assert.Equal(1, (int)World.Run(() => leaves[1].Mesh.Storage.GetAsync("secret", new() { Owner = leaves[0].Id }))!.Value);
+        Assert.Equal(2, (int)World.Run(() => leaves[2].Mesh.Dht.GetAsync(record.Key))!.Value);
+    }
+
+    [Fact]
+    public void Subscriber_on_a_congested_line_keeps_its_links_and_gets_every_message()
+    {
+        AddServers(2);
+        TestPeer[] leaves = AddLeaves(2);
+        World.Links.LimitBandwidth(leaves[0].Id, 4000, 4000);
+        List<TopicMessage<string>> received = Subscribe<string>(leaves[0], "prices");
+        var lost = 0;
+        leaves[0].Mesh.PeerDisconnected += (_, _) => lost++;
+        Pass(20);
+
+        Publish(leaves[1], "prices", Enumerable.Repeat(new string('x', 5000), 40));
+        Pass(100);
+
+        Assert.Equal((40, 0), (received.Count, lost));
+    }
+
+    [Theory, InlineData(18), InlineData(20), InlineData(24)]
+    public void Leaf_lists_a_member_whose_links_failed_one_after_the_other(int seconds)
+    {
+        TestPeer[] servers = AddServers(2), leaves = AddLeaves(3);
+        Assert.Equal(3, AskAll(leaves[0], Shops).Count);
+        Pass(100);
+
+        IDisposable first = World.Links.Partition([leaves[1].Id], [servers[0].Id]);
+        Pass(14);
+        using (World.Links.Partition([leaves[1].Id], [servers[1].Id]))
+        {
+            Pass(seconds - 14);
+            first.Dispose();
+            Pass(14);
+        }
+
+        Pass(300);
+        Assert.Equal(3, AskAll(leaves[0], Shops).Count(reply => reply.Error is null));
+        Assert.All(servers, server => Assert.DoesNotContain(server.Mesh.GetMembers().Members, member => member.IsSuspected));
+    }
+
+    [Fact]
+    public void Leaves_use_their_other_server_when_one_loses_power()
+    {
+        TestPeer[] servers = AddServers(2);
+        TestPeer[] leaves = AddLeaves(8);
+
+        servers[0].Crash(isNoticed: false);
+        Task<string>[] calls = [.. leaves[1..].Select(leaf => BeginAsk(leaf, To.Name("shop-0")))];
+        Pass(11);
+
+        Assert.All(calls, call => Assert.True(call.IsCompletedSuccessfully, call.Exception?.Message));
+    }
+
+    [Fact]
     public void Leaves_get_broadcasts_records_and_documents_but_forward_and_hold_nothing()
     {
         TestPeer[] servers = AddServers(2);

@@ -29,6 +29,19 @@ public sealed class LinkProbesTests
         Assert.Single(_bench.Ends);
     }
 
+    [Theory, InlineData(false, 6), InlineData(true, 2)]
+    public void A_patient_probe_waits_six_timeouts_unless_the_neighbour_leaves_the_hub(bool leavesHub, int timeouts)
+    {
+        _probes.Probe(isPatient: true);
+        _bench.Clock.Advance((timeouts - 1) * Timeout);
+        Assert.Empty(_bench.Ends);
+
+        _probes.Probe(leavesHub, isPatient: !leavesHub);
+        _bench.Clock.Advance(Timeout);
+
+        Assert.Single(_bench.Ends);
+    }
+
     [Fact]
     public void The_probe_waits_while_the_link_recovers_and_once_more_after_it_has_moved()
     {

@@ -32,12 +32,22 @@ public sealed class UplinksTests
         Link(Server);
         _uplinks.NetworkSize = size;
         _uplinks.OnAbsent(Server);
-        _uplinks.OnClosed(Server, Given.At(100));
+        _uplinks.OnClosed(Server, isLost: false, Given.At(100));
 
         Decide(99.9 + seconds);
         Assert.False(_uplinks.IsStandalone);
         Decide(100 + seconds);
         Assert.True(_uplinks.IsStandalone);
+    }
+
+    [Fact]
+    public void Offer_to_a_server_whose_link_was_lost_does_not_delay_the_alternatives()
+    {
+        Link(Server);
+        _uplinks.Add(Member, isServer: false);
+        _uplinks.OnClosed(Server, isLost: true, Given.At(100));
+
+        Assert.Contains(new TopologyEffect.Offer(Member, LinkNeed.Uplink), Decide(101));
     }
 
     [Fact]
@@ -60,10 +70,10 @@ public sealed class UplinksTests
         Assert.Empty(Decide(10));
 
         Assert.Equal([new TopologyEffect.Close(OtherServer, LinkReasons.Leaf, Notify: false)], Decide(20));
-        _uplinks.OnClosed(OtherServer, Given.At(20));
+        _uplinks.OnClosed(OtherServer, isLost: false, Given.At(20));
         Assert.Empty(Decide(3600));
 
-        _uplinks.OnClosed(Server, Given.At(3600));
+        _uplinks.OnClosed(Server, isLost: false, Given.At(3600));
         Assert.Contains(new TopologyEffect.Offer(OtherServer, LinkNeed.Uplink), Decide(3601));
     }
 

@@ -46,12 +46,22 @@ internal sealed class MessagingCalls
         return handler;
     }
 
-    public async Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken)
+    public async Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken) =>
+        member.MemberId ?? await FindAsync(member, cancellationToken);
+
+    /// <summary>Makes a leaf fetch a member's announcement, which has its keys. Other peers have received it already.</summary>
+    public async Task LearnAsync(PeerId member, CancellationToken cancellationToken)
     {
-        if (member.MemberId is { } id)
-            return id;
-        var lookup = new Lookup(await ChooseNetworkAsync(CallOptions.Default, cancellationToken), member, Topic: null, CallOptions.Default.Timeout);
-        return (await CallAsync(lookup, lookup.Result, cancellationToken)).Members[0].Id;
+        if (_view.Status.NodeType != NodeType.Leaf)
+            return;
+        try
+        {
+            await FindAsync(member, cancellationToken);
+        }
+        catch (MeshException)
+        {
+            // The caller may know the key from elsewhere, and otherwise reports that it is missing.
+        }
     }
 
     public async Task<MemberReply<T>> AskAsync<T>(To to, string topic, object? request, CallOptions options, CancellationToken cancellationToken)
@@ -128,6 +138,12 @@ internal sealed class MessagingCalls
         using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(_ => flush.Done.TrySetResult(), null);
         Send(flush);
         await flush.Done.Task;
+    }
+
+    private async Task<PeerId> FindAsync(To member, CancellationToken cancellationToken)
+    {
+        var lookup = new Lookup(await ChooseNetworkAsync(CallOptions.Default, cancellationToken), member, Topic: null, CallOptions.Default.Timeout);
+        return (await CallAsync(lookup, lookup.Result, cancellationToken)).Members[0].Id;
     }
 
     private async Task<MemberReply<T>> AskAsync<T>(Ask ask, CancellationToken cancellationToken)

@@ -56,6 +56,8 @@ public sealed partial class PeerPigeonMesh
             {
                 if (command is Enqueue { To: { MemberName: not null } to })
                     await _messaging.ResolveAsync(to, cancellationToken);
+                else if (command is Enqueue { To.MemberId: { } id } && _view.Status.NodeType == NodeType.Leaf)
+                    await _messaging.LearnAsync(id, cancellationToken);
                 else
                     await Storage.WaitUntilCaughtUpAsync(CallOptions.Default.Timeout, cancellationToken);
             }

@@ -40,10 +40,10 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _preferenceWriter = preferenceWriter;
         _view = view;
         _calls = new(view);
-        _records = new(_calls, view);
-        _streams = new(_calls, view);
-        _storage = new(_calls, view);
         _messaging = new(_calls, view, () => Volatile.Read(ref _isActive));
+        _records = new(_calls, view, _messaging);
+        _streams = new(_calls, view);
+        _storage = new(_calls, view, _messaging);
         view.StatusChanged += change => StatusChanged?.Invoke(this, change);
         view.MessageReceived += message => MessageReceived?.Invoke(this, message);
         view.BinaryReceived += binary => BinaryReceived?.Invoke(this, binary);

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Implements <see cref="IMeshDht"/>: turns each call into a command for the mesh actor, and encrypts and decrypts records.</summary>
 /// <param name="calls">Sends the commands.</param>
 /// <param name="view">The state of the mesh.</param>
-internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
+/// <param name="messaging">Fetches the keys of readers.</param>
+internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls messaging) : IMeshDht
 {
     private long _watches;
 
@@ -96,6 +97,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         if (!options.Readers.IsDefaultOrEmpty)
         {
             await calls.Actor.WaitAsync(stop);
+            await Task.WhenAll(options.Readers.Select(reader => messaging.LearnAsync(reader, stop)));
             json = view.Readers!.Seal(LabelOf(name), json, options.Readers);
         }
 

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Implements <see cref="IMeshStorage"/>: turns each call into a command for the storage actor.</summary>
 /// <param name="calls">Sends the commands.</param>
 /// <param name="view">Provides the home network and the storage status.</param>
-internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorage
+/// <param name="messaging">Fetches the keys of readers.</param>
+internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCalls messaging) : IMeshStorage
 {
     public NetworkName NetworkName => view.Status.OriginalNetworkName;
 
@@ -158,6 +159,8 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
     private async Task<Document> SetReaderAsync(string name, PeerId reader, bool mayRead, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(name);
+        if (mayRead)
+            await messaging.LearnAsync(reader, stop);
         return (await AskAsync<StorageProtocol.Found>(new StorageProtocol.SetReader(name, reader, mayRead), stop)).Document!;
     }
 

@@ -48,7 +48,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         Address? known = Find(name) ?? Addresses.Values.FirstOrDefault(address => to.MemberId?.SameBytes(address.Id) == true);
         Address found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null) ?? throw new MeshException(
             MeshErrors.UnknownPeer,
-            $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or run both at the same time once");
+            $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or "
+            + (Mesh.Settings.NodeType == NodeType.Leaf ? "address it once from this leaf while it is online" : "run both at the same time once"));
         if (!found.HasState)
             throw NoState($"the {to}");
         if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)

@@ -22,7 +22,6 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
 {
     // Peers that are started together do not connect at the same instant.
     private static readonly TimeSpan FirstLinkTimeout = TimeSpan.FromSeconds(10), StartSpread = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ArrivalGap = TimeSpan.FromSeconds(5);
 
     private DateTimeOffset _notBefore = clock.Now + FirstLinkTimeout;
     private DateTimeOffset _arrivedAt;
@@ -39,6 +38,9 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
 
     /// <summary>Whether this peer is a leaf with an uplink, and so relies on it instead of counting.</summary>
     public bool IsServed { get; set => Set(ref field, value); }
+
+    // A member that the hub counts may need a failed handshake and a pause before it arrives.
+    private TimeSpan ArrivalGap => TimeSpan.FromSeconds(Expected is null || members.View.IsPartial ? 5 : 20);
 
     public void OnLinkUp()
     {

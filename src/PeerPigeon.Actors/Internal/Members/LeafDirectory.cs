@@ -8,6 +8,7 @@ internal sealed class LeafDirectory(
     MembersSettings settings, MemberList members, MemberLinks links, OwnPresence own, DirectoryProgress progress, IActorClock clock)
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(15), MaxRetry = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan FailoverAfter = TimeSpan.FromSeconds(2);
 
     private MemberInterests _interests = MemberInterests.None;
     private MemberInterests? _unconfirmed;      // sent, and not answered yet
@@ -60,6 +61,18 @@ internal sealed class LeafDirectory(
             members.Remove(departed.Peers.Where(peer => links.Find(peer) is null));
     }
 
+    /// <summary>Reports members that this peer's own timers have removed. The source sends again those that it still lists.</summary>
+    public void OnEnded(IEnumerable<PeerId> ended)
+    {
+        if (_source is null)
+            return;
+        foreach (PeerId[] batch in ended.Chunk(KnownMember.MaxCount))
+        {
+            Array.ForEach(batch, members.View.RemoveTombstone);
+            _source.Transfer.Send(new LinkControl.Departed([.. batch]));
+        }
+    }
+
     private void Switch(MemberLink? source)
     {
         (_source, _unconfirmed) = (source, null);
@@ -96,6 +109,15 @@ internal sealed class LeafDirectory(
             _version++;
         _unconfirmed = _interests;
         _source!.Transfer.Send(new LinkControl.Interest(_version, _interests.Selectors));
-        clock.Once(this, retry, () => Send(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
+        _source.HasInterest = true;
+        DateTimeOffset sentAt = clock.Now;
+        clock.Once(this, FailoverAfter, () =>
+        {
+            // Calls are waiting, and a source that has lost power keeps its link for longer. Congestion looks the same, so each link is tried once.
+            if (_source.ReceivedAt < sentAt && links.With(LinkRole.Uplink).FirstOrDefault(link => !link.HasInterest) is { } spare)
+                Switch(spare);
+            else
+                clock.Once(this, retry - FailoverAfter, () => Send(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
+        });
     }
 }

@@ -6,9 +6,6 @@ namespace PeerPigeon.Actors;
 /// <summary>Passes to each leaf that this peer serves the membership notices that concern it. Leaves receive no floods of them.</summary>
 internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresence own, IActorClock clock)
 {
-    // An interest is matched against every member, so a leaf must not send them continuously.
-    private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromMilliseconds(100);
-
     private readonly SortedDictionary<PeerId, Feed> _feeds = [];
 
     public void OnLinkUp(MemberLink link) => SendOwn(link);
@@ -21,7 +18,14 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
             _feeds[link.Peer] = feed = new(link);
         (feed.Interests, feed.Unanswered) = (new(interest.Selectors), interest.Version);
         if (!clock.IsRunning(feed))
-            clock.Once(feed, feed.AnsweredAt + MinAnswerInterval - clock.Now, () => Answer(feed));
+            clock.Once(feed, feed.Answers.Wait(clock.Now), () => Answer(feed));
+    }
+
+    /// <summary>Sends again the members that a leaf has removed although they are still listed here.</summary>
+    public void Receive(MemberLink link, LinkControl.Departed removed)
+    {
+        if (_feeds.TryGetValue(link.Peer, out Feed? feed))
+            link.Transfer.Enqueue(removed.Peers.Where(member => feed.Followed.Contains(member)));
     }
 
     /// <summary>Confirms the interests that had to wait for this peer's own directory.</summary>
@@ -84,7 +88,7 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
     {
         if (!links.IsOpen(feed.Link))
             return;
-        feed.AnsweredAt = clock.Now;
+        feed.Answers.TryTake(clock.Now);
         LinkControl.MembersEnd? end = null;
         if (members.Directory == DirectoryState.Complete && feed.Unanswered > 0)
             (end, feed.Unanswered) = (new(IsComplete: true, members.Estimate, feed.Unanswered), 0);
@@ -112,7 +116,8 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
         /// <summary>The version of the interest that has not been confirmed yet, or 0.</summary>
         public long Unanswered { get; set; }
 
-        public DateTimeOffset AnsweredAt { get; set; } = DateTimeOffset.MinValue;
+        /// <summary>Paces the answers, because each matches the interest against every member.</summary>
+        public RateLimit Answers { get; } = new(perSecond: 2, burst: 16);
 
         public bool TryFollow(MemberAnnouncement member) =>
             !member.Id.SameBytes(link.Peer) && !Followed.Contains(member.Id) && Interests.Matches(member) && Followed.Add(member.Id);

@@ -47,6 +47,20 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, new MemberNotice.Suspect(peer, Incarnation: 0, Sequence: 1).ToJson()));
     }
 
+    /// <summary>Lets a leaf refute a suspicion that was raised while it had no link, unless it announces itself anyway.</summary>
+    public void RepeatSuspicion(MemberLink leaf)
+    {
+        if (members.View.Find(leaf.Peer)?.Suspicion is null)
+            return;
+        clock.Once(leaf, _rules.LinkPatience, () =>
+        {
+            if (members.View.Find(leaf.Peer) is not { IsLinked: true, Suspicion: not null, Known: var known })
+                return;
+            var notice = new MemberNotice.Suspect(leaf.Peer, known.Incarnation, known.Sequence);
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson()));
+        });
+    }
+
     /// <summary>Schedules a suspicion of a member that has left the hub, in case it had no link on which that is noticed.</summary>
     public void AddOffHub(PeerId peer)
     {

@@ -59,6 +59,12 @@ internal sealed class MemberLink(LinkEntry entry, RateLimit budget, DirectoryTra
     /// <summary>Whether the two member lists have been equal, or this peer has fetched the difference, since the link opened.</summary>
     public bool IsSynchronized { get; set; }
 
+    /// <summary>When its last membership frame arrived.</summary>
+    public DateTimeOffset ReceivedAt { get; set; }
+
+    /// <summary>Whether this peer, as a leaf, has sent it an interest.</summary>
+    public bool HasInterest { get; set; }
+
     /// <summary>Whether an entry describes this link, with the same capabilities.</summary>
     public bool IsSame(LinkEntry other) => other.Identity == entry.Identity && other.Capabilities!.Value.SequenceEqual(entry.Capabilities!.Value);
 }

@@ -58,8 +58,8 @@ internal sealed class MemberNotices(
             case MemberNotice.Gone gone:
                 OnGone(received, gone);
                 break;
-            case MemberNotice.RollCall call when Verify(received) == true && _suspicions.TryTake(received.Frame.From, clock.Now):
-                rollCalls.Receive(call, received.Frame, progress.IsServed);
+            case MemberNotice.RollCall call:
+                OnRollCall(received, call);
                 break;
         }
 
@@ -160,6 +160,13 @@ internal sealed class MemberNotices(
             return;
         members.AddGone([peer]);
         leaves.OnGone([peer]);
+    }
+
+    // One that was handed over instead of flooded has not reached the other members, so it must not shorten their leases.
+    private void OnRollCall(Notice received, MemberNotice.RollCall call)
+    {
+        if ((received.Left is null || progress.IsServed) && Verify(received) == true && _suspicions.TryTake(received.Frame.From, clock.Now))
+            rollCalls.Receive(call, received.Frame, progress.IsServed);
     }
 
     private void OnSuspicion(Notice received, MemberNotice.Suspect suspect)

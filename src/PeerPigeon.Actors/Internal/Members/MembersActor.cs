@@ -121,6 +121,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     {
         if (_neighbours.Find(received.Peer) is not { } link)
             return;
+        link.ReceivedAt = _clock.Now;
         switch (received.Control, link.Role)
         {
             case (LinkControl.Announcements m, _): OnAnnouncements(link, m); break;
@@ -128,6 +129,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case (LinkControl.MembersHash m, LinkRole.Peer): _sync.Receive(link, m); break;
             case (LinkControl.MembersEnd m, LinkRole.Peer): _sync.Receive(link, m); break;
             case (LinkControl.Interest m, LinkRole.Leaf): _leaves.Receive(link, m); break;
+            case (LinkControl.Departed m, LinkRole.Leaf): _leaves.Receive(link, m); break;
             case (LinkControl.MembersEnd m, LinkRole.Uplink): _uplinks.Receive(link, m); break;
             case (LinkControl.Departed m, LinkRole.Uplink): _uplinks.Receive(link, m); break;
             default: _mesh.Counters.Drop(DropReason.UnknownType); break;
@@ -189,7 +191,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         switch (link.Role)
         {
             case LinkRole.Peer: _sync.OnLinkUp(link); break;
-            case LinkRole.Leaf: _leaves.OnLinkUp(link); break;
+            case LinkRole.Leaf: _leaves.OnLinkUp(link); _lost.RepeatSuspicion(link); break;
             case LinkRole.Uplink: _uplinks.OnLinkUp(link); break;
         }
 
@@ -268,6 +270,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members.AddGone(gone);
         _lost.OnEnded(gone);
         _leaves.OnGone(gone);
+        _uplinks.OnEnded(gone);
         foreach (PeerId member in gone)
             _own.OnRingChanged(member);
     }

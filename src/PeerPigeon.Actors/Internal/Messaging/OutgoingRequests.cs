@@ -99,6 +99,8 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
             bool isLearning = directory.Learn(call.To, call.Payload.Topic) == DirectoryState.Pending;
             if (!isOverdue && Choose(request) is { } first)
                 Assign(request, first);
+            else if (isOverdue && isLearning && directory.IsLeaf)
+                Fail(request, directory.ExplainIncomplete(call.Options.Timeout));
             else if (isOverdue || directory.IsAmbiguous(call.To) || (!isLearning && network.IsDue(directory.GraceUntil(request.StartedAt))))
                 Fail(request, directory.Explain(call.To, call.Payload.Topic));
         }

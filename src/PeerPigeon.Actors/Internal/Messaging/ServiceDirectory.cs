@@ -31,7 +31,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public IEnumerable<MemberQueue> Members => _members.Values;
 
-    private bool IsLeaf => network.Context.Mesh.Settings.NodeType == NodeType.Leaf;
+    public bool IsLeaf => network.Context.Mesh.Settings.NodeType == NodeType.Leaf;
 
     /// <summary>Whether all reachable members that match a selection are known. A leaf begins to learn them.</summary>
     public DirectoryState Learn(To to, string? topic) => IsLeaf ? Learn(to.ToSelector(topic)) : _state;

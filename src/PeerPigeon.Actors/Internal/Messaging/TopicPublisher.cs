@@ -13,7 +13,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private static readonly TimeSpan ReplayAge = TimeSpan.FromSeconds(15);
 
     private readonly Queue<Publication> _recent = [];
-    private readonly Queue<Publication> _unclaimed = [];        // published while joining, before any subscriber was known
+    private readonly Queue<Publication> _unclaimed = [];        // published before the subscribers were known
     private long _recentBytes;
 
     public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased);
@@ -27,7 +27,9 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         publication.Hold();
         foreach (MemberQueue member in subscribers)
             member.Publish(publication, afterVersion: 0);
-        if (directory.LearnSubscribers(publication.Payload.Topic) == DirectoryState.Pending && subscribers.Length == 0)
+
+        // A leaf always knows the servers, which says nothing about the other subscribers.
+        if (directory.LearnSubscribers(publication.Payload.Topic) == DirectoryState.Pending && (subscribers.Length == 0 || directory.IsLeaf))
             _unclaimed.Enqueue(publication);
         else
             publication.Unhold();

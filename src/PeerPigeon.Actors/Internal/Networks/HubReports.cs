@@ -29,6 +29,9 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members)
             Report();
     }
 
+    /// <summary>Repeats the count for a members actor that restarts.</summary>
+    public void Repeat() => members.Tell(new MembersProtocol.Expect(_reported));
+
     // Legacy peers are counted by the hub, but never announce themselves. A hub without counts shows only that a peer is alone.
     private void Report()
     {

@@ -119,8 +119,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case RemotePeerProtocol.MembersHeard m: _members.Tell(new MembersProtocol.Told(m.Peer, m.Told)); break;
             case NetworkRouterProtocol.NeighbourKeyLearned: CloseImpostors(); break;
             case MembersProtocol.Departed: OnDeparted(); break;
-            case MembersProtocol.ProbeWanted m when _topology.IsLinked(m.Peer): _peers.Find(m.Peer)?.Probe(); break;
-            case MembersProtocol.ProbeWanted: break;
+            case MembersProtocol.ProbeWanted m: Probe(m.Peer); break;
             case NetworkRouterProtocol.BeaconHeard m: OnBeacon(m); break;
             case NetworkRouterProtocol.WakeReceived: _topology.OnWake(); _decisions.Decide(); break;
             case NetworkRouterProtocol.BeaconRepeated m: _topology.OnDuplicateBeacon(m); break;
@@ -168,6 +167,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             _members.Tell(new MembersProtocol.Subscribe(_dht));
             _members.Tell(new MembersProtocol.Subscribe(Self));
             _members.Tell(_links.Table);
+            _hubReports.Repeat();
             return Directive.Restart;
         }
 
@@ -399,5 +399,12 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private sealed class LeaveOverdue
     {
         public static readonly LeaveOverdue Instance = new();
+    }
+
+    // A leaf has few links, and reopening them all would add to the load of a congested server.
+    private void Probe(PeerId peer)
+    {
+        if (_topology.IsLinked(peer))
+            _peers.Find(peer)?.Probe(isPatient: !_topology.State.Links.ContainsKey(peer));
     }
 }

@@ -198,7 +198,7 @@ internal sealed class NetworkTopology
     public void Lost(PeerId peer, bool onPurpose)
     {
         _leaves.OnClosed(peer);
-        _uplinks?.OnClosed(peer, _clock.Now);
+        _uplinks?.OnClosed(peer, isLost: !onPurpose, _clock.Now);
         State = Topology.Lost(State, peer, onPurpose, Rules, _clock.Now);
         ForgetIfLeaf(peer);
     }

@@ -27,9 +27,10 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
 
     /// <summary>Checks whether the neighbour still responds, if it supports probes.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
-    public void Probe(bool hasLeftHub = false)
+    /// <param name="isPatient">See <see cref="RemotePeerProtocol.Probe.IsPatient"/>.</param>
+    public void Probe(bool hasLeftHub = false, bool isPatient = false)
     {
         if (Capabilities.Contains(Protocol.Capabilities.Probe))
-            actor.Tell(new RemotePeerProtocol.Probe { HasLeftHub = hasLeftHub });
+            actor.Tell(new RemotePeerProtocol.Probe { HasLeftHub = hasLeftHub, IsPatient = isPatient });
     }
 }

@@ -14,8 +14,13 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     // More than a transport sends without an acknowledgement from the other side.
     private const long ProofBytes = 8 * 1024;
 
+    // Longer than a router's queue on a slow line, and shorter than the transport's own timeout under traffic.
+    private const int PatientTimeouts = 6;
+
     private long _nonce;
+    private int _timeoutsLeft;
     private bool _isProbing;
+    private bool _isPatient;
     private bool _hasReceived;      // since the last probe
     private int _pathChanges;
     private long _progress;
@@ -23,16 +28,15 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     /// <summary>Starts a probe, unless one is in progress.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
-    public void Probe(bool hasLeftHub = false)
+    /// <param name="isPatient">Whether the neighbour gets several timeouts to respond.</param>
+    public void Probe(bool hasLeftHub = false, bool isPatient = false)
     {
         // Its process has probably ended, and messages are lost for as long as the link waits for another path.
         // A relayed link, though, goes silent for the same reason as the session, and returns with it.
         _isPresumedDead |= hasLeftHub && remote.Link is not (null or IRoamingLink { IsRelayed: true });
-        if (remote.Link is null || _isProbing)
-            return;
-        (_isProbing, _hasReceived) = (true, false);
-        output.SendControl(new LinkControl.Ping(++_nonce));
-        Wait();
+        _isPatient = isPatient && (_isPatient || !_isProbing);
+        if (remote.Link is not null && !_isProbing)
+            Start();
     }
 
     /// <summary>Records that a frame of any kind has arrived.</summary>
@@ -54,6 +58,13 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
         clock.Cancel("probe");
     }
 
+    private void Start()
+    {
+        (_isProbing, _hasReceived, _timeoutsLeft) = (true, false, PatientTimeouts);
+        output.SendControl(new LinkControl.Ping(++_nonce));
+        Wait();
+    }
+
     private void Wait()
     {
         _pathChanges = (remote.Link as IRoamingLink)?.PathChanges ?? 0;
@@ -67,7 +78,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private void OnExpired()
     {
         // The ping may wait behind data, and a neighbour that acknowledges data is alive.
-        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes))
+        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes || (_isPatient && --_timeoutsLeft > 0)))
         {
             Wait();
             return;
@@ -75,7 +86,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
         _isProbing = false;
         if (_hasReceived)
-            Probe();          // alive but busy, so the pong is late
+            Probe(isPatient: _isPatient);          // alive but busy, so the pong is late
         else
             end(new("no answer to a probe"));
     }

@@ -127,6 +127,9 @@ public static class RemotePeerProtocol
     {
         /// <summary>Whether the reason is that its hub session ended, which makes it likely that its process did too.</summary>
         internal bool HasLeftHub { get; init; }
+
+        /// <summary>Whether to allow for the queues of a slow line, because congestion can have caused the doubt.</summary>
+        internal bool IsPatient { get; init; }
     }
 
     /// <summary>Reply to <see cref="SendBinary"/>: whether the link accepted the bytes.</summary>

@@ -70,7 +70,7 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
             return;
         }
 
-        link?.Actor.Tell(new RemotePeerProtocol.Probe());
+        link?.Actor.Tell(new RemotePeerProtocol.Probe { IsPatient = true });
         router.Tell(datagram);
     }
 }

@@ -48,10 +48,12 @@ internal sealed class ComparisonScheduler(
 
     /// <summary>Schedules the next periodic comparison. The longer nothing has changed, the later it is.</summary>
     /// <param name="isDiskBehind">Whether entries were refused until the disk catches up.</param>
-    public void OnCompared(bool isDiskBehind)
+    /// <param name="hasPending">Whether local writes are still unconfirmed, for example because their flood was in flight.</param>
+    public void OnCompared(bool isDiskBehind, bool hasPending)
     {
         double ticks = catchUp.HasCompared && !isDiskBehind ? Math.Min(4.0 * (clock.Now - _changedAt).Ticks, MaxInterval.Ticks) : 0;
-        SchedulePeriodic(TimeSpan.FromTicks((long)Math.Max(ticks, settings.CompareEvery.Ticks)));
+        TimeSpan least = hasPending && ticks > 0 ? settings.CompareAfter : settings.CompareEvery;
+        SchedulePeriodic(TimeSpan.FromTicks((long)Math.Max(ticks, least.Ticks)));
     }
 
     /// <summary>Schedules a comparison over each new link, which may end a partition. A leaf begins its own.</summary>

@@ -166,7 +166,7 @@ internal sealed class DocumentSync : IComparisonHost
             Compared?.Invoke(other);
         }
 
-        Scheduler.OnCompared(_isDiskBehind());
+        Scheduler.OnCompared(_isDiskBehind(), hasPending: _pending.Count > 0);
         if (CatchUp.HasCompared)
             _readers.RepairAll();
         else if (!_isDiskBehind())
