@@ -6,7 +6,8 @@ namespace PeerPigeon.Simulation.Tests;
 
 public sealed class ReplayTests
 {
-    private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(5);
+    // The replays run at a low priority, so they get little CPU time while the process tests of other projects run.
+    private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(20);
 
     [Fact]
     [Trait("Category", "Long")]

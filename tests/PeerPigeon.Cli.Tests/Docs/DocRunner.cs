@@ -81,7 +81,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     [GeneratedRegex(@"^dotnet run --project docs/samples/(?<name>\w+) -c Release -- ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Sample();
 
-    [GeneratedRegex("^(?<id>[0-9a-f]{8}) in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^(\S+ \()?(?<id>[0-9a-f]{8})\)? in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Joined();
 
     private static bool IsLongRunning(string command) =>
