@@ -4,9 +4,32 @@ using System.Text;
 namespace PeerPigeon.Protocol;
 
 /// <summary>The syntax of member names and tags. They are shown in logs and terminals, so they contain only printable characters.</summary>
+/// <remarks>Like <see cref="Topics"/>, they are compared in normalized form, and announced as the application spelt them.</remarks>
 internal static class Labels
 {
     public const int MaxNameLength = 64, MaxTags = 32, MaxTagBytes = 768;
+
+    /// <summary>Compares member names by their normalized form.</summary>
+    public static IEqualityComparer<string?> NameComparer => ComposedForm.Comparer;
+
+    /// <summary>The form in which names are compared: Unicode NFC.</summary>
+    public static string NormalizeName(string name) => ComposedForm.Normalize(name);
+
+    /// <summary>Whether a tag is among a member's tags.</summary>
+    /// <remarks>
+    /// Tags often come from configuration, where keys ignore case, a JSON boolean becomes <c>True</c>, and a batch file leaves a space after a
+    /// value. None of that makes a different tag.
+    /// </remarks>
+    public static bool HasTag(IReadOnlyDictionary<string, string> tags, string key, string value) =>
+        tags.GetValueOrDefault(key) == value
+        || tags.Any(tag => IsSameTagKey(tag.Key, key) && NormalizeTagValue(tag.Value) == NormalizeTagValue(value));
+
+    public static bool IsSameTagKey(string one, string other) =>
+        ComposedForm.Normalize(one).Equals(ComposedForm.Normalize(other), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The form in which the values of tags are compared.</summary>
+    public static string NormalizeTagValue(string value) =>
+        bool.TryParse(value, out bool flag) ? (flag ? "true" : "false") : ComposedForm.Normalize(value.Trim());
 
     /// <summary>Returns why the text is not a member name, or null if it is one.</summary>
     public static string? ValidateName(string? name) =>

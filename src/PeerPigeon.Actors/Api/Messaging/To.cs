@@ -33,7 +33,7 @@ public readonly record struct To
     public static To Name(string name) =>
         Labels.ValidateName(name) is { } error ? throw new MeshException(MeshErrors.BadName, error) : new() { MemberName = name };
 
-    /// <summary>The members that announce this tag. Key and value are case-sensitive.</summary>
+    /// <summary>The members that announce this tag. The key ignores case; the value does not, except for true and false.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
     public static To Tag(string key, string value) => Labels.ValidateTags([new(key, value)]) is { } error
         ? throw new MeshException(MeshErrors.BadName, error)
@@ -57,7 +57,7 @@ public readonly record struct To
     internal bool Matches(MeshMember member) => Matches(member.PeerId, member.Name, member.Tags);
 
     internal bool Matches(PeerId id, string? name, IReadOnlyDictionary<string, string> tags) =>
-        MemberName is not null ? MemberName == name
+        MemberName is not null ? Labels.NameComparer.Equals(MemberName, name)
         : MemberId is { } wanted ? wanted.SameBytes(id)
-        : RequiredTag is not var (key, value) || tags.GetValueOrDefault(key) == value;
+        : RequiredTag is not var (key, value) || Labels.HasTag(tags, key, value);
 }
