@@ -13,7 +13,7 @@ internal sealed class TopicIndex<T>
 
     public TopicIndex(IEnumerable<(string Pattern, T Value)> entries)
     {
-        _literals = entries.ToLookup(entry => entry.Pattern, entry => entry.Value, StringComparer.Ordinal);
+        _literals = entries.ToLookup(entry => entry.Pattern, entry => entry.Value, Topics.Comparer);
         _wildcards = [.. _literals.Where(group => Topics.HasWildcard(group.Key))];
     }
 

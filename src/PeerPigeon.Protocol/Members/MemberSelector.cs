@@ -40,8 +40,8 @@ internal sealed record MemberSelector
 
     public bool Matches(PeerId id, MemberProfile? profile) =>
         (Id is null || Id == id)
-        && (Name is null || Name == profile?.Name)
-        && (Tag is not var (key, value) || profile?.Tags.GetValueOrDefault(key) == value)
+        && (Name is null || Labels.NameComparer.Equals(Name, profile?.Name))
+        && (Tag is not var (key, value) || Labels.HasTag(profile?.Tags ?? MemberProfile.NoTags, key, value))
         && (Subscribes is null || profile?.Subscriptions.Any(interest => Topics.Overlap(interest.Pattern, Subscribes)) == true)
         && (Handles is null || profile?.Handlers.Any(interest => Topics.Overlap(interest.Pattern, Handles)) == true);
 

@@ -29,7 +29,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         Dictionary<string, PeerId> before = _observed;
         _observed = new(StringComparer.Ordinal);
         foreach (IGrouping<string, MemberFact> claims in context.Memory.Members.Where(member => member is { IsProven: true, Profile.Name: not null })
-            .GroupBy(member => member.Profile!.Name!, StringComparer.Ordinal).Where(claims => claims.Count() == 1))
+            .GroupBy(member => member.Profile!.Name!, Labels.NameComparer).Where(claims => claims.Count() == 1))
         {
             MemberFact member = claims.First();
             PeerId id = _observed[claims.Key] = member.Id.ToLowerCase();
@@ -67,7 +67,11 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
 
-    private Address? Find(string name) => Addresses.GetValueOrDefault(table.Encryption.HideItem(name));
+    // Version 0.3.0 stored each name as it was spelt.
+    private Address? Find(string name) =>
+        Addresses.GetValueOrDefault(ItemOf(name)) ?? Addresses.GetValueOrDefault(table.Encryption.HideItem(name));
+
+    private string ItemOf(string name) => table.Encryption.HideItem(Labels.NormalizeName(name));
 
     private Address? FindPresent(To to)
     {
@@ -93,7 +97,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     private void Save(string name, Address address)
     {
-        string item = table.Encryption.HideItem(name);
+        string item = ItemOf(name);
         if (!_unsaved.Remove(item) && Addresses.GetValueOrDefault(item) == address)
             return;
         Addresses[item] = address;

@@ -58,7 +58,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
     }
 
     public bool IsAmbiguous(To to) => to.MemberName is { } name
-        && (_names ??= Members.Where(member => member.IsPresent).ToLookup(member => member.Profile.Name, StringComparer.Ordinal))[name].Skip(1).Any();
+        && (_names ??= Members.Where(member => member.IsPresent).ToLookup(member => member.Profile.Name, Labels.NameComparer))[name].Skip(1).Any();
 
     /// <summary>Explains why <see cref="Select"/> found no member, or several where one is needed.</summary>
     public MeshException Explain(To to, string? topic)

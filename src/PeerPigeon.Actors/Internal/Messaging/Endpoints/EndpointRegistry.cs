@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -40,7 +41,8 @@ internal sealed class EndpointRegistry
     {
         lock (_gate)
         {
-            Endpoint? twin = _current.Endpoints.Find(other => other.Pattern == endpoint.Pattern && other is Subscription == endpoint is Subscription);
+            Endpoint? twin = _current.Endpoints.Find(
+                other => Topics.Comparer.Equals(other.Pattern, endpoint.Pattern) && other is Subscription == endpoint is Subscription);
             if (twin is RequestHandler)
                 throw new MeshException(MeshErrors.Conflict, $"this peer already has a handler for '{endpoint.Pattern}'; dispose that one first");
             // Publishers already send a pattern that is announced, so a second subscription to it is served at once.
