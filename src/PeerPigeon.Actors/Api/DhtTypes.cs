@@ -93,9 +93,9 @@ public sealed record DhtValue(
     string Key, [property: JsonConverter(typeof(ContentConverter))] JToken Value,
     PeerId Publisher, long Timestamp, NetworkName NetworkName, bool Verified, long Expires)
 {
-    /// <summary>Deserializes the value to <typeparamref name="T"/> with Newtonsoft.Json.</summary>
+    /// <summary>Deserializes the value to <typeparamref name="T"/> with the serializer of the mesh.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
-    public T? GetValue<T>() => ExactTokenReader.Read<T>(Value);
+    public T? GetValue<T>() => ApplicationJson.Read<T>(Value);
 
     internal static DhtValue? From(ProvenRecord? found) => found is not { Record: { IsTombstone: false } record } ? null : new(
         record.Key.Name, record.Value.ToToken(), record.Publisher, record.Written, record.Network, found.Proof.Level == ProofLevel.Verified,

@@ -19,9 +19,9 @@ public sealed record MeshMessage(
     PeerId From, [property: JsonConverter(typeof(ContentConverter))] JToken Content, NetworkName NetworkName,
     string MessageId, long Timestamp, int Hops, bool Direct, bool Encrypted, bool Verified)
 {
-    /// <summary>Deserializes the content to <typeparamref name="T"/> with Newtonsoft.Json.</summary>
+    /// <summary>Deserializes the content to <typeparamref name="T"/> with the serializer of the mesh.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">The content cannot be converted to that type.</exception>
-    public T? GetContent<T>() => ExactTokenReader.Read<T>(Content);
+    public T? GetContent<T>() => ApplicationJson.Read<T>(Content);
 
     /// <summary>
     /// The origin of the message if a bridge forwarded it from another network; otherwise null. For a bridged message, <see cref="From"/> is the

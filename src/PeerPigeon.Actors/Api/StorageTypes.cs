@@ -103,9 +103,9 @@ public sealed record Document(
     /// </summary>
     public bool IsProvisional { get; init; }
 
-    /// <summary>Deserializes the value to <typeparamref name="T"/> with Newtonsoft.Json.</summary>
+    /// <summary>Deserializes the value to <typeparamref name="T"/> with the serializer of the mesh.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
-    public T? GetValue<T>() => ExactTokenReader.Read<T>(Value);
+    public T? GetValue<T>() => ApplicationJson.Read<T>(Value);
 }
 
 /// <summary>The result of updating a document.</summary>

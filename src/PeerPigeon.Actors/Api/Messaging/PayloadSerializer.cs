@@ -3,19 +3,23 @@ using System.Text.Json;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Converts the values of topics and requests to bytes and back. The receiver chooses the type. Implementations must be thread-safe.
+/// Converts the application's values to bytes and back. The receiver chooses the type. Implementations must be thread-safe.
 /// </summary>
+/// <remarks>Direct messages, records and documents are JSON, so they use <see cref="NewtonsoftJson"/> if the serializer writes anything else.</remarks>
 public abstract class PayloadSerializer
 {
-    /// <summary>Newtonsoft.Json, the default. It ignores <c>$type</c> and <c>JsonConvert.DefaultSettings</c>.</summary>
-    public static PayloadSerializer NewtonsoftJson { get; } = new NewtonsoftPayloadSerializer();
+    /// <summary>Newtonsoft.Json, the default. It ignores <c>JsonConvert.DefaultSettings</c>.</summary>
+    public static PayloadSerializer NewtonsoftJson { get; } = new NewtonsoftPayloadSerializer(new());
 
     /// <summary>Sends a <c>byte[]</c> or <c>ReadOnlyMemory&lt;byte&gt;</c> unchanged, and a string as UTF-8.</summary>
     public static PayloadSerializer Raw { get; } = new RawPayloadSerializer();
 
     /// <summary>System.Text.Json with the given options, or with <see cref="JsonSerializerOptions.Web"/>.</summary>
     public static PayloadSerializer SystemTextJson(JsonSerializerOptions? options = null) =>
-        new SystemTextPayloadSerializer(options ?? JsonSerializerOptions.Web);
+        SystemTextPayloadSerializer.Of(options ?? JsonSerializerOptions.Web);
+
+    /// <summary>The JSON library behind a built-in serializer; otherwise null.</summary>
+    internal virtual JsonLibrary? Library => null;
 
     /// <summary>Serializes a value. The mesh keeps the returned memory, so it must not be reused.</summary>
     public abstract ReadOnlyMemory<byte> Serialize(object? value);

@@ -138,7 +138,9 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
             throw new MeshException(
                 MeshErrors.NotReadable,
                 $"record '{key}' was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use, or rewrite the record if they dropped that key");
-        return view.Readers?.Open(found, LabelOf(name)) ?? found;
+        found = view.Readers?.Open(found, LabelOf(name)) ?? found;
+        ApplicationJson.Bind(found.Value, view.Serializer);
+        return found;
     }
 
     private static string LabelOf(string name) => DhtKey.TryName(NetworkName.Global, name, out DhtKey? key, out _) ? key.Label : name;

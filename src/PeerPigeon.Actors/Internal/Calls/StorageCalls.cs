@@ -59,14 +59,16 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     {
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(value);
-        return (await AskAsync<StorageProtocol.Found>(
-            new StorageProtocol.Store(name, ApplicationJson.Write(value), options ?? StoreOptions.Default), cancellationToken)).Document!;
+        return (await FindAsync(new StorageProtocol.Store(name, ApplicationJson.Write(value), options ?? StoreOptions.Default), cancellationToken))!;
     }
+
+    async Task<Document> IMeshStorage.StoreAsync<T>(string name, T value, StoreOptions? options, CancellationToken cancellationToken) =>
+        await StoreAsync(name, ApplicationJson.ToToken(value, view.Serializer), options, cancellationToken);
 
     public async Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return (await AskAsync<StorageProtocol.Found>(new StorageProtocol.Get(name, options ?? DocumentOptions.Default), cancellationToken)).Document;
+        return await FindAsync(new StorageProtocol.Get(name, options ?? DocumentOptions.Default), cancellationToken);
     }
 
     public async Task<DocumentUpdate> UpdateAsync(
@@ -135,7 +137,10 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
         try
         {
             await foreach (DocumentChange change in feed.ReadAsync(stop))
+            {
+                Bind(change.Document);
                 yield return change;
+            }
         }
         finally
         {
@@ -161,7 +166,17 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
         ArgumentNullException.ThrowIfNull(name);
         if (mayRead)
             await messaging.LearnAsync(reader, stop);
-        return (await AskAsync<StorageProtocol.Found>(new StorageProtocol.SetReader(name, reader, mayRead), stop)).Document!;
+        return (await FindAsync(new StorageProtocol.SetReader(name, reader, mayRead), stop))!;
+    }
+
+    private async Task<Document?> FindAsync(StorageProtocol.ICommand command, CancellationToken stop) =>
+        Bind((await AskAsync<StorageProtocol.Found>(command, stop)).Document);
+
+    private Document? Bind(Document? document)
+    {
+        foreach (Document version in document?.Conflicts.Add(document) ?? [])
+            ApplicationJson.Bind(version.Value, view.Serializer);
+        return document;
     }
 
     internal Task<T> AskAsync<T>(StorageProtocol.ICommand command, CancellationToken stop) =>

@@ -240,6 +240,18 @@ public static class MeshLog
     public static readonly LogLine AssociationRefused = new(
         new(1721, nameof(AssociationRefused)), LogLevel.WarningLevel, "Refused an Akka.Remote association from {Peer}: {Reason}");
 
+    /// <summary>A type has an attribute of the JSON library that is not in use; logged once for each type.</summary>
+    /// <remarks>Add the attribute of the library in use, or choose the other serializer.</remarks>
+    public static readonly LogLine AttributeIgnored = new(
+        new(1740, nameof(AttributeIgnored)), LogLevel.WarningLevel,
+        "Type {Type} has {Attribute} from {Other}, which has no effect, because the serializer is {Library}; add that library's attribute, or set MeshOptions.Serializer");
+
+    /// <summary>The mesh's serializer does not write JSON, which direct messages, records and documents need; logged once for each type.</summary>
+    /// <remarks>Give the type Newtonsoft.Json's attributes, above all for the members that must not be sent.</remarks>
+    public static readonly LogLine SerializerNotJson = new(
+        new(1741, nameof(SerializerNotJson)), LogLevel.WarningLevel,
+        "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
+
     /// <summary>All events, ordered by id.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
@@ -251,5 +263,6 @@ public static class MeshLog
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed,
         MediatorCommandFailed, AssociationRefused,
+        AttributeIgnored, SerializerNotJson,
     ];
 }

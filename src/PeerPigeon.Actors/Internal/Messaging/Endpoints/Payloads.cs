@@ -27,7 +27,7 @@ internal static class Payloads
         }
         catch (Exception error)
         {
-            throw new MeshException(MeshErrors.BadContent, $"the {value?.GetType().Name} cannot be serialized: {error.Message}");
+            throw Unserializable(value, error);
         }
 
         return bytes.Length <= TopicPayload.MaxBytes ? bytes : throw new MeshException(
@@ -42,7 +42,13 @@ internal static class Payloads
         }
         catch (Exception error)
         {
-            throw new MeshException(MeshErrors.BadContent, $"the payload cannot be read as {typeof(T).Name}: {Labels.Escape(error.Message, 300)}");
+            throw new MeshException(MeshErrors.BadContent, DescribeUnreadable(typeof(T), error));
         }
     }
+
+    public static MeshException Unserializable(object? value, Exception error) =>
+        new(MeshErrors.BadContent, $"the {value?.GetType().Name} cannot be serialized: {error.Message}");
+
+    public static string DescribeUnreadable(Type type, Exception error) =>
+        $"the payload cannot be read as {type.Name}: {Labels.Escape(error.Message, 300)}";
 }

@@ -1,0 +1,107 @@
+using System.Runtime.CompilerServices;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// Converts the values of direct messages, records and documents, which are always JSON. They use the mesh's serializer if it writes JSON, and
+/// otherwise the default one.
+/// </summary>
+internal static class ApplicationJson
+{
+    private static readonly ConditionalWeakTable<PayloadSerializer, object> WritesJson = [];
+
+    /// <summary>Converts a value to JSON.</summary>
+    /// <param name="value">The application's value.</param>
+    /// <param name="serializer">The mesh's serializer; null for the default one.</param>
+    /// <exception cref="MeshException">The value cannot be represented as JSON.</exception>
+    public static JToken ToToken(object? value, PayloadSerializer? serializer = null)
+    {
+        if (value is null or JToken)
+            return value as JToken ?? JValue.CreateNull();
+        try
+        {
+            MeshSerializer mesh = MeshSerializer.Of(serializer);
+            RawJson json = WriteChosen(value, mesh) ?? PayloadReader.Parse(mesh.Or(PayloadSerializer.NewtonsoftJson).Serialize(value));
+            return json.ToToken();
+        }
+        catch (Exception error)
+        {
+            throw Payloads.Unserializable(value, error);
+        }
+    }
+
+    /// <summary>Serializes a value on the caller's thread, so that later changes to it have no effect and an error reaches only the caller.</summary>
+    /// <exception cref="MeshException">The value cannot be represented as JSON.</exception>
+    public static RawJson Write(JToken content)
+    {
+        try
+        {
+            return RawJson.FromFinite(content);
+        }
+        catch (ArgumentException error)
+        {
+            throw new MeshException(MeshErrors.BadContent, $"the value cannot be written: {error.Message}");
+        }
+    }
+
+    /// <summary>Notes on a received value which serializer <see cref="Read"/> uses for it. The public records that hold it stay plain data.</summary>
+    public static JToken Bind(JToken value, PayloadSerializer serializer)
+    {
+        if (value.Annotation<PayloadSerializer>() is null)
+            value.AddAnnotation(serializer);
+        return value;
+    }
+
+    /// <summary>Converts a received value to the application's type.</summary>
+    /// <exception cref="JsonException">The value does not fit the type.</exception>
+    public static T? Read<T>(JToken value)
+    {
+        if (typeof(T) == typeof(string) && value is JValue { Value: string text })
+            return (T)(object)text;
+        MeshSerializer serializer = MeshSerializer.Of(value.Annotation<PayloadSerializer>());
+        PayloadSerializer chosen = serializer.Chosen;
+        if (chosen.Library is null && (chosen == PayloadSerializer.Raw || (value is not JContainer && !IsJson(chosen))))
+            serializer = serializer.Or(PayloadSerializer.NewtonsoftJson);
+        try
+        {
+            return StoredValues.Read<T>(value, serializer);
+        }
+        catch (Exception error) when (error is not JsonException)
+        {
+            throw new JsonSerializationException(Payloads.DescribeUnreadable(typeof(T), error), error);
+        }
+    }
+
+    // Binary output can look like a JSON number or string by chance, but not like an object or an array.
+    private static RawJson? WriteChosen(object value, MeshSerializer serializer)
+    {
+        PayloadSerializer chosen = serializer.Chosen;
+        if (chosen == PayloadSerializer.Raw)
+            return null;
+        if (IsJson(chosen))
+            return PayloadReader.Parse(serializer.Serialize(value));
+        if (TryWrite(chosen, value) is { Kind: RawJsonKind.Object or RawJsonKind.Array } json)
+            return json;
+        if (Type.GetTypeCode(value.GetType()) == TypeCode.Object)
+            serializer.WarnNotJson(value.GetType());
+        return null;
+    }
+
+    private static bool IsJson(PayloadSerializer serializer) => serializer.Library is not null || (bool)WritesJson.GetValue(
+        serializer, static custom => TryWrite(custom, new Dictionary<string, int> { ["probe"] = 1 })?.Kind == RawJsonKind.Object);
+
+    private static RawJson? TryWrite(PayloadSerializer serializer, object value)
+    {
+        try
+        {
+            return PayloadReader.TryParse(serializer.Serialize(value));
+        }
+        catch (Exception)
+        {
+            return null;      // it supports only certain types
+        }
+    }
+}

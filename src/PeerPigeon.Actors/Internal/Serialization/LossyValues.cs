@@ -1,0 +1,64 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using Akka.Actor;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Finds the values that a JSON library would accept although they cannot arrive unchanged.</summary>
+/// <param name="losesDerivedTypes">Whether the library reads a member of this type as exactly this type.</param>
+/// <param name="remedy">How the library is told about derived types.</param>
+internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string remedy)
+{
+    private readonly ConcurrentDictionary<Type, Action<object?>?> _checks = [];
+
+    /// <summary>Why no value of a type can be sent; null if one can.</summary>
+    public static string? Refusal(Type type) =>
+        type.IsAssignableTo(typeof(ICanTell))
+            ? "an actor reference (IActorRef) cannot be sent in a payload; use Request to get a reply, or send the message with Akka.Remote"
+        : type.IsAssignableTo(typeof(Task)) || type == typeof(ValueTask) || CollectionTypes.ArgumentOf(type, typeof(ValueTask<>)) is not null
+            ? "a task cannot be sent; await it, and send its result"
+        : type.IsAssignableTo(typeof(Stream)) ? "a stream cannot be sent in a payload; send its bytes, or use SendStreamAsync"
+        : type.IsAssignableTo(typeof(Delegate)) ? "a delegate cannot be sent; send its result"
+        : null;
+
+    /// <summary>Whether the instances of a type hold data.</summary>
+    public static bool HasState(Type? type) =>
+        type is not null && (type.GetFields(MemberSetters.Instance | BindingFlags.DeclaredOnly).Length > 0 || HasState(type.BaseType));
+
+    public static string HiddenState(Type type) =>
+        $"{type.Name} keeps its data in members that JSON cannot restore; give it public properties or a converter";
+
+    /// <summary>
+    /// Returns a check that throws if a value of the declared type, or an item in it, is of a derived type; null if there is nothing to check.
+    /// </summary>
+    public Action<object?>? CheckFor(Type declared) =>
+        _checks.TryGetValue(declared, out Action<object?>? check) ? check : _checks.GetOrAdd(declared, Create(declared, depth: 0));
+
+    // The depth ends the search in a type that is a collection of itself.
+    private Action<object?>? Create(Type declared, int depth)
+    {
+        if (!CollectionTypes.IsCollection(declared))
+            return declared is { IsClass: true, IsSealed: false, IsAbstract: false } && !MemberSetters.IsFramework(declared) ? Exact(declared) : null;
+        Type? item = CollectionTypes.ArgumentOf(declared, typeof(IEnumerable<>));
+        bool isMap = item is { IsGenericType: true } && item.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
+        if (item is null || depth > 8 || Create(isMap ? item.GenericTypeArguments[1] : item, depth + 1) is not { } check)
+            return null;
+        return value =>
+        {
+            // Any other sequence may be lazy, and must be enumerated only once.
+            if ((isMap ? (value as IDictionary)?.Values : value as ICollection) is { } items && losesDerivedTypes(declared))
+            {
+                foreach (object? each in items)
+                    check(each);
+            }
+        };
+    }
+
+    // A run-time proxy, such as Entity Framework's, stands for its base type.
+    private Action<object?> Exact(Type declared) => value =>
+    {
+        if (value?.GetType() is { } type && type != declared && !type.Assembly.IsDynamic && losesDerivedTypes(declared))
+            throw new NotSupportedException($"a {type.Name} would arrive as its base type {declared.Name}; declare the derived type, or {remedy}");
+    };
+}

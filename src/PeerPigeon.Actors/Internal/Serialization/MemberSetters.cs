@@ -1,0 +1,76 @@
+using System.Buffers.Binary;
+using System.Reflection;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// Restores the members that both JSON libraries write and then skip on reading: private setters, read-only fields, and properties that only return
+/// a field or a collection.
+/// </summary>
+internal static class MemberSetters
+{
+    public const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>Creates the setter of a member.</summary>
+    /// <param name="member">A property or a field.</param>
+    /// <param name="get">The library's getter.</param>
+    /// <param name="set">The library's setter, if it has one.</param>
+    /// <returns>Null for a property that is computed from other members.</returns>
+    public static Action<object, object?>? For(MemberInfo member, Func<object, object?> get, Action<object, object?>? set)
+    {
+        bool isCollection = CollectionTypes.IsCollection(TypeOf(member));
+        // Only the declaring type sees a private setter.
+        if (set is null && member is PropertyInfo && !IsFramework(member.DeclaringType!)
+            && member.DeclaringType!.GetProperty(member.Name, Instance | BindingFlags.DeclaredOnly) is { CanWrite: true } declared)
+            set = declared.SetValue;
+        FieldInfo? field = FieldOf(member, isCollection);
+        if (set is not null)
+            return isCollection && field is not null ? (target, items) => set(target, CollectionTypes.Like(field.GetValue(target), items)) : set;
+        if (!isCollection)
+            return field?.FieldType == TypeOf(member) ? field.SetValue : null;
+        if (field is null)
+            return (target, items) => CollectionTypes.TryRefill(get(target), items);
+        return (target, items) =>
+        {
+            if (!CollectionTypes.TryRefill(field.GetValue(target), items))
+                field.SetValue(target, items is null || field.FieldType.IsInstanceOfType(items) ? items : Convert(items, field.FieldType));
+        };
+    }
+
+    /// <summary>Whether a collection without a setter is backed by a field, and is not computed.</summary>
+    public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
+
+    /// <summary>Whether a type belongs to .NET, whose private members are left alone.</summary>
+    public static bool IsFramework(Type type) => type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
+
+    public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;
+
+    // Lines => _lines.AsReadOnly() is found by its name, as Entity Framework finds it.
+    private static FieldInfo? FieldOf(MemberInfo member, bool isCollection) =>
+        member is not PropertyInfo property ? (FieldInfo)member
+        : IsFramework(property.DeclaringType!) ? null
+        : ReturnedField(property) ?? (!isCollection ? null : property.DeclaringType!.GetFields(Instance).FirstOrDefault(field =>
+            field.Name.TrimStart('_').Equals(property.Name, StringComparison.OrdinalIgnoreCase)
+            && CollectionTypes.ArgumentOf(field.FieldType, typeof(IEnumerable<>)) is { } item
+            && item == CollectionTypes.ArgumentOf(property.PropertyType, typeof(IEnumerable<>))));
+
+    // The getter's code is "ldarg.0, ldfld, ret", to which a debug build may add a local variable.
+    private static FieldInfo? ReturnedField(PropertyInfo property)
+    {
+        ReadOnlySpan<byte> code = property.GetMethod?.GetMethodBody()?.GetILAsByteArray();
+        code = code.TrimStart((byte)0);
+        return code is [0x02, 0x7B, _, _, _, _, 0x2A] or [0x02, 0x7B, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A]
+            ? property.Module.ResolveField(BinaryPrimitives.ReadInt32LittleEndian(code[2..]), property.DeclaringType!.GenericTypeArguments, null)
+            : null;
+    }
+
+    private static object Convert(object items, Type type)
+    {
+        if (!type.IsArray)
+            return Activator.CreateInstance(type, items)!;
+        object?[] all = [.. ((System.Collections.IEnumerable)items).Cast<object?>()];
+        var array = Array.CreateInstanceFromArrayType(type, all.Length);
+        all.CopyTo(array, 0);
+        return array;
+    }
+}

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A serializer in use by one mesh. It warns once about each type whose attributes the serializer ignores.</summary>
+internal sealed class MeshSerializer : PayloadSerializer
+{
+    [ThreadStatic]
+    private static MeshSerializer? _current;
+
+    private readonly Warnings _warnings;
+    private readonly ConcurrentDictionary<Type, bool>? _inspected;
+
+    private MeshSerializer(PayloadSerializer chosen, Warnings warnings) =>
+        (Chosen, _warnings, _inspected) = (chosen, warnings, chosen.Library is { } library ? warnings.InspectedFor(library) : null);
+
+    /// <summary>The serializer that is writing on this thread. Contracts report to it the types that appear only in members of type object.</summary>
+    public static MeshSerializer? Current => _current;
+
+    public PayloadSerializer Chosen { get; }
+
+    /// <summary>Wraps a serializer, or the default one for null.</summary>
+    public static MeshSerializer Of(PayloadSerializer? chosen) => chosen as MeshSerializer ?? new(chosen ?? NewtonsoftJson, new());
+
+    /// <summary>The serializer that a call or an endpoint has chosen, or else this one.</summary>
+    public MeshSerializer Or(PayloadSerializer? chosen) => chosen is null || chosen == Chosen ? this : new(chosen, _warnings);
+
+    /// <summary>Sets the log, which exists only once the mesh runs, and writes the earlier warnings to it.</summary>
+    public void LogTo(ILoggingAdapter log) => _warnings.LogTo(log);
+
+    public override ReadOnlyMemory<byte> Serialize(object? value)
+    {
+        if (value is not null)
+            Inspect(value.GetType());
+        MeshSerializer? outer = _current;
+        _current = this;
+        try
+        {
+            return Chosen.Serialize(value);
+        }
+        finally
+        {
+            _current = outer;
+        }
+    }
+
+    public override T Deserialize<T>(ReadOnlyMemory<byte> payload)
+    {
+        Inspect(typeof(T));
+        return Chosen.Deserialize<T>(payload);
+    }
+
+    /// <summary>Checks a type and the types of its members, unless that has been done.</summary>
+    public void Inspect(Type root)
+    {
+        if (_inspected is null || _inspected.ContainsKey(root))
+            return;
+        JsonLibrary library = Chosen.Library!;
+        foreach (Type type in TypeGraph.From(root))
+        {
+            if (_inspected.TryAdd(type, true) && ForeignAttributes.Find(type, library) is { } attribute)
+                _warnings.Add(MeshLog.AttributeIgnored, type.ToString(), attribute, library.Other.Name, library.Name);
+        }
+    }
+
+    /// <summary>Warns once that a type is stored with the default serializer, because the chosen one does not write JSON.</summary>
+    public void WarnNotJson(Type type)
+    {
+        if (_warnings.NotJson.TryAdd(type, true))
+            _warnings.Add(MeshLog.SerializerNotJson, Chosen.GetType().Name, type.ToString());
+    }
+
+    /// <summary>What one mesh has warned about.</summary>
+    private sealed class Warnings
+    {
+        private readonly ConcurrentDictionary<Type, bool> _newtonsoft = [], _systemText = [];
+        private readonly ConcurrentQueue<(LogLine Line, object[] Arguments)> _unwritten = [];
+        private volatile ILoggingAdapter? _log;
+
+        public ConcurrentDictionary<Type, bool> NotJson { get; } = [];
+
+        public ConcurrentDictionary<Type, bool> InspectedFor(JsonLibrary library) => library == JsonLibrary.Newtonsoft ? _newtonsoft : _systemText;
+
+        public void Add(LogLine line, params object[] arguments)
+        {
+            _unwritten.Enqueue((line, arguments));
+            if (_log is { } log)
+                LogTo(log);
+        }
+
+        public void LogTo(ILoggingAdapter log)
+        {
+            _log = log;
+            while (_unwritten.TryDequeue(out (LogLine Line, object[] Arguments) warning))
+                warning.Line.To(log, warning.Arguments);
+        }
+    }
+}

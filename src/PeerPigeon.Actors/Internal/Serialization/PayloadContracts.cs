@@ -1,0 +1,132 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Serialization;
+using Stj = System.Text.Json.Serialization;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Adjusts Newtonsoft.Json's contracts so that a value is restored exactly, or refused. Each contract is created once.</summary>
+internal sealed class PayloadContracts : DefaultContractResolver
+{
+    public PayloadContracts() =>
+        Lossy = new(type => ResolveContract(type) is JsonContainerContract { Converter: null, ItemConverter: null }, "give it a JsonConverter");
+
+    public LossyValues Lossy { get; }
+
+    /// <summary>Whether members that System.Text.Json ignores or requires are also ignored or required here.</summary>
+    public bool FollowsSystemTextJson { get; init; }
+
+    /// <summary>Converters that take precedence over the built-in ones.</summary>
+    public JsonConverter[] Converters { get; init; } = [];
+
+    protected override JsonContract CreateContract(Type objectType)
+    {
+        Type type = Nullable.GetUnderlyingType(objectType) ?? objectType;
+        if (!type.IsDefined(typeof(JsonConverterAttribute)) && LossyValues.Refusal(type) is { } reason)
+            return new JsonStringContract(objectType) { Converter = new RefusingConverter(reason) };
+        JsonContract contract = base.CreateContract(objectType);
+        contract.Converter ??= Converters.FirstOrDefault(converter => converter.CanConvert(objectType)) ?? ConverterOf(type);
+        if (contract is JsonObjectContract { Converter: null } members)
+            Adjust(members, type);
+        return contract;
+    }
+
+    protected override JsonProperty CreateProperty(MemberInfo member, MemberSerialization memberSerialization)
+    {
+        JsonProperty property = base.CreateProperty(member, memberSerialization);
+        property.ValueProvider = new Accessor(member, property.ValueProvider!);
+        if (FollowsSystemTextJson && member.GetCustomAttribute<Stj.JsonIgnoreAttribute>() is { Condition: Stj.JsonIgnoreCondition.Always })
+            property.Ignored = true;
+        return property;
+    }
+
+    private static JsonConverter? ConverterOf(Type type)
+    {
+        Type? definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+        Type? generic = definition == typeof(Memory<>) || definition == typeof(ReadOnlyMemory<>) ? typeof(MemoryConverter<>)
+            : CollectionTypes.IsStack(type) ? typeof(StackConverter<>)
+            : null;
+        return generic is not null ? (JsonConverter?)Activator.CreateInstance(generic.MakeGenericType(type.GenericTypeArguments))
+            : JsonTreeConverter.Instance.CanConvert(type) ? JsonTreeConverter.Instance
+            : NumberConverter.For(type);
+    }
+
+    private void Adjust(JsonObjectContract contract, Type type)
+    {
+        bool setsRequired = type.GetConstructors().Any(constructor => constructor.IsDefined(typeof(SetsRequiredMembersAttribute)));
+        foreach (JsonProperty property in contract.Properties.Where(property => property is { Ignored: false, Readable: true }))
+        {
+            var accessor = (Accessor)property.ValueProvider!;
+            bool mayBeOmitted = property.ShouldSerialize is not null || property.GetIsSpecified is not null
+                || (property.NullValueHandling ?? contract.ItemNullValueHandling) == NullValueHandling.Ignore
+                || property.DefaultValueHandling?.HasFlag(DefaultValueHandling.Ignore) == true;
+            bool isRequired = (!setsRequired && accessor.Member.IsDefined(typeof(RequiredMemberAttribute)))
+                || (FollowsSystemTextJson && accessor.Member.IsDefined(typeof(Stj.JsonRequiredAttribute)));
+            if (isRequired && !mayBeOmitted && !property.IsRequiredSpecified)
+                property.Required = Required.AllowNull;
+            Restore(property, accessor, isPlain: property is { Converter: null, ItemConverter: null } && contract.ItemConverter is null
+                && (property.TypeNameHandling ?? property.ItemTypeNameHandling ?? contract.ItemTypeNameHandling) is null or TypeNameHandling.None);
+        }
+
+        // Without the other library's discriminator, the fields of a derived type would be dropped.
+        if (type.IsDefined(typeof(Stj.JsonDerivedTypeAttribute), inherit: false))
+            contract.MissingMemberHandling ??= MissingMemberHandling.Error;
+        if (!type.IsAbstract && LossyValues.HasState(type) && contract.CreatorParameters.Count == 0 && contract.ExtensionDataSetter is null
+            && !contract.Properties.Any(property => property.Writable || property.Ignored))
+            contract.Converter = new RefusingConverter(LossyValues.HiddenState(type), refusesWriting: contract.Properties.Count == 0);
+        if (ForeignAttributes.Find(type, JsonLibrary.Newtonsoft) is not null)
+            contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
+    }
+
+    private void Restore(JsonProperty property, Accessor accessor, bool isPlain)
+    {
+        Type type = property.PropertyType!;
+        bool isCollection = CollectionTypes.IsCollection(type), hadSetter = property.Writable;
+        accessor.Check = isPlain ? Lossy.CheckFor(type) : null;
+        // The application has asked to keep the instance, or only its owner can create one.
+        if (property.ObjectCreationHandling == ObjectCreationHandling.Reuse || (!hadSetter && isCollection && !MemberSetters.IsFramework(type)
+            && type is { IsClass: true, IsArray: false } && type.GetConstructor([]) is null))
+            return;
+        accessor.Set = MemberSetters.For(accessor.Member, accessor.Inner.GetValue, hadSetter ? accessor.Inner.SetValue : null);
+        property.Writable = accessor.Set is not null;
+        if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false } && !MemberSetters.HasField(accessor.Member))
+            property.ShouldDeserialize ??= target => CollectionTypes.IsMutable(accessor.Inner.GetValue(target));
+        if (property.Converter is not null || type.IsDefined(typeof(JsonConverterAttribute)))
+            return;
+
+        // By default the initial value is populated, which appends to a collection and changes an instance that may be shared.
+        if (isPlain && type.IsAbstract && !isCollection && property.Writable)
+            property.Converter = InitialTypeConverter.Instance;
+        else
+            property.ObjectCreationHandling ??= ObjectCreationHandling.Replace;
+    }
+
+    /// <summary>Gets and sets one member.</summary>
+    private sealed class Accessor(MemberInfo member, IValueProvider inner) : IValueProvider
+    {
+        public MemberInfo Member => member;
+
+        public IValueProvider Inner => inner;
+
+        public Action<object?>? Check { get; set; }
+
+        public Action<object, object?>? Set { get; set; }
+
+        public object? GetValue(object target)
+        {
+            object? value = inner.GetValue(target);
+            Check?.Invoke(value);
+            return value;
+        }
+
+        public void SetValue(object target, object? value)
+        {
+            if (Set is null)
+                inner.SetValue(target, value);
+            else
+                Set(target, value);
+        }
+    }
+}

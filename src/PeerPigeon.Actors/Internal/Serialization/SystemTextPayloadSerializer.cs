@@ -1,0 +1,95 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Serializes with System.Text.Json, whose contracts it adjusts so that a value is restored exactly, or refused.</summary>
+internal sealed class SystemTextPayloadSerializer : PayloadSerializer
+{
+    // Contracts are expensive to create, and applications ask for a serializer in each call.
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, SystemTextPayloadSerializer> Known = [];
+
+    private readonly JsonSerializerOptions _given;
+    private readonly LossyValues _lossy;
+
+    private SystemTextPayloadSerializer(JsonSerializerOptions options)
+    {
+        _given = options;
+        _lossy = new(
+            type => Options.GetTypeInfo(type) is { Kind: not JsonTypeInfoKind.None, PolymorphismOptions: null }, "list it in [JsonDerivedType]");
+    }
+
+    internal override JsonLibrary Library => JsonLibrary.SystemText;
+
+    // Created on first use, because the application may add converters until then.
+    private JsonSerializerOptions Options => field ??= new(_given)
+    {
+        IncludeFields = true,
+        Converters = { new SystemTextConverters() },
+        TypeInfoResolver = (_given.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(Adjust),
+    };
+
+    public static SystemTextPayloadSerializer Of(JsonSerializerOptions options) => Known.GetValue(options, static options => new(options));
+
+    public override ReadOnlyMemory<byte> Serialize(object? value)
+    {
+        if (value is System.Collections.ICollection)
+            _lossy.CheckFor(value.GetType())?.Invoke(value);
+        return JsonSerializer.SerializeToUtf8Bytes(value, Options);
+    }
+
+    public override T Deserialize<T>(ReadOnlyMemory<byte> payload) => JsonSerializer.Deserialize<T>(payload.Span, Options)!;
+
+    private void Adjust(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object)
+            return;
+        foreach (JsonPropertyInfo property in contract.Properties)
+        {
+            if (property is not { Get: { } get, AttributeProvider: MemberInfo member, IsExtensionData: false })
+                continue;
+            if (property.AssociatedParameter is null && MayRestore(contract, property, member))
+                property.Set = MemberSetters.For(member, get, property.Set);
+            if (property.CustomConverter is null && _lossy.CheckFor(property.PropertyType) is { } check)
+            {
+                property.Get = target =>
+                {
+                    object? value = get(target);
+                    check(value);
+                    return value;
+                };
+            }
+        }
+
+        Type type = contract.Type;
+        if (!type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null
+            && contract.Properties.All(property => property is { Get: not null, Set: null, AssociatedParameter: null }))
+        {
+            Action<object> refuse = _ => throw new NotSupportedException(LossyValues.HiddenState(type));
+            contract.OnDeserialized += refuse;
+            contract.OnSerializing += contract.Properties.Count == 0 ? refuse : null;
+        }
+
+        if (ForeignAttributes.Find(type, Library) is not null)
+            contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
+    }
+
+    // The application's own choices stay: a setter would make an ignored read-only member visible, for example.
+    private bool MayRestore(JsonTypeInfo contract, JsonPropertyInfo property, MemberInfo member)
+    {
+        if ((property.ObjectCreationHandling ?? contract.PreferredPropertyObjectCreationHandling ?? _given.PreferredObjectCreationHandling)
+            == JsonObjectCreationHandling.Populate)
+            return false;
+        bool isCollection = CollectionTypes.IsCollection(property.PropertyType);
+        if (property.Set is not null)
+            return isCollection;
+        bool isComputedSequence = isCollection && member is PropertyInfo { CanWrite: false } && !MemberSetters.HasField(member)
+            && CollectionTypes.ArgumentOf(property.PropertyType, typeof(ICollection<>)) is null;
+        return !isComputedSequence && !(member is PropertyInfo ? _given.IgnoreReadOnlyProperties : _given.IgnoreReadOnlyFields)
+            && member is not (PropertyInfo { SetMethod.IsPublic: true } or FieldInfo { IsInitOnly: false })
+            && member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.WhenReading;
+    }
+}

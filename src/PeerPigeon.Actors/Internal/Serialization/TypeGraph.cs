@@ -1,0 +1,33 @@
+using System.Reflection;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Lists the types and members that a payload type declares, directly or through its members.</summary>
+internal static class TypeGraph
+{
+    // A generic type can declare ever deeper instantiations of itself.
+    private const int MaxTypes = 1000;
+
+    public static List<Type> From(Type root)
+    {
+        List<Type> found = [root];
+        for (var i = 0; i < found.Count && found.Count < MaxTypes; i++)
+        {
+            Type type = found[i];
+            IEnumerable<Type> parts = type.HasElementType ? [type.GetElementType()!]
+                : MemberSetters.IsFramework(type) ? type.GenericTypeArguments
+                : DataMembers(type).Where(member => member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true })
+                    .Select(MemberSetters.TypeOf).Append(CollectionTypes.ArgumentOf(type, typeof(IEnumerable<>)) ?? type);
+            found.AddRange([.. parts.Except(found)]);
+        }
+
+        return found;
+    }
+
+    /// <summary>The type itself and its members, which can all have attributes.</summary>
+    public static IEnumerable<MemberInfo> AttributeTargets(Type type) =>
+        MemberSetters.IsFramework(type) ? [] : [type, .. type.IsEnum ? type.GetFields() : DataMembers(type), .. type.GetConstructors()];
+
+    private static IEnumerable<MemberInfo> DataMembers(Type type) =>
+        [.. type.GetProperties(MemberSetters.Instance), .. type.GetFields(MemberSetters.Instance)];
+}
