@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 internal static class Payloads
 {
     public static string CheckTopic(string topic, bool allowsWildcards) =>
-        Topics.Validate(topic, allowsWildcards) is { } error ? throw new MeshException(MeshErrors.BadTopic, error) : topic;
+        Topics.ValidateInput(topic, allowsWildcards) is { } error ? throw new MeshException(MeshErrors.BadTopic, error) : topic;
 
     /// <summary>Creates an outgoing message with the current trace context.</summary>
     public static TopicPayload Create(string topic, object? value, PayloadSerializer serializer)
