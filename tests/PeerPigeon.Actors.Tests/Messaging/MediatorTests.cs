@@ -34,6 +34,31 @@ public sealed class MediatorTests : MessagingSpec
         Assert.Equal("one", Assert.IsType<TopicMessage<string>>(Assert.Single(_received)).Value);
     }
 
+    [Theory, InlineData("caf\u00e9"), InlineData("cafe\u0301")]
+    public void Second_type_for_a_topic_is_refused_until_the_actor_unsubscribes(string spelling)
+    {
+        Call<SubscribeAck>(_edge, new Subscribe<string>("caf\u00e9", _actor));
+        Call<SubscribeAck>(_edge, new Serve<string>("caf\u00e9", _actor));
+
+        Assert.Contains("as String", Fails(MeshErrors.Conflict, () => Call<SubscribeAck>(_edge, new Subscribe<Uri>(spelling, _actor))).Message);
+        Fails(MeshErrors.Conflict, () => Call<SubscribeAck>(_edge, new Serve<Uri>(spelling, _actor)));
+        _office.PubSub.Mediator.Tell(new Publish("caf\u00e9", "open"));
+        Pass(1);
+        Assert.IsType<TopicMessage<string>>(Assert.Single(_received));
+        Call<UnsubscribeAck>(_edge, new Unsubscribe(spelling, _actor));
+        Call<SubscribeAck>(_edge, new Subscribe<Uri>(spelling, _actor));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Actor_reference_in_a_payload_is_refused_with_the_remedy(bool usesSystemTextJson)
+    {
+        CallOptions options = new() { Serializer = usesSystemTextJson ? PayloadSerializer.SystemTextJson() : null };
+        object[] payloads = [_actor, new { ReplyTo = _actor }, new List<object> { World.System.ActorSelection("/user/a") }];
+
+        Assert.All(payloads, payload => Assert.Contains(
+            "use Request", Fails(MeshErrors.BadContent, () => Call<object>(_office, new Publish("jobs", payload, options))).Message));
+    }
+
     [Fact]
     public void Actor_serves_requests_and_durable_messages_until_it_stops()
     {

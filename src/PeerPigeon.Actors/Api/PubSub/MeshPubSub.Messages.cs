@@ -9,6 +9,7 @@ public sealed partial class MeshPubSub
     /// <summary>
     /// Sends the messages of a topic to a local actor as <see cref="TopicMessage{T}"/>, until it stops. The reply is <see cref="SubscribeAck"/>.
     /// </summary>
+    /// <remarks>A topic carries one type. A second type for the same actor and topic fails with <see cref="MeshErrors.Conflict"/>.</remarks>
     public sealed record Subscribe<T>(string Topic, IActorRef Subscriber, ReceiveOptions? Options = null) : IRegistration
     {
         Registration IRegistration.Key => new(Subscriber, Topic, IsHandler: false);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -33,8 +34,11 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
         Registration key = command.Key;
         try
         {
+            IRegistration? earlier = _active.GetValueOrDefault(key).Command;
+            if (earlier is not null && earlier.GetType() != command.GetType())
+                throw Conflict(earlier, command);
             // A restarted actor registers again. It keeps its queued messages, but needs the current state again.
-            if (key.Topic is null || !command.Equals(_active.GetValueOrDefault(key).Command))
+            if (key.Topic is null || !command.Equals(earlier))
                 Start(command);
             if (key.Topic is not null)
                 ReplyTo?.Tell(new MeshPubSub.SubscribeAck(key.Topic, key.Actor));
@@ -46,6 +50,12 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
         }
     }
 
+    // A payload does not name its type, so each message would also arrive as an empty value of the other type.
+    private static MeshException Conflict(IRegistration earlier, IRegistration command) => new(
+        MeshErrors.Conflict,
+        $"{command.Key.Actor.Path} already receives topic '{command.Key.Topic}' as {earlier.GetType().GenericTypeArguments[0].Name}, and a topic "
+        + $"carries one type; use another topic for {command.GetType().GenericTypeArguments[0].Name}, or send Unsubscribe first");
+
     private void Start(IRegistration command)
     {
         Registration key = command.Key;
@@ -53,7 +63,7 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
         Context.Watch(key.Actor);
         var mailbox = new SubscriberMailbox(key.Actor, (ExtendedActorSystem)Context.System, _watched[key.Actor].Token);
         // The successor of a handler can register before the mediator has received Terminated.
-        EndAll(other => other == key || (other.Topic == key.Topic && _active[other].Mailbox.IsTerminated));
+        EndAll(other => other == key || (other.Has(key.Topic) && _active[other].Mailbox.IsTerminated));
         var stop = new CancellationTokenSource();
         _ = command.RunAsync(mesh, mailbox, stop.Token);
         _active[key] = (command, mailbox, stop);
@@ -68,7 +78,7 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
 
     private void OnUnsubscribe(MeshPubSub.Unsubscribe command)
     {
-        EndAll(key => key.Topic == command.Topic && key.Actor.Equals(command.Subscriber));
+        EndAll(key => key.Has(command.Topic) && key.Actor.Equals(command.Subscriber));
         ReplyTo?.Tell(new MeshPubSub.UnsubscribeAck(command.Topic, command.Subscriber));
     }
 
@@ -119,4 +129,11 @@ internal interface IRegistration : INoSerializationVerificationNeeded
 }
 
 /// <summary>Identifies an actor's subscription or handler. The topic is null for its events.</summary>
-internal readonly record struct Registration(IActorRef Actor, string? Topic, bool IsHandler);
+internal readonly record struct Registration(IActorRef Actor, string? Topic, bool IsHandler)
+{
+    public bool Has(string? topic) => Topics.Comparer.Equals(Topic, topic);
+
+    public bool Equals(Registration other) => Equals(Actor, other.Actor) && Has(other.Topic) && IsHandler == other.IsHandler;
+
+    public override int GetHashCode() => (Actor?.GetHashCode() ?? 0) ^ (Topic is null ? 0 : Topics.Comparer.GetHashCode(Topic));
+}

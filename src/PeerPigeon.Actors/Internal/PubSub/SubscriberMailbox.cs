@@ -13,6 +13,7 @@ internal sealed class SubscriberMailbox
     private readonly ActorRefWithCell _actor;
     private readonly IScheduler _scheduler;
     private readonly CancellationToken _terminated;
+    private Task _lastSent = Task.CompletedTask;
 
     /// <exception cref="ArgumentException">The length of the actor's mailbox cannot be observed.</exception>
     public SubscriberMailbox(IActorRef actor, ExtendedActorSystem system, CancellationToken terminated)
@@ -40,18 +41,18 @@ internal sealed class SubscriberMailbox
         }
     }
 
-    /// <summary>Sends a request, and waits until the actor replies or stops, or the optional timeout passes.</summary>
+    /// <summary>Sends a request behind the earlier ones, and waits until the actor replies or stops, or the optional timeout passes.</summary>
     public async Task<object> AskAsync(object request, TimeSpan? timeout, CancellationToken cancel)
     {
-        await WaitForRoomAsync(cancel);
         var abandoned = new CancellationTokenSource();      // not disposed, because the timer may outlive the call
         using CancellationTokenRegistration cancelled = cancel.UnsafeRegister(_ => abandoned.Cancel(), null);
         using CancellationTokenRegistration stopped = _terminated.UnsafeRegister(_ => abandoned.Cancel(), null);
-        if (timeout is { } delay)
-            _scheduler.Advanced.ScheduleOnce(delay, abandoned.Cancel);
         try
         {
-            return await _actor.Ask<object>(request, Timeout.InfiniteTimeSpan, abandoned.Token) switch
+            Task<object> answer = await SendInOrderAsync(request, abandoned.Token);
+            if (timeout is { } delay)
+                _scheduler.Advanced.ScheduleOnce(delay, abandoned.Cancel);
+            return await answer switch
             {
                 Status.Failure failure => throw failure.Cause,
                 Status.Success success => success.Status,
@@ -63,6 +64,23 @@ internal sealed class SubscriberMailbox
             throw _terminated.IsCancellationRequested
                 ? new InvalidOperationException("the actor stopped before it replied")
                 : new TimeoutException($"the actor did not reply to Sender within {timeout}; reply sooner, or raise Serve.RedeliverAfter");
+        }
+    }
+
+    // While the mailbox is full, only the oldest request polls it.
+    private async ValueTask<Task<object>> SendInOrderAsync(object request, CancellationToken stop)
+    {
+        var sent = new TaskCompletionSource();
+        try
+        {
+            await Interlocked.Exchange(ref _lastSent, sent.Task);
+            await WaitForRoomAsync(stop);
+            stop.ThrowIfCancellationRequested();
+            return _actor.Ask<object>(request, Timeout.InfiniteTimeSpan, stop);
+        }
+        finally
+        {
+            sent.SetResult();
         }
     }
 
