@@ -10,7 +10,8 @@ internal static class CollectionTypes
 {
     private static readonly ConcurrentDictionary<Type, Filler?> Fillers = [];
 
-    public static bool IsCollection(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable));
+    public static bool IsCollection(Type type) =>
+        type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable)) && !JsonTreeConverter.Instance.CanConvert(type);
 
     /// <summary>The type argument with which a type is or implements a generic interface; null if it does not.</summary>
     public static Type? ArgumentOf(Type type, Type definition) => type.GetInterfaces().Prepend(type)

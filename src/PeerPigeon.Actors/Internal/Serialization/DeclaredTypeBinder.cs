@@ -26,8 +26,9 @@ internal sealed partial class DeclaredTypeBinder : ISerializationBinder
         .Any(argument => argument.TypedValue.Value is not (false or 0)
             && argument.MemberName is "TypeNameHandling" or "ItemTypeNameHandling" or "IsReference" or "ItemIsReference");
 
-    public Type BindToType(string? assemblyName, string typeName) => _allowed[AssemblyDetails().Replace(typeName, "")].FirstOrDefault()
-        ?? throw new JsonSerializationException("$type may name only a declared type, or one of the application's types that derives from it");
+    // For any other name, a member of type object receives plain JSON, and every other member fails.
+    public Type BindToType(string? assemblyName, string typeName) =>
+        _allowed[AssemblyDetails().Replace(typeName, "")].FirstOrDefault(typeof(object));
 
     public void BindToName(Type serializedType, out string? assemblyName, out string? typeName) =>
         (assemblyName, typeName) = (serializedType.Assembly.FullName, serializedType.FullName);

@@ -82,10 +82,17 @@ internal sealed class InitialTypeConverter : ReadingConverter
 {
     public static readonly InitialTypeConverter Instance = new();
 
+    // A member's converter hides that of the value's own type, even if it does not write.
+    public override bool CanWrite => true;
+
+    // The given serializer has the value on its stack, and would report a loop. The writer's depth limit ends a real one.
+    public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer) =>
+        new JsonSerializer { ContractResolver = serializer.ContractResolver, ReferenceResolver = serializer.ReferenceResolver }.Serialize(writer, value);
+
     public override object? ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer)
     {
         if (existingValue is null || reader.TokenType != JsonToken.StartObject
-            || serializer.ContractResolver.ResolveContract(existingValue.GetType()) is not JsonObjectContract contract)
+            || serializer.ContractResolver.ResolveContract(existingValue.GetType()) is not JsonObjectContract { Converter: null } contract)
             return serializer.Deserialize(reader, objectType);
         RawJson json = PayloadReader.ReadJson(reader);
         if (((JObject)json.ToToken()).Properties().FirstOrDefault(field => contract.Properties.GetClosestMatchProperty(field.Name) is null) is { } other)

@@ -70,6 +70,9 @@ internal sealed class PayloadContracts : DefaultContractResolver
                 && (property.TypeNameHandling ?? property.ItemTypeNameHandling ?? contract.ItemTypeNameHandling) is null or TypeNameHandling.None);
         }
 
+        foreach (JsonProperty parameter in contract.CreatorParameters)
+            parameter.Ignored |= FollowsSystemTextJson && contract.Properties.GetClosestMatchProperty(parameter.PropertyName!)?.Ignored == true;
+
         // Without the other library's discriminator, the fields of a derived type would be dropped.
         if (type.IsDefined(typeof(Stj.JsonDerivedTypeAttribute), inherit: false))
             contract.MissingMemberHandling ??= MissingMemberHandling.Error;
@@ -85,19 +88,17 @@ internal sealed class PayloadContracts : DefaultContractResolver
         Type type = property.PropertyType!;
         bool isCollection = CollectionTypes.IsCollection(type), hadSetter = property.Writable;
         accessor.Check = isPlain ? Lossy.CheckFor(type) : null;
-        // The application has asked to keep the instance, or only its owner can create one.
-        if (property.ObjectCreationHandling == ObjectCreationHandling.Reuse || (!hadSetter && isCollection && !MemberSetters.IsFramework(type)
-            && type is { IsClass: true, IsArray: false } && type.GetConstructor([]) is null))
-            return;
         accessor.Set = MemberSetters.For(accessor.Member, accessor.Inner.GetValue, hadSetter ? accessor.Inner.SetValue : null);
         property.Writable = accessor.Set is not null;
         if (isCollection && !hadSetter && accessor.Member is PropertyInfo { CanWrite: false } && !MemberSetters.HasField(accessor.Member))
             property.ShouldDeserialize ??= target => CollectionTypes.IsMutable(accessor.Inner.GetValue(target));
-        if (property.Converter is not null || type.IsDefined(typeof(JsonConverterAttribute)))
+        bool onlyOwnerCreatesIt = isCollection && type is { IsClass: true, IsArray: false } && !MemberSetters.IsFramework(type)
+            && type.GetConstructor([]) is null;
+        if (onlyOwnerCreatesIt || property.Converter is not null || type.IsDefined(typeof(JsonConverterAttribute)))
             return;
 
         // By default the initial value is populated, which appends to a collection and changes an instance that may be shared.
-        if (isPlain && type.IsAbstract && !isCollection && property.Writable)
+        if (isPlain && type.IsAbstract && !isCollection && property.Writable && ConverterOf(type) is null)
             property.Converter = InitialTypeConverter.Instance;
         else
             property.ObjectCreationHandling ??= ObjectCreationHandling.Replace;
