@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 
 namespace PeerPigeon.Protocol;
 
@@ -9,11 +8,14 @@ namespace PeerPigeon.Protocol;
 /// <param name="Version">Increases with each change during that run.</param>
 internal sealed record MemberProfile(long Run, long Version)
 {
+    /// <summary>Limits of a peer's subscription groups, so that one pattern for each always fits into an announcement.</summary>
+    public const int MaxGroups = 32, MaxGroupBytes = 512;
+
     // Keeps an encrypted announcement with a full path below the 8 KiB that released versions accept.
     private const int MaxPatternBytes = 1200;
     private const int MaxPatterns = 512;
 
-    private static readonly JsonFieldNames Names = new("run", "version", "name", "tags", "topics", "handlers", "state");
+    private static readonly JsonFieldNames Names = new("run", "version", "name", "tags", "topics", "handlers", "state", "modes");
 
     public static ImmutableSortedDictionary<string, string> NoTags { get; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -36,10 +38,11 @@ internal sealed record MemberProfile(long Run, long Version)
         {
             ImmutableArray<TopicInterest> merged =
             [
-                .. interests.GroupBy(interest => Topics.Widen(interest.Pattern, depth), StringComparer.Ordinal)
-                    .Select(group => new TopicInterest(group.Key, group.Max(interest => interest.Version))),
+                .. interests.GroupBy(interest => interest with { Pattern = Topics.Widen(interest.Pattern, depth), Version = 0 })
+                    .Select(same => same.Key with { Version = same.Max(interest => interest.Version) }),
             ];
-            if (merged.Length <= MaxPatterns && merged.Sum(interest => RawJson.FromString(interest.ToString()).Utf8.Length + 1) <= MaxPatternBytes)
+            int bytes = merged.Select(interest => interest.ToString()).Concat(ModesOf(merged)).Sum(text => RawJson.FromString(text).Utf8.Length + 1);
+            if (depth == 0 || (merged.Length <= MaxPatterns && bytes <= MaxPatternBytes))
                 return merged;
         }
     }
@@ -53,6 +56,7 @@ internal sealed record MemberProfile(long Run, long Version)
         ImmutableArray<string> tags = fields.Texts("tags", Labels.MaxTags, Labels.MaxTagBytes);
         ImmutableArray<string> topics = fields.Texts("topics", MaxPatterns, ProtocolLimits.MaxTextLength);
         ImmutableArray<string> handlers = fields.Texts("handlers", MaxPatterns, ProtocolLimits.MaxTextLength);
+        ImmutableArray<string> modes = fields.Texts("modes", MaxPatterns, ProtocolLimits.MaxTextLength);
         bool hasState = fields.OptionalBoolean("state") == true;
         if (!fields.Done(out _) || (name is not null && Labels.ValidateName(name) is not null) || !tags.All(tag => tag.Contains('=')))
             return false;
@@ -60,7 +64,14 @@ internal sealed record MemberProfile(long Run, long Version)
             NoTags.SetItems(tags.Select(tag => tag.Split('=', 2)).Select(parts => KeyValuePair.Create(parts[0], parts[1])));
         if (Labels.ValidateTags(pairs) is not null)
             return false;
-        profile = new(run, version) { Name = name, Tags = pairs, HasState = hasState, Subscriptions = Parse(topics), Handlers = Parse(handlers) };
+        profile = new(run, version)
+        {
+            Name = name,
+            Tags = pairs,
+            HasState = hasState,
+            Subscriptions = Parse(topics, modes),
+            Handlers = Parse(handlers, modes: []),
+        };
         return true;
     }
 
@@ -76,6 +87,7 @@ internal sealed record MemberProfile(long Run, long Version)
             output.Text("name"u8, Name);
         output.Texts("tags"u8, [.. Tags.Select(tag => $"{tag.Key}={tag.Value}")]);
         output.Texts("topics"u8, [.. Subscriptions.Select(interest => interest.ToString())]);
+        output.Texts("modes"u8, ModesOf(Subscriptions));
         output.Texts("handlers"u8, [.. Handlers.Select(interest => interest.ToString())]);
         if (HasState)
             output.Boolean("state"u8, true);
@@ -84,18 +96,10 @@ internal sealed record MemberProfile(long Run, long Version)
     }
 
     // Entries in an unknown syntax are skipped, so that a later version can extend it.
-    private static ImmutableArray<TopicInterest> Parse(ImmutableArray<string> texts) =>
-        [.. texts.Select(TopicInterest.Parse).OfType<TopicInterest>()];
-}
+    private static ImmutableArray<TopicInterest> Parse(ImmutableArray<string> texts, ImmutableArray<string> modes) =>
+        [.. texts.Select((text, index) => TopicInterest.Parse(text, modes.ElementAtOrDefault(index) ?? "")).OfType<TopicInterest>()];
 
-/// <summary>A topic pattern, and the profile version that added it. <c>PATTERN VERSION</c> on the wire.</summary>
-internal sealed record TopicInterest(string Pattern, long Version)
-{
-    public static TopicInterest? Parse(string text) =>
-        text.Split(' ') is [var pattern, var digits] && Topics.Validate(pattern, allowsWildcards: true) is null
-        && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long version)
-            ? new(pattern, version)
-            : null;
-
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Pattern} {Version}");
+    // A separate field, so that version 0.3.0 reads every subscription as an ordinary one.
+    private static ImmutableArray<string> ModesOf(ImmutableArray<TopicInterest> interests) =>
+        interests.Any(interest => interest.Mode.Length > 0) ? [.. interests.Select(interest => interest.Mode)] : [];
 }

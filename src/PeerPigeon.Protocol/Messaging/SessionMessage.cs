@@ -1,15 +1,7 @@
 using System.Buffers;
+using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
-
-/// <summary>An application message: its topic, its serialized value and its W3C trace context. Absent trace fields are empty.</summary>
-internal sealed record TopicPayload(string Topic, ReadOnlyMemory<byte> Bytes, string TraceParent = "", string TraceState = "")
-{
-    public const int MaxBytes = 1024 * 1024, MaxTraceBytes = 512;
-
-    /// <summary>The approximate memory that the message takes in a queue.</summary>
-    public int Cost => Bytes.Length + Topic.Length + TraceState.Length + 128;
-}
 
 /// <summary>How a server dealt with a request.</summary>
 internal enum ReplyStatus
@@ -23,7 +15,7 @@ internal enum ReplyStatus
     /// <summary>No handler matches. The request did not run.</summary>
     NoHandler,
 
-    /// <summary>The handler's queue is full. The request did not run.</summary>
+    /// <summary>The handler's queue is full or too slow. The request did not run.</summary>
     Busy,
 
     /// <summary>The payload is not of the handler's type. The request did not run.</summary>
@@ -34,9 +26,11 @@ internal enum ReplyStatus
 }
 
 /// <summary>A message in a session (docs/protocol.md, "Sessions").</summary>
-internal abstract record SessionMessage
+internal abstract partial record SessionMessage
 {
-    public const int MaxBytes = TopicPayload.MaxBytes + 4096;
+    public const int MaxBytes = TopicPayload.MaxBytes + MessageHeaders.MaxBytes + 4096;
+
+    private const int HeadersType = 9;
 
     private SessionMessage()
     {
@@ -46,62 +40,79 @@ internal abstract record SessionMessage
     public static SessionMessage? Read(ReadOnlyMemory<byte> bytes)
     {
         var fields = new BinaryFieldReader(bytes);
-        SessionMessage? message = fields.ReadNumber() switch
+        long type = fields.ReadNumber();
+        ImmutableSortedDictionary<string, string>? headers = MessageHeaders.None;
+        if (type == HeadersType)
+            (headers, type) = (MessageHeaders.Read(ref fields), fields.ReadNumber());
+        if (headers is null)
+            return null;
+        SessionMessage? message = type switch
         {
-            1 => new Publish(fields.ReadNumber(), fields.ReadNumber(), fields.ReadTime(), ReadPayload(ref fields)),
-            2 => new Skipped(fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue)),
-            3 => new Request(fields.ReadNumber(), fields.ReadTime(), ReadPayload(ref fields)),
+            1 => new Publish(fields.ReadNumber(), fields.ReadNumber(), fields.ReadTime(), TopicPayload.Read(ref fields).With(headers)),
+            2 => Skipped.Read(ref fields),
+            3 => new Request(fields.ReadNumber(), fields.ReadTime(), TopicPayload.Read(ref fields).With(headers)),
             4 => new Cancel(fields.ReadNumber()),
             5 => new Reply(
                 fields.ReadNumber(), (ReplyStatus)fields.ReadNumber(byte.MaxValue), fields.ReadText(ProtocolLimits.MaxTextLength), fields.Remaining),
             6 => new TunnelOpen(fields.ReadNumber(), fields.ReadText(Topics.MaxBytes)),
             7 => new TunnelData(fields.ReadNumber(), fields.Remaining),
             8 => new TunnelClose(fields.ReadNumber()),
+            10 => new Greeting(fields.ReadNumber(), fields.ReadNumber()),
+            11 => ProfileUpdate.Read(fields.Remaining),
+            12 => new ListSubscriptions(fields.ReadNumber(), fields.ReadNumber()),
+            13 => SubscriptionList.Read(ref fields),
+            14 => Positions.Read(ref fields),
+            15 => new GroupMessage(
+                fields.ReadNumber(), fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue), fields.ReadTime(),
+                TopicPayload.Read(ref fields).With(headers)),
+            16 => new GroupReceipt(fields.ReadNumber(), IsTaken: fields.ReadNumber(1) == 1),
             _ => null,
         };
-        TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload;
+        TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;
         return fields.HasFailed || (payload is not null && Topics.Validate(payload.Topic, allowsWildcards: false) is not null) ? null : message;
     }
 
     public abstract void Write(ArrayBufferWriter<byte> output);
 
-    // The bytes are copied, so that a queued message does not keep its whole segment alive.
-    private static TopicPayload ReadPayload(ref BinaryFieldReader fields) => new(
-        Topic: fields.ReadText(Topics.MaxBytes), TraceParent: fields.ReadText(TopicPayload.MaxTraceBytes),
-        TraceState: fields.ReadText(TopicPayload.MaxTraceBytes), Bytes: fields.Remaining.ToArray());
-
-    private static void Write(ArrayBufferWriter<byte> output, TopicPayload payload)
+    private static void WriteType(ArrayBufferWriter<byte> output, int type, TopicPayload payload)
     {
-        output.WriteText(payload.Topic);
-        output.WriteText(payload.TraceParent);
-        output.WriteText(payload.TraceState);
-        output.Write(payload.Bytes.Span);
+        if (!payload.Headers.IsEmpty)
+        {
+            output.WriteNumber(HeadersType);
+            MessageHeaders.Write(output, payload.Headers);
+        }
+
+        output.WriteNumber(type);
     }
 
-    /// <summary>
-    /// A publication for the subscriptions that were added after profile version <paramref name="After"/> and up to <paramref name="Version"/>, and
-    /// that are at least <paramref name="Age"/> old.
-    /// </summary>
-    public sealed record Publish(long After, long Version, TimeSpan Age, TopicPayload Payload) : SessionMessage
+    /// <summary>The first message of a client whose server has <see cref="Capabilities.Messaging2"/>.</summary>
+    /// <param name="Publisher">Identifies the client's sequence numbers, which outlive the session.</param>
+    /// <param name="KnownVersion">The version of the server's profile that the client knows.</param>
+    public sealed record Greeting(long Publisher, long KnownVersion) : SessionMessage
     {
         public override void Write(ArrayBufferWriter<byte> output)
         {
-            output.WriteNumber(1);
-            output.WriteNumber(After);
-            output.WriteNumber(Version);
-            output.WriteTime(Age);
-            Write(output, Payload);
+            output.WriteNumber(10);
+            output.WriteNumber(Publisher);
+            output.WriteNumber(KnownVersion);
         }
     }
 
-    /// <summary>The client dropped publications for the server. The topic is empty if there were too many topics to name.</summary>
-    public sealed record Skipped(string Topic, long Count) : SessionMessage
+    /// <summary>The sender's current profile. It precedes the messages that could otherwise overtake its announcement.</summary>
+    public sealed record ProfileUpdate(MemberProfile Profile) : SessionMessage
     {
+        private const int MaxProfileBytes = 8 * 1024;
+
+        public static new ProfileUpdate? Read(ReadOnlyMemory<byte> utf8) =>
+            utf8.Length <= MaxProfileBytes && RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson json, out _)
+            && json.Kind == RawJsonKind.Object && MemberProfile.TryRead(json, out MemberProfile? profile)
+                ? new(profile)
+                : null;
+
         public override void Write(ArrayBufferWriter<byte> output)
         {
-            output.WriteNumber(2);
-            output.WriteText(Topic);
-            output.WriteNumber(Math.Min(Count, int.MaxValue));
+            output.WriteNumber(11);
+            output.Write(Profile.ToJson().Utf8.Span);
         }
     }
 
@@ -110,10 +121,10 @@ internal abstract record SessionMessage
     {
         public override void Write(ArrayBufferWriter<byte> output)
         {
-            output.WriteNumber(3);
+            WriteType(output, 3, Payload);
             output.WriteNumber(Id);
             output.WriteTime(Timeout);
-            Write(output, Payload);
+            Payload.Write(output);
         }
     }
 

@@ -83,6 +83,9 @@ public static class Capabilities
     /// <summary>Accepts links that are opened for sessions.</summary>
     internal const string SessionLinks = "session-links/1";
 
+    /// <summary>Reads headers, profiles, subscription groups and sequence numbers in sessions, and accepts sessions without a profile.</summary>
+    internal const string Messaging2 = "messaging/2";
+
     /// <summary>Needs no periodic beacons or member digests on its links.</summary>
     internal const string Quiet = "quiet/1";
 
@@ -98,5 +101,5 @@ public static class Capabilities
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf, CoarseCounts);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2);
 }

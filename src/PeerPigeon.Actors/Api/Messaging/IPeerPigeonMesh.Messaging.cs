@@ -17,7 +17,7 @@ public partial interface IPeerPigeonMesh
     Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken = default) => throw NoMessaging();
 
     /// <summary>Sends a value to every current subscriber of a topic in the home network, including those of this peer.</summary>
-    /// <remarks>Completes when the message is queued. It waits only while even the fastest subscribing member's connection is behind.</remarks>
+    /// <remarks>Completes when the message is queued. It waits only while even the fastest subscriber is behind; monitors do not count.</remarks>
     /// <param name="topic">Tokens separated by dots, such as <c>telemetry.edge-1</c>.</param>
     /// <param name="value">The value, of at most 1 MiB when serialized.</param>
     /// <param name="cancellationToken">Cancels the wait. It does not recall the message.</param>
@@ -44,6 +44,17 @@ public partial interface IPeerPigeonMesh
     /// <inheritdoc cref="SubscribeAsync{T}(string, CancellationToken)" />
     IAsyncEnumerable<TopicMessage<T>> SubscribeAsync<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken = default) =>
         throw NoMessaging();
+
+    /// <summary>Waits until the members of the home network know the subscriptions and handlers that this peer has now.</summary>
+    /// <remarks>It contacts each member, so select the publishers in a large network. A member that gets a request needs no such wait.</remarks>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.PeerUnreachable"/>: a member did not confirm within 10 seconds; <see cref="MeshErrors.UnknownPeer"/>,
+    /// <see cref="MeshErrors.NotConnected"/>, <see cref="MeshErrors.HomeAway"/>.
+    /// </exception>
+    Task WaitUntilKnownAsync(CancellationToken cancellationToken = default) => WaitUntilKnownAsync(To.All, cancellationToken);
+
+    /// <inheritdoc cref="WaitUntilKnownAsync(CancellationToken)" />
+    Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken = default) => throw NoMessaging();
 
     /// <summary>Answers the requests on a topic. Disposing the result stops that, and waits for the requests that are running.</summary>
     /// <param name="topic">A topic or a pattern. An exact topic takes precedence over patterns, and an earlier pattern over a later one.</param>

@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>Options for publishing, asking and enqueueing.</summary>
@@ -32,6 +35,19 @@ public sealed record CallOptions
 
     /// <summary>The serializer of the value and the reply. The default is <see cref="MeshOptions.Serializer"/>.</summary>
     public PayloadSerializer? Serializer { get; init; }
+
+    /// <summary>
+    /// Headers that travel beside the value: up to 128, and 16 KiB in total. Names are case-sensitive printable ASCII, without ':' or '='.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers
+    {
+        get => SortedHeaders;
+        init => SortedHeaders = MessageHeaders.Validate(value ?? MessageHeaders.None) is { } error
+            ? throw new ArgumentException(error, nameof(value))
+            : MessageHeaders.None.SetItems(value ?? MessageHeaders.None);
+    }
+
+    internal ImmutableSortedDictionary<string, string> SortedHeaders { get; private init; } = MessageHeaders.None;
 }
 
 /// <summary>Options for a subscription or a request handler.</summary>
@@ -42,7 +58,7 @@ public sealed record ReceiveOptions
 
     /// <summary>
     /// How many messages may wait, in addition to the limit of <c>messaging.receive-bytes</c>. Beyond it, a subscription skips its oldest message,
-    /// and a handler refuses requests with <see cref="MeshErrors.Busy"/>. The default is 65,536.
+    /// and a handler refuses requests with <see cref="MeshErrors.Busy"/>, as it does those that it could not finish in time. The default is 65,536.
     /// </summary>
     public int Capacity { get; init => field = Positive(value, nameof(Capacity)); } = 65_536;
 
@@ -59,6 +75,26 @@ public sealed record ReceiveOptions
 
     /// <summary>The serializer of the values and the replies. The default is <see cref="MeshOptions.Serializer"/>.</summary>
     public PayloadSerializer? Serializer { get; init; }
+
+    /// <summary>
+    /// The group of a subscription, or null. Subscriptions in one group share their topic: each message goes to one of them, on any member.
+    /// </summary>
+    public string? Group
+    {
+        get;
+        init => field = value is not null && TopicInterest.ValidateGroup(value) is { } error
+            ? throw new ArgumentException(error, nameof(value))
+            : value;
+    }
+
+    /// <summary>
+    /// Whether a subscription only observes: it skips messages when its connection is slow, and never paces a publisher. By default, only a
+    /// subscription to <c>&gt;</c> does. A subscription in a <see cref="Group"/> never does.
+    /// </summary>
+    public bool? IsMonitor { get; init; }
+
+    /// <summary>Whether a handler's requests start one after the other, in the order of their arrival. It must then return its task quickly.</summary>
+    internal bool StartsInline { get; init; }
 
     private static int Positive(int value, string name) =>
         value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, $"{name} must be at least 1");

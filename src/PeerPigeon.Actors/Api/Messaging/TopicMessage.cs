@@ -12,9 +12,12 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// <summary>The name that the sender claims, or null if it has none.</summary>
     public string? FromName { get; init; }
 
+    /// <summary>The sender's <see cref="CallOptions.Headers"/>.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = MessageHeaders.None;
+
     /// <summary>
-    /// How many messages the subscription has skipped since its previous one, because it or its connection fell behind, or because they could not be
-    /// deserialized.
+    /// How many messages the subscription has lost since its previous one: because it or its connection fell behind, because the publisher could
+    /// not reach it or did not know it yet, or because they could not be deserialized.
     /// </summary>
     public long Missed { get; init; }
 

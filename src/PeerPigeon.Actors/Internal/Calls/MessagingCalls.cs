@@ -13,6 +13,8 @@ internal sealed class MessagingCalls
     private readonly MeshView _view;
     private readonly Func<bool> _isConnecting;
     private readonly PublishWindow _window = new();
+    private readonly Lock _gate = new();
+    private volatile Task _lastDeferred = Task.CompletedTask;
     private volatile bool _isUsed;
 
     public MessagingCalls(MeshCalls calls, MeshView view, Func<bool> isConnecting)
@@ -24,13 +26,19 @@ internal sealed class MessagingCalls
     public async Task PublishAsync(string topic, object? value, CallOptions options, CancellationToken cancellationToken)
     {
         using Activity? span = MeshActivities.StartSender("peerpigeon.topic.publish", ActivityKind.Producer, topic, _view);
-        TopicPayload payload = Payloads.Create(topic, value, options.Serializer ?? _view.Serializer);
-        NetworkName network = await ChooseNetworkAsync(options, cancellationToken);
-        var publication = new Publication(network, payload, _window);
+        var publication = new Publication(Payload(topic, value, options), _window);
+        try
+        {
+            await SubmitAsync(publication, options, cancellationToken);
+        }
+        catch
+        {
+            publication.Release();
+            throw;
+        }
+
         if (publication.Released is { } released)
-            await CallAsync(publication, released, cancellationToken);
-        else
-            Send(publication);
+            await WaitAsync(released, publication, cancellationToken);
     }
 
     public IAsyncEnumerable<TopicMessage<T>> Subscribe<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken)
@@ -45,6 +53,9 @@ internal sealed class MessagingCalls
         _view.Endpoints.Add(handler);
         return handler;
     }
+
+    public Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken) =>
+        CallAsync(new ConfirmProfile(members, CallOptions.Default.Timeout), CallOptions.Default, cancellationToken).AsTask();
 
     public async Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken) =>
         member.MemberId ?? await FindAsync(member, cancellationToken);
@@ -69,8 +80,9 @@ internal sealed class MessagingCalls
         using Activity? span = MeshActivities.StartSender("peerpigeon.ask", ActivityKind.Client, topic, _view);
         try
         {
-            TopicPayload payload = Payloads.Create(topic, request, options.Serializer ?? _view.Serializer);
-            return await AskAsync<T>(new(await ChooseNetworkAsync(options, cancellationToken), to, payload, options), cancellationToken);
+            OutgoingCall call = new(to, Payload(topic, request, options), options);
+            await SubmitAsync(call, options, cancellationToken);
+            return await ReadReplyAsync<T>(call, cancellationToken);
         }
         catch (Exception error) when (span is not null)
         {
@@ -83,9 +95,9 @@ internal sealed class MessagingCalls
         To to, string topic, object? request, CallOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using Activity? span = MeshActivities.StartSender("peerpigeon.ask", ActivityKind.Client, topic, _view);
-        TopicPayload payload = Payloads.Create(topic, request, options.Serializer ?? _view.Serializer);
-        var lookup = new Lookup(await ChooseNetworkAsync(options, cancellationToken), to, topic, options.Timeout * 0.75);
-        Found found = await CallAsync(lookup, lookup.Result, cancellationToken);
+        TopicPayload payload = Payload(topic, request, options);
+        var lookup = new Lookup(to, topic, options.Timeout * 0.75);
+        Found found = await CallAsync(lookup, options, cancellationToken);
         options = options with { Timeout = options.Timeout - found.Waited };
         var outcomes = Channel.CreateUnbounded<MemberReply<T>?>();      // one for each member
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -111,7 +123,9 @@ internal sealed class MessagingCalls
         {
             try
             {
-                outcomes.Writer.TryWrite(await AskAsync<T>(new(lookup.Network, id, payload, options), abandoned.Token));
+                OutgoingCall call = new(id, payload, options) { Network = lookup.Network };
+                Send(call);
+                outcomes.Writer.TryWrite(await ReadReplyAsync<T>(call, abandoned.Token));
             }
             catch (Exception error) when (error is MeshException or OperationCanceledException)
             {
@@ -122,70 +136,110 @@ internal sealed class MessagingCalls
 
     public async Task<Tunnel> OpenTunnelAsync(PeerId member, string protocol)
     {
-        NetworkName home = await ChooseNetworkAsync(CallOptions.Default, CancellationToken.None);
-        var lookup = new Lookup(home, member, Topic: null, CallOptions.Default.Timeout);
-        await CallAsync(lookup, lookup.Result, CancellationToken.None);
-        var open = new OpenTunnel(home, member, protocol);
-        return await CallAsync(open, open.Result, CancellationToken.None);
+        await FindAsync(member, CancellationToken.None);
+        return await CallAsync(new OpenTunnel(member, protocol), CallOptions.Default, CancellationToken.None);
     }
 
-    /// <summary>Gives queued messages and running handlers a short time to finish before the mesh disconnects.</summary>
-    public async Task FlushAsync()
+    /// <summary>
+    /// The first step of a host's shutdown. It withdraws the handlers and subscription groups, hands their queued work back to the callers, and fails
+    /// this peer's calls that only wait for a link. The task completes when the running handlers have finished, and never fails.
+    /// </summary>
+    /// <param name="giveUp">Ends the wait.</param>
+    public async Task DrainAsync(CancellationToken giveUp)
     {
-        if (!_isUsed && _view.Endpoints.Listener is null)
-            return;
-        var flush = new Flush();
-        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(_ => flush.Done.TrySetResult(), null);
-        Send(flush);
-        await flush.Done.Task;
-    }
-
-    private async Task<PeerId> FindAsync(To member, CancellationToken cancellationToken)
-    {
-        var lookup = new Lookup(await ChooseNetworkAsync(CallOptions.Default, cancellationToken), member, Topic: null, CallOptions.Default.Timeout);
-        return (await CallAsync(lookup, lookup.Result, cancellationToken)).Members[0].Id;
-    }
-
-    private async Task<MemberReply<T>> AskAsync<T>(Ask ask, CancellationToken cancellationToken)
-    {
+        _view.Endpoints.Drain(isFinal: true);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(giveUp, _view.Ending.Ended);
         try
         {
-            Answer answer = await CallAsync(ask, ask.Result, cancellationToken);
-            return new(answer.From, answer.FromName, Payloads.Deserialize<T>(answer.Body, ask.Options.Serializer ?? _view.Serializer));
+            if (_isUsed && _calls.Actor.IsCompletedSuccessfully)
+                await RunAsync(new Drain()).WaitAsync(stop.Token);
+            await _view.Endpoints.Running.WhenIdle().WaitAsync(stop.Token);
         }
         catch (OperationCanceledException)
         {
-            Send(new CancelAsk(ask));
+            // Leaving the network cancels the handlers that are still running.
+        }
+    }
+
+    /// <summary>The last step before the mesh disconnects. It also drains, and gives queued messages and running handlers a short time.</summary>
+    public Task FlushAsync() => _isUsed || _view.Endpoints.Listener is not null ? RunAsync(new Flush()) : Task.CompletedTask;
+
+    private async Task RunAsync(ShutdownStep step)
+    {
+        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(_ => step.Done.TrySetResult(), null);
+        Send(step);
+        await step.Done.Task;
+    }
+
+    private TopicPayload Payload(string topic, object? value, CallOptions options) =>
+        Payloads.Create(topic, value, options.Serializer ?? _view.Serializer).With(options.SortedHeaders);
+
+    private async Task<PeerId> FindAsync(To member, CancellationToken cancellationToken) =>
+        (await CallAsync(new Lookup(member, topic: null, CallOptions.Default.Timeout), CallOptions.Default, cancellationToken)).Members[0].Id;
+
+    private async ValueTask<MemberReply<T>> ReadReplyAsync<T>(OutgoingCall call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            Answer answer = await WaitAsync(call.Result, call, cancellationToken);
+            return new(answer.From, answer.FromName, Payloads.Deserialize<T>(answer.Body, call.Options.Serializer ?? _view.Serializer));
+        }
+        catch (OperationCanceledException)
+        {
+            Send(new CancelAsk(call));
             throw;
         }
     }
 
-    private async ValueTask<T> CallAsync<T>(ICall call, TaskCompletionSource<T> result, CancellationToken cancellationToken)
+    private async ValueTask<T> CallAsync<T>(NetworkCall<T> call, CallOptions options, CancellationToken cancellationToken)
     {
-        using MeshShutdown.CallScope scope = _view.Ending.CreateScope(waitsForPeer: false, cancellationToken);
-        using CancellationTokenRegistration ended = scope.Token.UnsafeRegister(
-            _ => _ = cancellationToken.IsCancellationRequested
-                ? result.TrySetCanceled(cancellationToken)
-                : result.TrySetException(MeshCalls.HasEnded()),
-            null);
-        Send(call);
+        await SubmitAsync(call, options, cancellationToken);
+        return await WaitAsync(call.Result, call, cancellationToken);
+    }
+
+    // A call keeps its own deadline while the host stops, until the mesh has ended.
+    private async ValueTask<T> WaitAsync<T>(TaskCompletionSource<T> result, ICall call, CancellationToken cancellationToken)
+    {
+        using CancellationTokenRegistration cancelled =
+            cancellationToken.UnsafeRegister(static (result, token) => ((TaskCompletionSource<T>)result!).TrySetCanceled(token), result);
+        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(static call => ((ICall)call!).Fail(MeshCalls.HasEnded()), call);
         return await result.Task;
     }
 
-    // The network is fixed here, so a fallback that begins a moment later cannot divert the message to strangers.
-    private async ValueTask<NetworkName> ChooseNetworkAsync(CallOptions options, CancellationToken cancellationToken)
+    // Calls that are made before the start form a chain, so that they keep their order.
+    private Task SubmitAsync(INetworkCall call, CallOptions options, CancellationToken cancellationToken)
     {
         RequireKey();
+        if (_calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted)
+        {
+            Submit(call, options, cancellationToken);
+            return Task.CompletedTask;
+        }
+
+        lock (_gate)
+            return (_lastDeferred = SubmitAfterAsync(_lastDeferred)).WaitAsync(cancellationToken);
+
+        async Task SubmitAfterAsync(Task previous)
+        {
+            await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await _calls.Actor;
+            Submit(call, options, cancellationToken);
+        }
+    }
+
+    // The network is fixed here, so a fallback that begins a moment later cannot divert the message to strangers.
+    private void Submit(INetworkCall call, CallOptions options, CancellationToken cancellationToken)
+    {
         cancellationToken.ThrowIfCancellationRequested();
         if (_view.Ending.Ended.IsCancellationRequested)
             throw MeshCalls.HasEnded();
-        await _calls.Actor.WaitAsync(cancellationToken);
         MeshStatus status = _view.Status;
         if (!status.IsActive && !_isConnecting())
             throw new MeshException(MeshErrors.NotConnected, "the mesh is disconnected; connect first");
-        return !status.IsInFallbackMode || options.InGlobal ? status.NetworkName : throw new MeshException(
+        call.Network = !status.IsInFallbackMode || options.InGlobal ? status.NetworkName : throw new MeshException(
             MeshErrors.HomeAway,
             $"the peer is in 'global' because '{status.OriginalNetworkName}' is empty; try again after it has returned, or enqueue the message");
+        Send(call);
     }
 
     private void RequireKey()

@@ -15,8 +15,9 @@ public sealed partial class PeerPigeonMesh
             throw new MeshException(MeshErrors.BadName, $"a durable message needs one addressee, not any {to}; use To.Name or an id");
         cancellationToken.ThrowIfCancellationRequested();
         using Activity? span = MeshActivities.StartSender("peerpigeon.enqueue", ActivityKind.Producer, topic, _view);
-        TopicPayload payload = Payloads.Create(topic, value, options?.Serializer ?? _view.Serializer);
-        return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options?.AcceptChangedId == true), cancellationToken);
+        options ??= CallOptions.Default;
+        TopicPayload payload = Payloads.Create(topic, value, options.Serializer ?? _view.Serializer).With(options.SortedHeaders);
+        return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options.AcceptChangedId), cancellationToken);
     }
 
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)

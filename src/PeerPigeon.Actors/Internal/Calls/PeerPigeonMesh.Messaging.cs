@@ -17,6 +17,9 @@ public sealed partial class PeerPigeonMesh
     IAsyncEnumerable<TopicMessage<T>> IPeerPigeonMesh.SubscribeAsync<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken) =>
         _messaging.Subscribe<T>(topic, options ?? ReceiveOptions.Default, cancellationToken);
 
+    Task IPeerPigeonMesh.WaitUntilKnownAsync(To members, CancellationToken cancellationToken) =>
+        _messaging.WaitUntilKnownAsync(members, cancellationToken);
+
     IAsyncDisposable IPeerPigeonMesh.Handle<TRequest, TReply>(
         string topic, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler, ReceiveOptions? options)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -14,6 +15,9 @@ internal sealed record DurableEnvelope(IReadOnlyList<DurableId> After, string? F
 
     private const int MaxTextBytes = 512;
 
+    // Takes the place of the number of predecessors. Version 0.3.0 therefore rejects a message with headers, and the sender learns that.
+    private const int HeadersMarker = MaxAfter + 1;
+
     /// <returns>Null if it is malformed.</returns>
     public static DurableEnvelope? Read(RawJson json)
     {
@@ -21,7 +25,11 @@ internal sealed record DurableEnvelope(IReadOnlyList<DurableId> After, string? F
             return null;
         var fields = new BinaryFieldReader(Base64Url.DecodeFromChars(text));
         List<DurableId> after = [];
-        for (long count = fields.ReadNumber(MaxAfter); count > 0; count--)
+        long count = fields.ReadNumber(HeadersMarker);
+        ImmutableSortedDictionary<string, string>? headers = MessageHeaders.None;
+        if (count == HeadersMarker)
+            (headers, count) = (MessageHeaders.Read(ref fields), fields.ReadNumber(MaxAfter));
+        for (; count > 0; count--)
         {
             if (DurableId.Parse(fields.ReadText(MaxTextBytes)) is not { } id)
                 return null;
@@ -29,21 +37,25 @@ internal sealed record DurableEnvelope(IReadOnlyList<DurableId> After, string? F
         }
 
         string name = fields.ReadText(MaxTextBytes);
-        TopicPayload payload = new(
-            Topic: fields.ReadText(Topics.MaxBytes), TraceParent: fields.ReadText(TopicPayload.MaxTraceBytes),
-            TraceState: fields.ReadText(TopicPayload.MaxTraceBytes), Bytes: fields.Remaining);
-        return fields.HasFailed || Topics.Validate(payload.Topic, allowsWildcards: false) is not null
+        TopicPayload payload = TopicPayload.Read(ref fields);
+        return fields.HasFailed || headers is null || Topics.Validate(payload.Topic, allowsWildcards: false) is not null
             ? null
-            : new(after, Labels.ValidateName(name) is null ? name : null, payload);
+            : new(after, Labels.ValidateName(name) is null ? name : null, payload.With(headers));
     }
 
     public RawJson ToJson()
     {
         var output = new ArrayBufferWriter<byte>();
+        if (!Payload.Headers.IsEmpty)
+        {
+            output.WriteNumber(HeadersMarker);
+            MessageHeaders.Write(output, Payload.Headers);
+        }
+
         output.WriteNumber(After.Count);
-        foreach (string text in After.Select(id => id.ToString()).Concat([FromName ?? "", Payload.Topic, Payload.TraceParent, Payload.TraceState]))
+        foreach (string text in After.Select(id => id.ToString()).Append(FromName ?? ""))
             output.WriteText(text);
-        output.Write(Payload.Bytes.Span);
+        Payload.Write(output);
         return RawJson.FromString(Base64Url.EncodeToString(output.WrittenSpan));
     }
 }

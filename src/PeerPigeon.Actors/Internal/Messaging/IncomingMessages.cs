@@ -1,89 +1,180 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Serves one client's session: delivers its publications, runs its requests and queues the replies.</summary>
-internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints endpoints, ServerSession session) : ISessionServer
+internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints endpoints, ServiceDirectory directory, ServerSession session)
+    : ISessionServer
 {
     private const int ReplyOverhead = 64;
 
-    private readonly Dictionary<long, (CancellationTokenSource Cancellation, TimeSpan Deadline)> _running = [];
-    private readonly Queue<SessionMessage.Reply> _replies = [];
+    // A client that has been silent for longer is unlikely to send in the moment before it receives the announcement.
+    private static readonly TimeSpan RecentWork = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxReplyMargin = TimeSpan.FromMilliseconds(250);
 
-    public bool IsIdle => _running.Count == 0;
+    private readonly Dictionary<long, Request> _running = [];
+    private readonly Queue<(SessionMessage Message, int Bytes)> _replies = [];
+    private Subscription[] _listed = [];
+    private long? _journal;
+    private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
+    private TimeSpan? _lastWorkAt;
+    private int _unsettled;
+
+    public bool IsIdle => _running.Count + _unsettled == 0;
 
     public long QueuedBytes { get; private set; }
 
-    public void OnHandled(SessionMessage.Reply reply)
+    // The greeting comes first, and the client's name is set after this object has been created.
+    private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
+
+    /// <summary>Queues what a handler or subscription has reported from its own thread.</summary>
+    public void OnHandled(SessionMessage outcome)
     {
-        if (!_running.Remove(reply.Id))
+        if (outcome is not SessionMessage.Reply reply)
+            _unsettled--;
+        else if (_running.Remove(reply.Id))
+            network.Context.Count(MessagingEvent.Served);
+        else
             return;
-        network.Context.Count(MessagingEvent.Served);
-        Reply(reply);
+        Send(outcome);
+    }
+
+    /// <summary>
+    /// Notifies a client that sends work that this peer takes no more, like a GOAWAY frame in HTTP/2. The client's acknowledgement follows
+    /// everything that it sent before, so no request is in flight when this peer leaves.
+    /// </summary>
+    public void OnDraining()
+    {
+        bool isActive = session.IsConfirmed ? network.Now - _lastWorkAt < RecentWork : network.Now - session.ActiveAt < RecentWork;
+        if (!isActive || network.Profile is not { } profile || !directory.IsReachable(session.Peer))
+            return;
+        SendProfile(profile);
+        session.RequestAcknowledgement();
     }
 
     public void OnTimer()
     {
-        foreach (long id in _running.Where(request => session.IsDue(request.Value.Deadline)).Select(request => request.Key).ToArray())
-            Cancel(id);
+        foreach (Request request in _running.Values.ToArray())
+        {
+            if (session.IsDue(request.Deadline!.Value))
+                Cancel(request.Id);
+            else if (request.Node is not null && session.IsDue(request.ReplyBy!.Value))
+                request.Handler.Shed(request);
+        }
     }
 
     public SessionMessage? TakeNext(long segment)
     {
-        if (_replies.TryDequeue(out SessionMessage.Reply? reply))
-            QueuedBytes -= reply.Body.Length + ReplyOverhead;
-        return reply;
+        if (_replies.TryDequeue(out (SessionMessage Message, int Bytes) reply))
+            QueuedBytes -= reply.Bytes;
+        return reply.Message;
     }
 
     public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
         switch (message)
         {
-            case SessionMessage.Publish m: endpoints.Deliver(m, session.Peer, session.ClientName, sentAt); break;
-            case SessionMessage.Skipped m: endpoints.OnSkipped(m, MemberLabel.Of(session.Peer, session.ClientName)); break;
-            case SessionMessage.Request m: OnRequest(m, sentAt + (m.Timeout < CallOptions.MaxTimeout ? m.Timeout : CallOptions.MaxTimeout)); break;
+            case SessionMessage.Publish m: endpoints.Subscriptions.Deliver(m, Publisher, sentAt); break;
+            case SessionMessage.Request m: OnRequest(m, sentAt); break;
+            case SessionMessage.GroupMessage m: OnGroupMessage(m, sentAt); break;
+            case SessionMessage.Skipped m: endpoints.Subscriptions.OnSkipped(m, Publisher, sentAt); break;
             case SessionMessage.Cancel m: Cancel(m.Id); break;
+            case SessionMessage.Greeting m: (_journal, _knownVersion) = (m.Publisher, m.KnownVersion); break;
+            case SessionMessage.ProfileUpdate m: network.OnProfile(session.Peer, m.Profile); break;
+            case SessionMessage.ListSubscriptions m: OnList(m); break;
+            case SessionMessage.Positions m:
+                endpoints.Subscriptions.OnPositions(_listed, m, Publisher, sentAt);
+                _listed = [];
+                break;
         }
     }
 
     public void OnClosed() => Array.ForEach([.. _running.Keys], Cancel);
 
-    private void OnRequest(SessionMessage.Request request, TimeSpan deadline)
+    private void OnRequest(SessionMessage.Request message, TimeSpan sentAt)
     {
-        if (session.IsDue(deadline) || _running.ContainsKey(request.Id))
+        TimeSpan timeout = message.Timeout < CallOptions.MaxTimeout ? message.Timeout : CallOptions.MaxTimeout, deadline = sentAt + timeout;
+        _lastWorkAt = session.ActiveAt;
+        if (session.IsDue(deadline) || _running.ContainsKey(message.Id))
             return;
-        if (endpoints.FindHandler(request.Payload.Topic) is not { } handler)
+        RequestHandler? handler = endpoints.FindHandler(message.Payload.Topic);
+        if (handler is null || QueuedBytes > network.Context.Settings.BacklogBytes)
         {
-            Reply(new(request.Id, ReplyStatus.NoHandler));
+            Send(new SessionMessage.Reply(message.Id, handler is null ? ReplyStatus.NoHandler : ReplyStatus.Busy));
+            return;
         }
-        else if (QueuedBytes > network.Context.Settings.BacklogBytes)
+
+        // The deadline here is late by the time that the request took, and the reply takes as long again.
+        Request request = new(this, message.Id, handler, new(message.Payload, session.Peer, session.ClientName, network.Name, network.Context))
         {
-            Reply(new(request.Id, ReplyStatus.Busy));
-        }
-        else
-        {
-            var cancellation = new CancellationTokenSource();
-            _running.Add(request.Id, (cancellation, deadline));
-            Delivery delivery = new(request.Payload, session.Peer, session.ClientName, network.Name, network.Context);
-            _ = ReportAsync(request.Id, handler.RunAsync(delivery, deadline, cancellation.Token));
-        }
+            Timeout = timeout,
+            Deadline = deadline,
+            ReplyBy = deadline - session.RoundTrip - (timeout / 20 < MaxReplyMargin ? timeout / 20 : MaxReplyMargin),
+        };
+        _running.Add(message.Id, request);
+        handler.Start(request);
+        if (request.Node is not null)
+            session.WakeAt(request.ReplyBy);
     }
 
-    private async Task ReportAsync(long id, Task<SessionMessage.Reply> reply) =>
-        network.Actor.Tell(new MessagingProtocol.Handled(this, await reply with { Id = id }), ActorRefs.NoSender);
-
-    private void Reply(SessionMessage.Reply reply)
+    private void OnGroupMessage(SessionMessage.GroupMessage message, TimeSpan sentAt)
     {
-        _replies.Enqueue(reply);
-        QueuedBytes += reply.Body.Length + ReplyOverhead;
+        long id = message.Id;
+        (_lastWorkAt, _unsettled) = (session.ActiveAt, _unsettled + 1);
+        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, isTaken => Report(new SessionMessage.GroupReceipt(id, isTaken)));
+    }
+
+    private void OnList(SessionMessage.ListSubscriptions query)
+    {
+        TimeSpan now = network.Now;
+        _listed = endpoints.Subscriptions.List(query);
+        Enqueue(
+            new SessionMessage.SubscriptionList([.. _listed.Select(one => (one.Pattern, one.Version, now - (one.StartedAt ?? now)))]),
+            _listed.Sum(one => one.Pattern.Length + ReplyOverhead));
+    }
+
+    private void Report(SessionMessage outcome) => network.Actor.Tell(new Handled(this, outcome), ActorRefs.NoSender);
+
+    // The client may react to the reply by using a subscription or handler that was just opened, or must learn that one is gone.
+    private void Send(SessionMessage outcome)
+    {
+        if (network.Profile is { } profile && profile.Version > _knownVersion)
+            SendProfile(profile);
+        Enqueue(outcome, (outcome as SessionMessage.Reply)?.Body.Length ?? 0);
+        if (endpoints.IsDraining && IsIdle)
+            session.RequestAcknowledgement();
+    }
+
+    private void SendProfile(MemberProfile profile)
+    {
+        _knownVersion = _knownVersion is null ? null : profile.Version;
+        Enqueue(new SessionMessage.ProfileUpdate(profile), bytes: 0);
+    }
+
+    private void Enqueue(SessionMessage message, int bytes)
+    {
+        if (session.IsClosed)
+            return;
+        _replies.Enqueue((message, bytes + ReplyOverhead));
+        QueuedBytes += bytes + ReplyOverhead;
         session.OnReplied();
     }
 
-    // Cancelling runs the application's callbacks, which must not block the actor or throw into it.
     private void Cancel(long id)
     {
-        if (_running.Remove(id, out (CancellationTokenSource Cancellation, TimeSpan) request))
-            _ = Task.Factory.StartNew(request.Cancellation.Cancel, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Current);
+        if (_running.Remove(id, out Request? request))
+            request.Handler.Cancel(request);
+    }
+
+    /// <summary>To the messaging actor: a handler has finished, or a subscription has settled a message of its group.</summary>
+    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome) : IDeadLetterSuppression;
+
+    private sealed class Request(IncomingMessages server, long id, RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
+    {
+        public long Id => id;
+
+        public override void Complete(SessionMessage.Reply reply) => server.Report(reply with { Id = id });
     }
 }

@@ -10,60 +10,65 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
 {
     private EndpointRegistry.Snapshot? _snapshot;
     private Endpoint[] _reachable = [];
-    private TopicIndex<Subscription> _subscriptions = new([]);
     private TopicIndex<RequestHandler> _handlers = new([]);
-    private MemberProfile? _profile;
     private bool _hasWarned;
+    private bool _isLeaving;
 
-    /// <summary>Null until this peer has announced a profile, because no member has a reason to open a session before.</summary>
-    public long? Run => _profile?.Run;
+    /// <summary>Null once this peer is leaving. A new caller then fails over before it has sent anything.</summary>
+    public long? Run => _isLeaving ? null : network.Run;
+
+    public bool IsDraining => _snapshot?.IsDraining == true;
 
     public TunnelListener? Listener => network.IsFallback ? null : view.Endpoints.Listener;
 
-    public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, session);
+    public LocalSubscriptions Subscriptions { get; private set; } = new(network, directory, []);
+
+    public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
 
     public void Refresh(bool mustAnnounce)
     {
         if (ReferenceEquals(_snapshot, view.Endpoints.Current) && !mustAnnounce)
             return;
+        bool wasDraining = IsDraining;
         _snapshot = view.Endpoints.Current;
-        _reachable = [.. _snapshot.Endpoints.Where(endpoint => !network.IsFallback || endpoint.Options.InGlobal)];
-        (_subscriptions, _handlers) = (Index<Subscription>(), Index<RequestHandler>());
+        _isLeaving &= IsDraining;
+        _reachable = [.. _snapshot.Endpoints.Where(one => (!network.IsFallback || one.Options.InGlobal) && !(IsDraining && one.SharesWork))];
+        Subscriptions = new(network, directory, [.. _reachable.OfType<Subscription>()]);
+        _handlers = new(_reachable.OfType<RequestHandler>().Select(handler => (handler.Pattern, handler)));
         WarnOfOpenNetwork();
-        if (Describe(_snapshot.Version) is not { } profile || (profile.IsSameVersion(_profile) && !mustAnnounce))
+        if (Describe(_snapshot.Version) is { } profile && (mustAnnounce || !profile.IsSameVersion(network.Profile)))
+        {
+            network.Announce(profile);
+            directory.UpdateSelf(profile);
+        }
+
+        if (!IsDraining || wasDraining)
             return;
-        network.Announce(_profile = profile);
-        directory.UpdateSelf(profile);
+        _snapshot.Endpoints.ForEach(endpoint => endpoint.RefuseWaiting());
+        NotifyClients(network.Sessions.Servers.Where(session => session.IsConfirmed));
     }
 
-    public void Deliver(SessionMessage.Publish message, PeerId from, string? fromName, TimeSpan sentAt)
+    /// <summary>Stops accepting sessions, and notifies the clients that have been welcomed but have not sent anything yet.</summary>
+    public void Leave()
     {
-        Delivery? delivery = null;
-        foreach (Subscription subscription in _subscriptions.Match(message.Payload.Topic))
-        {
-            if (subscription.Version > message.After && subscription.Version <= message.Version && subscription.StartedAt <= sentAt - message.Age)
-                subscription.Add(delivery ??= new(message.Payload, from, fromName, network.Name, network.Context));
-        }
+        _isLeaving = true;
+        NotifyClients(network.Sessions.Servers.Where(session => !session.IsConfirmed));
     }
 
-    public void OnSkipped(SessionMessage.Skipped skipped, string sender)
+    public RequestHandler? FindHandler(string topic) => _handlers.Match(topic) is [var first, ..] ? first : null;
+
+    private static void NotifyClients(IEnumerable<ServerSession> sessions)
     {
-        foreach (Subscription subscription in skipped.Topic.Length == 0 ? _reachable.OfType<Subscription>() : _subscriptions.Match(skipped.Topic))
-        {
-            subscription.AddMissed(skipped.Count);
-            network.Context.ReportMissed(subscription.Pattern, skipped.Count, $"the connection from {sender} was too slow or interrupted");
-        }
+        foreach (IncomingMessages server in sessions.Select(session => session.Server).OfType<IncomingMessages>())
+            server.OnDraining();
     }
-
-    /// <summary>Finds the handler of a topic. A stopping host has none, so that callers fail over.</summary>
-    public RequestHandler? FindHandler(string topic) => !view.Ending.HasBegun && _handlers.Match(topic) is [var first, ..] ? first : null;
 
     private MemberProfile? Describe(long version)
     {
         ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
-        if (_profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null)
+        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null)
             return null;
-        return new(view.Endpoints.Run ??= network.Random.NextInt64(1L << 52), version)
+        return new(network.Run, version)
         {
             Name = network.OwnName,
             Tags = tags,
@@ -81,10 +86,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         MeshLog.ServingInOpenNetwork.To(network.Context.Log, handler.Pattern, network.Name);
     }
 
-    private TopicIndex<T> Index<T>()
-        where T : Endpoint => new(_reachable.OfType<T>().Select(endpoint => (endpoint.Pattern, endpoint)));
-
     private ImmutableArray<TopicInterest> Summarize<T>()
         where T : Endpoint =>
-        MemberProfile.Summarize([.. _reachable.OfType<T>().Select(endpoint => new TopicInterest(endpoint.Pattern, endpoint.Version))]);
+        MemberProfile.Summarize([.. _reachable.OfType<T>().Select(endpoint => endpoint.Interest)]);
 }

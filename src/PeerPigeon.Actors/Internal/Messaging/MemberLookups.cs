@@ -35,11 +35,13 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         bool isKnown = state == DirectoryState.Complete || (state == DirectoryState.Disconnected && call.Topic is null);
         bool isFinal = isAmbiguous || (call.To.IsSingle && found.Length > 0)
             || (isKnown && (!wasEmpty || network.IsDue(directory.GraceUntil(startedAt))));
-        if (!isFinal && !network.IsDue(startedAt + call.Timeout))
+        if (!isFinal && !network.IsStranded && !network.IsDue(startedAt + call.Timeout))
             return false;
 
         TimeSpan waited = TimeSpan.FromTicks(Math.Min((network.Now - startedAt).Ticks, call.Timeout.Ticks));
-        if (!isFinal && !isKnown && call.Topic is not null)
+        if (!isFinal && network.IsStranded)
+            call.Fail(MeshCalls.HasEnded());
+        else if (!isFinal && !isKnown && call.Topic is not null)
             call.Fail(directory.ExplainIncomplete(waited));
         else if (isAmbiguous || (call.Topic is null && found.Length != 1))
             call.Fail(directory.Explain(call.To, call.Topic));

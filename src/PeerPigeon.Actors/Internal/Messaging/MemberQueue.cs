@@ -1,3 +1,4 @@
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -5,17 +6,26 @@ namespace PeerPigeon.Actors;
 /// <summary>One run of a member in the <see cref="ServiceDirectory"/>: its profile, the messages that wait for it, and the session to it.</summary>
 internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfile profile) : ISessionClient
 {
+    private const int MaxHealthRecords = 256;
+
     private readonly LinkedList<PendingRequest> _unsent = [];
-    private readonly SortedDictionary<long, PendingRequest> _sent = [];
+    private readonly Dictionary<long, PendingRequest> _sent = [];
     private readonly Queue<long> _cancellations = [];
-    private readonly TopicBacklog _backlog = new(network.Context, MemberLabel.Of(id, profile.Name));
-    private bool _isBacklogTurn;
+    private readonly ProfileDelivery _ownProfile = new(network);
+    private Dictionary<string, InstanceHealth>? _health;
+    private bool _hasGreeted;
+    private int _turn;
 
     public PeerId Id => id;
 
     public MemberProfile Profile { get; set; } = profile;
 
     public string Label => MemberLabel.Of(id, Profile.Name);
+
+    /// <summary>Whether it has <see cref="Capabilities.Messaging2"/>.</summary>
+    public bool HasMessaging2 { get; set; }
+
+    public MemberOffers Offers => field ??= new(network, this);
 
     public ClientSession? Session { get; private set; }
 
@@ -31,15 +41,15 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public bool IsSuspected { get; set; }
 
-    /// <summary>Whether the member is present, and no packet to it is overdue.</summary>
-    public bool IsResponsive => IsPresent && Session is not { Retries: > 0 };
+    /// <summary>Whether the member is present and not suspected, and no packet to it is overdue.</summary>
+    public bool IsHealthy => IsPresent && !IsSuspected && Session is not { Retries: > 0 };
 
     /// <summary>The number of this peer's requests that the member has not answered.</summary>
     public int Load => _unsent.Count + _sent.Count;
 
-    public bool IsIdle => Load == 0 && IsFlushed;
+    public bool IsIdle => Load == 0 && IsFlushed && !AwaitsReplies;
 
-    public bool AwaitsReplies => _sent.Count > 0;
+    public bool AwaitsReplies => _sent.Count > 0 || Offers.AwaitsReceipts || Backlog.AwaitsList;
 
     /// <summary>
     /// The incarnation of the member's announcements. A new one means that it has rejoined, and may have lost its end of the session.
@@ -49,7 +59,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         get;
         set
         {
-            if (value != field && !AwaitsReplies && _backlog.IsAcknowledged && Session is { Tunnels.IsEmpty: true })
+            if (value != field && !AwaitsReplies && Backlog.IsAcknowledged && Session is { Tunnels.IsEmpty: true })
                 Session.Close();
             field = value;
         }
@@ -58,10 +68,12 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>The id of the last request that was assigned to the member.</summary>
     public long LastRequest { get; private set; }
 
-    public bool IsFlushed => !IsPresent || _backlog.IsEmpty;
+    public bool IsFlushed => !IsPresent || Backlog.IsEmpty;
+
+    private TopicBacklog Backlog => field ??= new(network, this);
 
     // The third retry comes after seven seconds, so a lost packet or a change of route does not end the backpressure.
-    private bool PacesPublishers => IsPresent && !HasStaleProfile && Session is not { Retries: >= 3 };
+    private bool PacesPublishers => IsPresent && !HasStaleProfile && Session is not { Retries: >= 3 } && !Backlog.IsStalled;
 
     private bool HasStaleProfile => Session?.ServerRun is { } run && run != Profile.Run;
 
@@ -70,11 +82,47 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public bool Matches(To to) => to.Matches(id, Profile.Name, Profile.Tags);
 
-    public void Publish(Publication publication, long afterVersion)
+    /// <summary>The payload without what the member's version cannot read.</summary>
+    public TopicPayload Readable(TopicPayload payload) => HasMessaging2 ? payload : payload.With(MessageHeaders.None);
+
+    /// <summary>The record of the handler that serves a topic.</summary>
+    public InstanceHealth HealthOf(string topic)
     {
-        _backlog.Add(publication, afterVersion, Profile.Version, PacesPublishers);
+        _health ??= new(StringComparer.Ordinal);
+        if (_health.TryGetValue(topic, out InstanceHealth? health))
+            return health;
+        string pattern = Profile.Handlers.FirstOrDefault(handler => Topics.Matches(handler.Pattern, topic))?.Pattern ?? topic;
+        if (_health.Count >= MaxHealthRecords)
+            _health.Clear();
+        return _health.TryGetValue(pattern, out health) ? health : _health[pattern] = new();
+    }
+
+    public void Publish(Publication publication, long after, bool isReplay)
+    {
+        Backlog.Add(publication, after, isReplay, IsOnlyMonitoring(publication.Payload.Topic), PacesPublishers);
         Transmit();
     }
+
+    /// <inheritdoc cref="TopicBacklog.ReportSequences" />
+    public void ReportSequences(long after) => Backlog.ReportSequences(after);
+
+    public void Offer(GroupOffer offer)
+    {
+        Offers.Add(offer);
+        Transmit();
+    }
+
+    /// <summary>Returns whether the member has acknowledged a version of this peer's profile, and otherwise sends it.</summary>
+    public bool Confirm(long version)
+    {
+        if (_ownProfile.Confirmed >= version)
+            return true;
+        _ownProfile.Wanted = Math.Max(_ownProfile.Wanted, version);
+        Transmit();
+        return false;
+    }
+
+    public void CancelConfirmation() => _ownProfile.Wanted = -1;
 
     public void Open(MessagingProtocol.OpenTunnel call) => (Session ??= network.Sessions.Open(id, this)).Tunnels.Open(call.Protocol, call.Result);
 
@@ -99,41 +147,63 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>Whether the reply to a request can still arrive. It cannot once the session that carried the request has closed.</summary>
     public bool Awaits(PendingRequest request) => IsPresent && (request.Node.List is not null || _sent.ContainsKey(request.Id));
 
-    /// <summary>Takes the next message for the session. Requests and publications alternate, so neither can starve the other.</summary>
+    /// <summary>Takes the next message for the session. Requests, publications and messages for groups take turns, so none can starve.</summary>
     public SessionMessage? TakeNext(long segment)
     {
-        _backlog.OnPreviousWritten(segment);
+        Backlog.OnPreviousWritten(segment);
+        _ownProfile.OnPreviousWritten(segment);
+        if (HasMessaging2 && TakePreamble() is { } preamble)
+            return preamble;
         if (_cancellations.TryDequeue(out long cancelled))
             return new SessionMessage.Cancel(cancelled);
         // Publications are replayed when the profile of the new run arrives, so sending them now would deliver them twice.
         if (HasStaleProfile)
             return TakeRequest();
-        _isBacklogTurn = !_isBacklogTurn;
-        return _isBacklogTurn ? _backlog.Take() ?? TakeRequest() : TakeRequest() ?? _backlog.Take();
+        SessionMessage? next = null;
+        for (var i = 0; i < 3 && next is null; i++)
+        {
+            _turn = (_turn + 1) % 3;
+            next = _turn == 0 ? TakeRequest() : _turn == 1 ? Backlog.Take() : Offers.Take();
+        }
+
+        return next;
     }
 
     public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
-        if (message is SessionMessage.Reply reply && _sent.Remove(reply.Id, out PendingRequest? request))
-            request.Owner.OnReply(request, reply);
+        switch (message)
+        {
+            case SessionMessage.Reply m when _sent.Remove(m.Id, out PendingRequest? request): request.Owner.OnReply(request, m); break;
+            case SessionMessage.GroupReceipt m: Offers.OnReceipt(m); break;
+            case SessionMessage.SubscriptionList m: Backlog.OnList(m); break;
+            case SessionMessage.ProfileUpdate m: network.OnProfile(id, m.Profile); break;
+        }
     }
 
-    public void OnAcknowledged(long segment) => _backlog.OnAcknowledged(segment);
+    public void OnAcknowledged(long segment)
+    {
+        Backlog.OnAcknowledged(segment);
+        _ownProfile.OnAcknowledged(segment);
+    }
 
     public void OnHealthChanged() => network.WakeAt(network.Now);
 
     public void OnClosed()
     {
-        Session = null;
+        (Session, _hasGreeted) = (null, false);
         _sent.Clear();
         _cancellations.Clear();
-        _backlog.OnSessionLost();
+        Backlog.OnSessionLost();
+        _ownProfile.OnSessionLost();
+        Offers.OnLost();
         network.WakeAt(network.Now);
     }
 
     public void SetPresent(bool isPresent)
     {
         AbsentSince = isPresent ? null : network.Now;
+        if (!isPresent)
+            Offers.OnLost();
         Session?.Wake();
         OnTick();
     }
@@ -141,8 +211,10 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public void OnTick()
     {
         if (!PacesPublishers)
-            _backlog.StopPacing();
-        if (Session is null && (Load > 0 || !_backlog.IsEmpty))
+            Backlog.StopPacing();
+        if (!IsHealthy)
+            Offers.ReturnUnsent();
+        if (Session is null && (Load > 0 || !Backlog.IsEmpty || _ownProfile.IsWanted))
             Transmit();
     }
 
@@ -150,8 +222,38 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     {
         AbsentSince ??= network.Now;
         Displaced?.Close(reason);
-        _backlog.Discard(reason);
+        Backlog.Discard(reason);
+        Offers.OnLost();
         Session?.Close();
+    }
+
+    private bool IsOnlyMonitoring(string topic)
+    {
+        if (!Profile.Subscriptions.Any(static interest => interest.IsMonitor))
+            return false;
+        foreach (TopicInterest interest in Profile.Subscriptions)
+        {
+            if (interest is { IsMonitor: false, Group: null } && Topics.Matches(interest.Pattern, topic))
+                return false;
+        }
+
+        return true;
+    }
+
+    private SessionMessage? TakePreamble()
+    {
+        bool hasMessages = _unsent.Count > 0 || Backlog.HasUnsent || Offers.HasUnsent;
+        if (!_hasGreeted && (hasMessages || _ownProfile.IsWanted))
+        {
+            _hasGreeted = true;
+            return new SessionMessage.Greeting(network.Journal.Id, KnownVersion: HasStaleProfile ? 0 : Profile.Version);
+        }
+
+        if (id == network.Self || _ownProfile.Take(hasMessages) is not { } update)
+            return null;
+        if (_ownProfile.IsWanted)
+            Session?.RequestAcknowledgement();
+        return update;
     }
 
     private SessionMessage.Request? TakeRequest()
@@ -160,7 +262,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         {
             _unsent.RemoveFirst();
             (PeerId, long?) process = (id, Session?.ServerRun);
-            if (request.SentTo.Contains(process))
+            if ((!request.SentTo.IsEmpty && request.SentTo.Contains(process)) || !request.Call.TrySend())
             {
                 network.WakeAt(network.Now);        // the next review finds that no member awaits it
                 continue;
@@ -168,7 +270,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
             _sent.Add(request.Id, request);
             (request.IsSent, request.SentTo) = (true, request.SentTo.Push(process));
-            return new(request.Id, request.Deadline - network.Now, request.Call.Payload);
+            return new(request.Id, request.Deadline - network.Now, Readable(request.Call.Payload));
         }
 
         return null;

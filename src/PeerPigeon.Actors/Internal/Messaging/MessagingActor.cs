@@ -62,7 +62,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         {
             case INetworkCall m: OnCall(m); break;
             case SessionProtocol.PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
-            case Handled m: m.Server.OnHandled(m.Reply); break;
+            case IncomingMessages.Handled m: m.Server.OnHandled(m.Outcome); break;
             case SessionProtocol.TunnelWritten m: m.Session.TransmitSoon(); break;
             case SessionProtocol.OnDemandLinks m: Find(m.Network)?.OnLinks(m); break;
             case ActorClock.Due m: m.Call(); break;
@@ -72,6 +72,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case LinkTable m: Find(m.Network)?.OnLinks(m); break;
             case NetworkStarted m: OnStarted(m); break;
             case Terminated m: OnStopped(_started.Values.FirstOrDefault(started => started.Router.Equals(m.ActorRef))); break;
+            case Drain m: OnDrain(m); break;
             case Flush m: OnFlush(m); break;
             default: Unhandled(message); break;
         }
@@ -99,9 +100,11 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         if (_started.GetValueOrDefault(started.Network) is { } former && former != started)
             OnStopped(former);
         _started[started.Network] = started;
+        if (_flushes.Count == 0)
+            _view.Endpoints.Resume();       // after DisconnectAsync
         Context.Watch(started.Router);
         if (Find(started.Network) is not { } network)
-            _networks.Add(network = new(new(_context, started, NewSessions(started), _clock), _view));
+            _networks.Add(network = new(new(_context, _view.Endpoints, started, NewSessions(started), _clock), _view));
         network.Start();
         INetworkCall[] calls = [.. _early];
         _early.Clear();
@@ -126,16 +129,28 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
 
     private void OnEndpointsChanged() => _networks.ForEach(network => network.OnEndpointsChanged());
 
+    private void OnDrain(Drain drain)
+    {
+        OnEndpointsChanged();
+        _networks.ForEach(network => network.Review());
+        drain.Done.TrySetResult();
+    }
+
     private void OnFlush(Flush flush)
     {
         _flushes.Add(flush);
-        _networks.ForEach(network => network.Sessions.FinishTunnels());
+        _view.Endpoints.Drain(isFinal: false);
+        OnEndpointsChanged();
+        _networks.ForEach(network => network.BeginFlush());
         _clock.Once("flush", FlushTimeout, CompleteFlushes);
     }
 
     private void FailEarlyCalls()
     {
-        _context.ReportDropped("all subscribers", _early.Count(call => call is Publication), "this peer left the network");
+        Publication[] dropped = [.. _early.OfType<Publication>()];
+        _context.ReportDropped("all subscribers", dropped.Length, "this peer left the network");
+        foreach (Publication publication in dropped)
+            _view.Endpoints.JournalOf(publication.Network, _random).Add(publication.Payload.Topic, _context.Now);
         foreach (INetworkCall call in _early)
             call.Fail(new(MeshErrors.NotConnected, $"the mesh is not in network '{call.Network}'; connect first"));
         _early.Clear();

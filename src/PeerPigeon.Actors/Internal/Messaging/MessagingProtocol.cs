@@ -20,39 +20,57 @@ internal static class MessagingProtocol
     /// <summary>A call that belongs to one network.</summary>
     public interface INetworkCall : ICall
     {
-        NetworkName Network { get; }
+        /// <summary>Set when the call is submitted.</summary>
+        NetworkName Network { get; set; }
     }
 
     /// <summary>The <see cref="EndpointRegistry"/> has a new snapshot.</summary>
     public sealed record EndpointsChanged : ICommand, IDeadLetterSuppression;
 
-    /// <summary>Sends a request to one member.</summary>
-    public sealed record Ask(NetworkName Network, To To, TopicPayload Payload, CallOptions Options) : INetworkCall
+    /// <summary>A call with a result.</summary>
+    public abstract class NetworkCall<T> : INetworkCall
     {
-        public TaskCompletionSource<Answer> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public NetworkName Network { get; set; }
 
-        public void Fail(MeshException error) => Result.TrySetException(error);
+        public TaskCompletionSource<T> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public virtual void Fail(MeshException error) => Result.TrySetException(error);
     }
 
-    /// <summary>The result of <see cref="Ask"/>.</summary>
+    /// <summary>The result of an <see cref="OutgoingCall"/>.</summary>
     public sealed record Answer(PeerId From, string? FromName, ReadOnlyMemory<byte> Body);
 
     /// <summary>The caller no longer waits.</summary>
-    public sealed record CancelAsk(Ask Call) : ICommand, IDeadLetterSuppression;
+    public sealed record CancelAsk(OutgoingCall Call) : ICommand, IDeadLetterSuppression;
 
     /// <summary>Finds all matching members that handle a topic or, without a topic, exactly one member.</summary>
-    public sealed record Lookup(NetworkName Network, To To, string? Topic, TimeSpan Timeout) : INetworkCall
+    public sealed class Lookup(To to, string? topic, TimeSpan timeout) : NetworkCall<Found>
     {
-        public TaskCompletionSource<Found> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public To To => to;
 
-        public void Fail(MeshException error) => Result.TrySetException(error);
+        public string? Topic => topic;
+
+        public TimeSpan Timeout => timeout;
+    }
+
+    /// <summary>Completes when the selected members have acknowledged this peer's current profile.</summary>
+    public sealed class ConfirmProfile(To members, TimeSpan timeout) : NetworkCall<bool>
+    {
+        public To Members => members;
+
+        public TimeSpan Timeout => timeout;
     }
 
     /// <summary>The result of <see cref="Lookup"/>, and how much of its timeout it used.</summary>
     public sealed record Found(ImmutableArray<(PeerId Id, string? Name)> Members, TimeSpan Waited);
 
+    /// <summary>Completes when no further handler will start.</summary>
+    public sealed class Drain : ShutdownStep;
+
     /// <summary>Completes when all reachable members have acknowledged their messages, or after a timeout.</summary>
-    public sealed record Flush : ICall
+    public sealed class Flush : ShutdownStep;
+
+    public abstract class ShutdownStep : ICall
     {
         public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -67,13 +85,10 @@ internal static class MessagingProtocol
     public sealed record SetProfile(MemberProfile Profile) : IDeadLetterSuppression;
 
     /// <summary>Opens a tunnel to a member of the directory.</summary>
-    public sealed record OpenTunnel(NetworkName Network, PeerId To, string Protocol) : INetworkCall
+    public sealed class OpenTunnel(PeerId to, string protocol) : NetworkCall<Tunnel>
     {
-        public TaskCompletionSource<Tunnel> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public PeerId To => to;
 
-        public void Fail(MeshException error) => Result.TrySetException(error);
+        public string Protocol => protocol;
     }
-
-    /// <summary>A handler has finished.</summary>
-    public sealed record Handled(IncomingMessages Server, SessionMessage.Reply Reply) : IDeadLetterSuppression;
 }

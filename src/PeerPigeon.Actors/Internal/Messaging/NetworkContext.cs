@@ -1,10 +1,12 @@
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>What the topics and requests of one network share: its identity, its sessions and one timer.</summary>
-internal sealed class NetworkContext(MessagingContext context, MessagingProtocol.NetworkStarted network, SessionTable sessions, IActorClock clock)
+internal sealed class NetworkContext(
+    MessagingContext context, EndpointRegistry endpoints, MessagingProtocol.NetworkStarted network, SessionTable sessions, IActorClock clock)
 {
     // A tick visits every member and request, so deadlines that are close together share one.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
@@ -13,6 +15,9 @@ internal sealed class NetworkContext(MessagingContext context, MessagingProtocol
 
     /// <summary>Raised at the earliest time given to <see cref="WakeAt"/>. Each component then registers its remaining deadlines again.</summary>
     public event Action? Tick;
+
+    /// <summary>Raised for a profile that a member has sent in a session.</summary>
+    public event Action<PeerId, MemberProfile>? ProfileReceived;
 
     public MessagingContext Context => context;
 
@@ -32,9 +37,21 @@ internal sealed class NetworkContext(MessagingContext context, MessagingProtocol
 
     public TimeSpan Now => context.Now;
 
-    public Random Random => sessions.Transport.Random.Value;
-
     public LinkTable Links => sessions.Transport.Links;
+
+    /// <summary>The <see cref="MemberProfile.Run"/> of this process.</summary>
+    public long Run => endpoints.GetRun(sessions.Transport.Random);
+
+    /// <summary>This peer's latest profile; null while it has nothing to announce.</summary>
+    public MemberProfile? Profile { get; private set; }
+
+    public PublicationJournal Journal => field ??= endpoints.JournalOf(Name, sessions.Transport.Random);
+
+    /// <summary>Whether the host is stopping without a link. Calls that could only wait for one fail, so that they do not delay the stop.</summary>
+    public bool IsStranded => endpoints.IsStopping && Links.Count == 0 && sessions.Transport.OnDemandLinks.IsEmpty;
+
+    /// <summary>Orders members that are otherwise equal differently at each peer, so that peers do not all choose the same one first.</summary>
+    public int TieBreaker(PeerId member) => member.GetHashCode() ^ Self.GetHashCode();
 
     public void WakeAt(TimeSpan? deadline)
     {
@@ -53,7 +70,9 @@ internal sealed class NetworkContext(MessagingContext context, MessagingProtocol
         return false;
     }
 
-    public void Announce(MemberProfile profile) => network.Members.Tell(new MessagingProtocol.SetProfile(profile));
+    public void OnProfile(PeerId member, MemberProfile profile) => ProfileReceived?.Invoke(member, profile);
+
+    public void Announce(MemberProfile profile) => network.Members.Tell(new MessagingProtocol.SetProfile(Profile = profile));
 
     /// <summary>Makes a leaf learn these members.</summary>
     public void Need(MemberSelector members) => network.Members.Tell(new MembersProtocol.Need(members));

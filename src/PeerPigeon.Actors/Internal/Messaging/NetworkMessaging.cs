@@ -13,6 +13,7 @@ internal sealed class NetworkMessaging
     private readonly TopicPublisher _publisher;
     private readonly OutgoingRequests _requests;
     private readonly MemberLookups _lookups;
+    private readonly ProfileConfirmations _confirmations;
 
     public NetworkMessaging(NetworkContext network, MeshView view)
     {
@@ -22,11 +23,11 @@ internal sealed class NetworkMessaging
         _publisher = new(network, _directory, _endpoints);
         _requests = new(network, _directory);
         _lookups = new(network, _directory);
+        _confirmations = new(network, _directory);
+        network.ProfileReceived += _directory.Introduce;
         network.Sessions.Acceptor = _endpoints;
         _directory.ProfileChanged += _publisher.Replay;
-        _directory.Changed += _requests.Review;
-        _directory.Changed += _lookups.Review;
-        _directory.Changed += _publisher.Trim;
+        _directory.Changed += Review;
         network.Tick += OnTick;
     }
 
@@ -54,6 +55,8 @@ internal sealed class NetworkMessaging
         if (links.Count > _network.Links.Count)
             _directory.OnLinkOpened();
         Sessions.OnLinks(links);
+        if (_network.IsStranded)
+            Review();
     }
 
     public void OnLinks(SessionProtocol.OnDemandLinks links) => Sessions.OnLinks(links);
@@ -63,14 +66,30 @@ internal sealed class NetworkMessaging
         switch (call)
         {
             case Publication m: _publisher.Publish(m); break;
-            case Ask m: _requests.Start(m); break;
+            case OutgoingCall m: _requests.Start(m); break;
             case MessagingProtocol.Lookup m: _lookups.Start(m); break;
+            case ConfirmProfile m: _confirmations.Start(m); break;
             case OpenTunnel m when _directory.Find(m.To) is { IsPresent: true } member: member.Open(m); break;
             case OpenTunnel m: m.Fail(_directory.Explain(m.To, topic: null)); break;
         }
     }
 
-    public void Cancel(Ask call) => _requests.Cancel(call);
+    public void Cancel(OutgoingCall call) => _requests.Cancel(call);
+
+    /// <summary>The last step before this peer leaves: it accepts no more sessions, and closes its tunnels behind their messages.</summary>
+    public void BeginFlush()
+    {
+        _endpoints.Leave();
+        Sessions.FinishTunnels();
+    }
+
+    public void Review()
+    {
+        _requests.Review();
+        _lookups.Review();
+        _publisher.Review();
+        _confirmations.Review();
+    }
 
     public void OnPacket(SessionProtocol.PacketReceived received)
     {
@@ -83,16 +102,15 @@ internal sealed class NetworkMessaging
         _network.Stop();
         _requests.FailAll();
         _lookups.FailAll();
-        _publisher.Stop();
+        _confirmations.Stop();
         _directory.Stop();
+        _publisher.Stop();
         Sessions.CloseAll();
     }
 
     private void OnTick()
     {
         _directory.OnTick();
-        _publisher.Trim();
-        _requests.Review();
-        _lookups.Review();
+        Review();
     }
 }

@@ -1,25 +1,30 @@
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>
 /// A message that the application has published. It occupies the <see cref="PublishWindow"/> until the first session sends it, so the fastest
-/// subscriber paces the publisher. The messaging actor owns it once it is sent there.
+/// subscriber that is not a monitor paces the publisher. The messaging actor owns it once it is sent there.
 /// </summary>
-internal sealed class Publication(NetworkName network, TopicPayload payload, PublishWindow window) : MessagingProtocol.INetworkCall
+internal sealed class Publication(TopicPayload payload, PublishWindow window) : MessagingProtocol.INetworkCall
 {
     private int _holders;
+    private bool _isReleased;
 
-    public NetworkName Network => network;
+    public NetworkName Network { get; set; }
 
     public TopicPayload Payload => payload;
 
     /// <summary>What the publisher awaits; null if the window had room.</summary>
     public TaskCompletionSource<bool>? Released { get; } = window.Reserve(payload) ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public bool IsReleased { get; private set; }
+    public bool IsReleased => _isReleased;
 
     public TimeSpan PublishedAt { get; set; }
+
+    /// <summary>The subscription groups that it was queued for, so that a replay does not queue it again.</summary>
+    public ImmutableStack<string> Groups { get; set; } = [];
 
     /// <summary>Registers a queue that expects to send the message soon.</summary>
     public void Hold() => _holders++;
@@ -33,9 +38,8 @@ internal sealed class Publication(NetworkName network, TopicPayload payload, Pub
 
     public void Release()
     {
-        if (IsReleased)
+        if (Interlocked.Exchange(ref _isReleased, true))
             return;
-        IsReleased = true;
         window.Release(payload);
         Released?.TrySetResult(true);
     }

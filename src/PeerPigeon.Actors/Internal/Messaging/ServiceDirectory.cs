@@ -13,8 +13,13 @@ internal sealed class ServiceDirectory(NetworkContext network)
     private static readonly TimeSpan ExchangeTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AnnouncementTime = TimeSpan.FromMilliseconds(300);
 
+    // How long a run that is known only from its session counts as present, while its announcement is on its way.
+    private static readonly TimeSpan IntroductionTime = TimeSpan.FromSeconds(5);
+
     private readonly SortedDictionary<PeerIdentity, MemberQueue> _members = [];
+    private readonly SortedDictionary<PeerIdentity, (MemberProfile Profile, TimeSpan Until)> _introduced = [];
     private ImmutableArray<MemberFact> _facts = [];
+    private TopicIndex<(TopicInterest Interest, MemberQueue Member)>? _groups;
     private TopicIndex<MemberQueue>? _subscribers;
     private TopicIndex<MemberQueue>? _handlers;
     private ILookup<string?, MemberQueue>? _names;
@@ -31,7 +36,14 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public IEnumerable<MemberQueue> Members => _members.Values;
 
+    /// <summary>The members that have announced themselves, with or without a profile.</summary>
+    public ImmutableArray<MemberFact> Facts => _facts;
+
+    public bool IsComplete => _state == DirectoryState.Complete;
+
     public bool IsLeaf => network.Context.Mesh.Settings.NodeType == NodeType.Leaf;
+
+    private IEnumerable<MemberQueue> Runs => Members.Concat(Members.Select(member => member.Displaced).OfType<MemberQueue>());
 
     /// <summary>Whether all reachable members that match a selection are known. A leaf begins to learn them.</summary>
     public DirectoryState Learn(To to, string? topic) => IsLeaf ? Learn(to.ToSelector(topic)) : _state;
@@ -44,18 +56,38 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public MemberQueue? Find(PeerId id) => _members.GetValueOrDefault(id);
 
-    /// <summary>The other members that subscribe to a topic, including absent ones.</summary>
-    public MemberQueue[] SubscribersOf(string topic) =>
-        (_subscribers ??= Index(member => member.Id == network.Self ? [] : member.Profile.Subscriptions)).Match(topic);
+    /// <summary>Whether a peer is a member or has a link, so that waiting for its acknowledgement makes sense.</summary>
+    public bool IsReachable(PeerId id) =>
+        network.Sessions.Transport.LinkTo(id) is not null || Find(id) is { IsPresent: true } || _facts.Any(fact => fact.Id.SameBytes(id));
+
+    /// <summary>The other members that subscribe to a topic outside a group, including absent ones.</summary>
+    public MemberQueue[] SubscribersOf(string topic) => (_subscribers ??= Index(
+        member => member.Profile.Subscriptions.Where(interest => interest.Group is null && member.Id != network.Self))).Match(topic);
+
+    /// <summary>The subscriptions in groups that match a topic, including those of absent members and of this peer.</summary>
+    public (TopicInterest Interest, MemberQueue Member)[] GroupsOf(string topic) => (_groups ??= new(Runs.SelectMany(
+        member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),
+        (member, interest) => (interest.Pattern, (interest, member))))).Match(topic);
+
+    public MemberQueue[] MembersOfGroup(string group, string topic) =>
+        [.. GroupsOf(topic).Where(entry => Topics.Comparer.Equals(entry.Interest.Group, group)).Select(entry => entry.Member)];
+
+    public bool HasGroup(string group) =>
+        Members.Any(member => member.Profile.Subscriptions.Any(interest => Topics.Comparer.Equals(interest.Group, group)));
+
+    /// <summary>The present member of a group that is closest to a publisher. All members with the same view choose the same one.</summary>
+    public PeerId Elect(string group, string topic, PeerId publisher)
+    {
+        LearnSubscribers(topic);
+        return MembersOfGroup(group, topic).Where(member => member.IsPresent)
+            .MinBy(member => (member.Id.GetHashCode() ^ publisher.GetHashCode(), (PeerIdentity)member.Id))?.Id ?? network.Self;
+    }
 
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
-    public MemberQueue[] Select(To to, string? topic)
-    {
-        if (IsAmbiguous(to))
-            return [];
-        MemberQueue[] candidates = topic is null ? [.. Members] : (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
-        return Array.FindAll(candidates, member => member.IsPresent && member.Matches(to));
-    }
+    public MemberQueue[] Select(To to, string? topic) =>
+        IsAmbiguous(to) ? [] : Array.FindAll(topic is null ? [.. Members] : HandlersOf(topic), member => member.IsPresent && member.Matches(to));
+
+    public bool Handles(MemberQueue member, string topic) => Array.IndexOf(HandlersOf(topic), member) >= 0;
 
     public bool IsAmbiguous(To to) => to.MemberName is { } name
         && (_names ??= Members.Where(member => member.IsPresent).ToLookup(member => member.Profile.Name, Labels.NameComparer))[name].Skip(1).Any();
@@ -100,18 +132,45 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public void UpdateSelf(MemberProfile profile)
     {
-        Set(network.Self, profile, incarnation: 0);
+        Set(network.Self, profile, incarnation: 0, hasMessaging2: true);
         Changed?.Invoke();
+    }
+
+    /// <summary>Applies a profile that a member has sent in a session, ahead of its announcement.</summary>
+    public void Introduce(PeerId id, MemberProfile profile)
+    {
+        MemberQueue? member = Find(id);
+        if (id == network.Self || member?.Displaced?.Profile.Run == profile.Run)
+            return;
+        if (member?.Profile.Run == profile.Run)
+        {
+            if (SetProfile(member, profile, member.Profile.Version))
+                Changed?.Invoke();
+        }
+        else if (_introduced.Count < MaxAbsent)
+        {
+            _introduced[id] = (profile, network.Now + IntroductionTime);
+            network.WakeAt(network.Now + IntroductionTime);
+            Set(id, profile, member?.Incarnation ?? 0, hasMessaging2: true);
+            Changed?.Invoke();
+        }
     }
 
     public void Update(MembersProtocol.MembersChanged changed)
     {
         (_facts, _state, _coverage) = (changed.Members, changed.Directory, changed.Coverage);
-        HashSet<PeerIdentity> present = [network.Self];
+        ApplyFacts();
+    }
+
+    private void ApplyFacts()
+    {
+        foreach (MemberFact fact in _facts.Where(fact => _introduced.TryGetValue(fact.Id, out var own) && own.Profile.Run == fact.Profile?.Run))
+            _introduced.Remove(fact.Id);
+        HashSet<PeerIdentity> present = [network.Self, .. _introduced.Keys];
         foreach (MemberFact fact in _facts)
         {
             if (fact.Profile is { } profile && present.Add(fact.Id))
-                Set(fact.Id.ToLowerCase(), profile, fact.Incarnation).IsSuspected = fact.IsSuspected;
+                Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2)).IsSuspected = fact.IsSuspected;
         }
 
         foreach (MemberQueue member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())
@@ -123,6 +182,9 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public void OnTick()
     {
+        PeerIdentity[] unannounced = [.. _introduced.Where(entry => network.IsDue(entry.Value.Until)).Select(entry => entry.Key)];
+        if (unannounced.Count(_introduced.Remove) > 0)
+            ApplyFacts();
         foreach (MemberQueue member in Members.ToArray())
         {
             ExpireDisplaced(member);
@@ -152,7 +214,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
         return _state == DirectoryState.Complete && _coverage?.Covers(selector) == false ? DirectoryState.Pending : _state;
     }
 
-    private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation)
+    private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation, bool hasMessaging2)
     {
         MemberQueue? member = Find(id), displaced = member?.Displaced;
         if (member is { } former && former.Profile.Run != profile.Run)
@@ -171,17 +233,24 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
         MemberProfile? before = member?.Profile;
         _members[id] = member ??= new(network, id, profile);
-        member.Displaced = displaced;
+        (member.Displaced, member.HasMessaging2) = (displaced, hasMessaging2);
         member.Incarnation = incarnation;
         if (before is null || !member.IsPresent)
             SetPresent(member, isPresent: true);
-        if (profile.IsSameVersion(before))
-            return member;
+        SetProfile(member, profile, before?.Version);
+        return member;
+    }
+
+    // A session can be ahead of the announcements.
+    private bool SetProfile(MemberQueue member, MemberProfile profile, long? knownVersion)
+    {
+        if (profile.Version <= knownVersion)
+            return false;
         member.Profile = profile;
         Invalidate();
-        if (id != network.Self)
-            ProfileChanged?.Invoke(member, before?.Version ?? 0);
-        return member;
+        if (member.Id != network.Self)
+            ProfileChanged?.Invoke(member, knownVersion ?? 0);
+        return true;
     }
 
     private void ExpireDisplaced(MemberQueue member)
@@ -210,9 +279,10 @@ internal sealed class ServiceDirectory(NetworkContext network)
         member.Close(reason);
     }
 
-    private void Invalidate() => (_subscribers, _handlers, _names) = (null, null, null);
+    private void Invalidate() => (_subscribers, _groups, _handlers, _names) = (null, null, null, null);
+
+    private MemberQueue[] HandlersOf(string topic) => (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
 
     private TopicIndex<MemberQueue> Index(Func<MemberQueue, IEnumerable<TopicInterest>> interests) =>
-        new(Members.Concat(Members.Select(member => member.Displaced).OfType<MemberQueue>())
-            .SelectMany(interests, (member, interest) => (interest.Pattern, member)));
+        new(Runs.SelectMany(interests, (member, interest) => (interest.Pattern, member)));
 }

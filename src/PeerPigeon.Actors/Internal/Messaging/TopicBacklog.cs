@@ -1,69 +1,131 @@
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The publications that wait for one member. When it is full, the oldest are dropped, and the member is sent their number instead.
+/// The publications that wait for one member. When it is full, the oldest are dropped, and the member is sent their number instead. After a loss
+/// that it cannot count, it sends the sequence numbers of the member's subscriptions before anything else (<see cref="SequenceReport"/>).
 /// </summary>
-internal sealed class TopicBacklog(MessagingContext context, string member)
+internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 {
     private const int MaxSkippedTopics = 256;
 
-    private readonly Queue<Entry> _queue = [];
-    private readonly Queue<Publication> _held = [];     // those of the queue that the publisher may be waiting for
-    private readonly Queue<(string Topic, long Count, long Segment)> _unacknowledged = [];
-    private readonly SortedDictionary<string, long> _skipped = new(StringComparer.Ordinal);
-    private (string Topic, long Count)? _writing;
+    // How long messages that only a monitor wants may delay those for which a publisher waits.
+    private static readonly TimeSpan MaxMonitorDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(7);
+
+    private readonly Queue<(TopicScope Scope, TimedCount Publications, long Segment)> _unacknowledged = [];
+    private readonly OrderedDictionary<TopicScope, TimedCount> _skipped = [];
+    private Queue<Entry> _queue = [];
+    private (TopicScope Scope, TimedCount Publications)? _writing;
     private long _bytes;
+    private int _held;
+    private long? _reportAfter;     // the subscriptions above this version need their sequence numbers
+    private (SessionMessage.ListSubscriptions Query, TimeSpan AskedAt)? _query;
+    private SessionMessage.Positions? _report;
+    private int? _takenSinceUncounted;      // set if more topics were skipped than can be named
 
     /// <summary>Whether nothing waits to be sent or acknowledged.</summary>
-    public bool IsEmpty => Count + _skipped.Count == 0;
+    public bool IsEmpty => !HasUnsent && IsAcknowledged;
+
+    public bool HasUnsent => _queue.Count + _skipped.Count > 0 || _report is not null || _takenSinceUncounted is not null;
 
     /// <summary>Whether the member has acknowledged everything that was sent.</summary>
-    public bool IsAcknowledged => Count == _queue.Count;
+    public bool IsAcknowledged => _unacknowledged.Count == 0 && _writing is null && !AwaitsList;
 
-    private int Count => _queue.Count + _unacknowledged.Count + (_writing is null ? 0 : 1);
+    public bool AwaitsList => _query is not null;
 
-    public void Add(Publication publication, long after, long version, bool pacesPublisher)
+    /// <summary>Whether the member has not listed its subscriptions in time, so that publishers should not wait for it.</summary>
+    public bool IsStalled => _query is { } query && network.IsDue(query.AskedAt + QueryTimeout);
+
+    private MessagingContext Context => network.Context;
+
+    public void Add(Publication publication, long after, bool isReplay, bool isForMonitor, bool pacesPublisher)
     {
-        _queue.Enqueue(new(publication, after, version));
+        Entry entry = new(publication, new(publication.Payload.Topic, after, member.Profile.Version), isReplay, isForMonitor);
+        _queue.Enqueue(entry);
         _bytes += publication.Payload.Cost;
-        if (pacesPublisher)
+        if (pacesPublisher && !isForMonitor && !publication.IsReleased)
         {
             publication.Hold();
-            _held.Enqueue(publication);
+            (entry.IsHeld, _held) = (true, _held + 1);
         }
 
         // What no other member has taken is bounded by the publish window, and the publisher is waiting for it.
-        while (_bytes > context.Settings.BacklogBytes && _queue.Peek().Publication.IsReleased)
+        while (_bytes > Context.Settings.BacklogBytes && _queue.Peek() is { IsHeld: false } or { Publication.IsReleased: true })
             SkipOldest("its backlog exceeds messaging.backlog-bytes");
+    }
+
+    /// <summary>The subscriptions above this profile version may have missed publications that this backlog never had.</summary>
+    public void ReportSequences(long after)
+    {
+        if (member.HasMessaging2)
+            _reportAfter = Math.Min(after, _reportAfter ?? after);
     }
 
     public SessionMessage? Take()
     {
-        TimeSpan now = context.Now;
-        while (_queue.TryPeek(out Entry oldest) && now - oldest.Publication.PublishedAt > context.Settings.BacklogAge)
-            SkipOldest("they waited for longer than messaging.backlog-age");
-        if (_skipped.Count > 0)
+        if (!HasUnsent || AwaitsList)
+            return null;
+        TimeSpan now = network.Now;
+        if (_report is { } report)
         {
-            (string topic, long count) = _skipped.First();
-            _skipped.Remove(topic);
-            _writing = (topic, count);
-            return new SessionMessage.Skipped(topic, count);
+            (_report, _writing) = (null, (TopicScope.None, default));
+            return report;
         }
 
-        if (_queue.Count == 0)
-            return null;
-        (Publication publication, long after, long version) = Dequeue();
-        _writing = (publication.Payload.Topic, 1);
-        return new SessionMessage.Publish(after, version, now - publication.PublishedAt, publication.Payload);
+        SkipOverdue(now);
+        // Reporting at once would leave a member that keeps overflowing no time to receive anything.
+        if (_takenSinceUncounted++ >= MaxSkippedTopics || (_takenSinceUncounted is not null && _queue.Count == 0))
+            ReportSequences(after: 0);
+        if (_reportAfter is { } after)
+        {
+            (_query, _reportAfter) = ((new(after, member.Profile.Version), now), null);
+            network.WakeAt(now + QueryTimeout);
+            return _query.Value.Query;
+        }
+
+        return _skipped.Count > 0 ? TakeSkipped(now) : TakePublication(now);
+    }
+
+    /// <summary>Drops the replayed publications that are older than every new subscription, and prepares the sequence numbers.</summary>
+    public void OnList(SessionMessage.SubscriptionList list)
+    {
+        if (_query is not var (query, askedAt))
+            return;
+        SequenceReport report = new(list, askedAt);
+        Entry[] entries = [.. _queue];
+        (_query, _queue) = (null, []);
+        foreach (Entry entry in entries)
+        {
+            if (entry.IsReplay && entry.Scope.After >= query.After && entry.Scope.Version <= query.Version
+                && entry.Publication.PublishedAt < report.FirstOpenedAt)
+            {
+                Forget(entry);
+                continue;
+            }
+
+            _queue.Enqueue(entry);
+            report.AddPending(entry.Scope, new(entry.Publication.PublishedAt));
+        }
+
+        if (query.After == 0)
+        {
+            _skipped.Clear();
+            _takenSinceUncounted = null;
+        }
+
+        foreach ((TopicScope scope, TimedCount publications) in _skipped)
+            report.AddPending(scope, publications);
+        _report = report.ToMessage(network.Journal);
     }
 
     /// <summary>The message that was taken last ends in this segment, or in the one before it.</summary>
     public void OnPreviousWritten(long segment)
     {
-        if (_writing is var (topic, count))
-            _unacknowledged.Enqueue((topic, count, segment));
+        if (_writing is var (scope, publications))
+            _unacknowledged.Enqueue((scope, publications, segment));
         _writing = null;
     }
 
@@ -73,55 +135,120 @@ internal sealed class TopicBacklog(MessagingContext context, string member)
             _unacknowledged.Dequeue();
     }
 
-    /// <summary>Counts unacknowledged messages as skipped. Sending them in a new session could deliver them twice.</summary>
+    /// <summary>
+    /// Gives up the unacknowledged messages, because sending them in a new session could deliver them twice. The sequence numbers show the member
+    /// which of them it has missed. Version 0.3.0 has to count them all.
+    /// </summary>
     public void OnSessionLost()
     {
         OnPreviousWritten(segment: 0);
-        context.ReportDropped(member, _unacknowledged.Count, "the session ended before they were acknowledged");
-        foreach ((string topic, long count, _) in _unacknowledged)
-            AddSkipped(topic, count);
-        _unacknowledged.Clear();
+        Context.ReportDropped(member.Label, CountUnacknowledged(), "the session ended before they were acknowledged");
+        if (!IsAcknowledged || _report is not null)
+            ReportSequences(after: 0);
+        while (_unacknowledged.TryDequeue(out (TopicScope Scope, TimedCount Publications, long) lost))
+        {
+            if (!member.HasMessaging2)
+                AddSkipped(lost.Scope, lost.Publications);
+        }
+
+        (_query, _report) = (null, null);
     }
 
     /// <summary>Lets publishers continue, because the member does not respond.</summary>
     public void StopPacing()
     {
-        while (_held.TryDequeue(out Publication? publication))
-            publication.Unhold();
+        foreach (Entry entry in _queue.TakeWhile(_ => _held > 0))
+            Unhold(entry);
     }
 
     public void Discard(string reason)
     {
-        context.ReportDropped(member, Count, reason);
+        OnPreviousWritten(segment: 0);
+        Context.ReportDropped(member.Label, _queue.Count + CountUnacknowledged(), reason);
         StopPacing();
         _queue.Clear();
         _unacknowledged.Clear();
         _skipped.Clear();
-        (_writing, _bytes) = (null, 0);
+        (_bytes, _query, _report, _takenSinceUncounted) = (0, null, null, null);
     }
 
-    private Entry Dequeue()
+    private int CountUnacknowledged() => _unacknowledged.Count(sent => sent.Scope != TopicScope.None);
+
+    private SessionMessage.Skipped TakeSkipped(TimeSpan now)
     {
-        Entry entry = _queue.Dequeue();
-        _bytes -= entry.Publication.Payload.Cost;
-        if (_held.TryPeek(out Publication? first) && first == entry.Publication)
-            _held.Dequeue();
-        entry.Publication.Release();
-        return entry;
+        (TopicScope scope, TimedCount lost) = _skipped.GetAt(0);
+        _skipped.RemoveAt(0);
+        _writing = (scope, lost);
+        return new(scope.Topic, lost.Count) { Scope = member.HasMessaging2 ? (scope.After, scope.Version, now - lost.First, now - lost.Last) : null };
+    }
+
+    private SessionMessage.Publish? TakePublication(TimeSpan now)
+    {
+        if (!_queue.TryDequeue(out Entry? entry))
+            return null;
+        Publication publication = entry.Publication;
+        if (!entry.IsForMonitor)
+            publication.Release();
+        Forget(entry);
+        _writing = (entry.Scope, new(publication.PublishedAt));
+        return new(entry.Scope.After, entry.Scope.Version, now - publication.PublishedAt, member.Readable(publication.Payload));
+    }
+
+    private void SkipOverdue(TimeSpan now)
+    {
+        while (_queue.TryPeek(out Entry? oldest))
+        {
+            TimeSpan age = now - oldest.Publication.PublishedAt;
+            if (age > Context.Settings.BacklogAge)
+                SkipOldest("they waited for longer than messaging.backlog-age");
+            else if (oldest.IsForMonitor && _held > 0 && age > MaxMonitorDelay)
+                SkipOldest("only a monitoring subscription wants them, and they delay other messages");
+            else
+                return;
+        }
     }
 
     private void SkipOldest(string reason)
     {
-        AddSkipped(Dequeue().Publication.Payload.Topic, 1);
-        context.ReportDropped(member, 1, reason);
+        Entry entry = _queue.Dequeue();
+        Forget(entry);
+        AddSkipped(entry.Scope, new(entry.Publication.PublishedAt));
+        Context.ReportDropped(member.Label, 1, reason);
     }
 
-    private void AddSkipped(string topic, long count)
+    private void AddSkipped(TopicScope scope, TimedCount lost)
     {
-        if (_skipped.Count >= MaxSkippedTopics && !_skipped.ContainsKey(topic))
-            topic = "";
-        _skipped[topic] = _skipped.GetValueOrDefault(topic) + count;
+        if (_skipped.Count >= MaxSkippedTopics && !_skipped.ContainsKey(scope))
+        {
+            if (member.HasMessaging2)
+            {
+                _takenSinceUncounted ??= 0;
+                return;
+            }
+
+            scope = TopicScope.None;
+        }
+
+        _skipped[scope] = _skipped.TryGetValue(scope, out TimedCount earlier) ? earlier.Merge(lost) : lost;
     }
 
-    private readonly record struct Entry(Publication Publication, long After, long Version);
+    private void Forget(Entry entry)
+    {
+        _bytes -= entry.Publication.Payload.Cost;
+        Unhold(entry);
+    }
+
+    private void Unhold(Entry entry)
+    {
+        if (!entry.IsHeld)
+            return;
+        (entry.IsHeld, _held) = (false, _held - 1);
+        entry.Publication.Unhold();
+    }
+
+    private sealed record Entry(Publication Publication, TopicScope Scope, bool IsReplay, bool IsForMonitor)
+    {
+        /// <summary>Whether the publisher may be waiting for this member to take it.</summary>
+        public bool IsHeld { get; set; }
+    }
 }

@@ -2,54 +2,112 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Sends each publication to the members that subscribe to its topic.</summary>
+/// <summary>Sends each publication to the members that subscribe to its topic, and to one member of each subscription group.</summary>
 /// <remarks>
 /// A subscription takes time to become known. Recent publications are therefore kept and replayed for each new pattern, and the subscriber discards
-/// those that are older than its subscription.
+/// those that are older than its subscription. It learns the number of those that were not kept.
 /// </remarks>
 internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory directory, LocalEndpoints endpoints)
 {
-    private const long ReplayBytes = 1024 * 1024, JoiningReplayBytes = 16 * ReplayBytes;
+    // A larger replay is worth a round trip that finds out how much of it the subscriber needs.
+    private const long BlindReplayBytes = 16 * 1024, ReplayBytes = 1024 * 1024;
     private static readonly TimeSpan ReplayAge = TimeSpan.FromSeconds(15);
 
     private readonly Queue<Publication> _recent = [];
     private readonly Queue<Publication> _unclaimed = [];        // published before the subscribers were known
+    private readonly OrderedDictionary<(string Group, string Pattern), GroupQueue> _groups = [];
     private long _recentBytes;
+    private long _lastOffer;
 
-    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased);
+    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased) && _groups.Values.All(group => group.IsFlushed);
 
     public void Publish(Publication publication)
     {
-        TimeSpan now = publication.PublishedAt = network.Now;
+        string topic = publication.Payload.Topic;
+        publication.PublishedAt = network.Now;
         network.Context.Count(MessagingEvent.Published);
-        endpoints.Deliver(new(After: 0, long.MaxValue, TimeSpan.Zero, publication.Payload), network.Self, network.OwnName, now);
-        MemberQueue[] subscribers = directory.SubscribersOf(publication.Payload.Topic);
+        network.Journal.Add(topic, publication.PublishedAt);
+        endpoints.Subscriptions.DeliverOwn(publication.Payload);
+        MemberQueue[] subscribers = directory.SubscribersOf(topic);
         publication.Hold();
         foreach (MemberQueue member in subscribers)
-            member.Publish(publication, afterVersion: 0);
+            member.Publish(publication, after: 0, isReplay: false);
+        foreach ((TopicInterest interest, _) in directory.GroupsOf(topic))
+            Offer(publication, interest, isReplay: false);
 
         // A leaf always knows the servers, which says nothing about the other subscribers.
-        if (directory.LearnSubscribers(publication.Payload.Topic) == DirectoryState.Pending && (subscribers.Length == 0 || directory.IsLeaf))
+        if (directory.LearnSubscribers(topic) == DirectoryState.Pending && (subscribers.Length == 0 || directory.IsLeaf))
             _unclaimed.Enqueue(publication);
         else
             publication.Unhold();
         _recent.Enqueue(publication);
         _recentBytes += publication.Payload.Cost;
-        Trim();
+        Trim(publication.PublishedAt);
     }
 
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
     public void Replay(MemberQueue member, long knownVersion)
     {
         TopicInterest[] added = [.. member.Profile.Subscriptions.Where(interest => interest.Version > knownVersion)];
-        foreach (Publication publication in _recent)
+        var counts = new long[added.Length];
+        long bytes = 0;
+        foreach (Publication publication in added.Length == 0 ? [] : _recent)
         {
-            if (Array.Exists(added, interest => Topics.Matches(interest.Pattern, publication.Payload.Topic)))
-                member.Publish(publication, knownVersion);
+            var isWanted = false;
+            for (var i = 0; i < added.Length; i++)
+            {
+                if (!Topics.Matches(added[i].Pattern, publication.Payload.Topic))
+                    continue;
+                counts[i]++;
+                if (added[i].Group is null)
+                    isWanted = true;
+                else
+                    Offer(publication, added[i], isReplay: true);
+            }
+
+            if (!isWanted)
+                continue;
+            member.Publish(publication, knownVersion, isReplay: true);
+            bytes += publication.Payload.Cost;
+        }
+
+        if (bytes > BlindReplayBytes || added.Where((interest, i) => interest.Group is null && network.Journal.Count(interest.Pattern) > counts[i]).Any())
+            member.ReportSequences(knownVersion);
+    }
+
+    /// <summary>Applies the deadlines and the current members.</summary>
+    public void Review()
+    {
+        Trim(network.Now);
+        foreach (((string, string) key, GroupQueue group) in _groups.ToArray())
+        {
+            group.Dispatch();
+            if (group.IsSpent)
+                _groups.Remove(key);
         }
     }
 
-    public void Trim()
+    /// <summary>Stops waiting for subscribers to become known, and for members of groups.</summary>
+    public void Stop()
+    {
+        while (_unclaimed.TryDequeue(out Publication? publication))
+            publication.Unhold();
+        foreach (GroupQueue group in _groups.Values)
+            group.Discard("this peer left the network before a member took them");
+    }
+
+    private void Offer(Publication publication, TopicInterest interest, bool isReplay)
+    {
+        string name = Topics.Normalize(interest.Group!);
+        if (publication.Groups.Contains(name))
+            return;
+        publication.Groups = publication.Groups.Push(name);
+        if (!_groups.TryGetValue((name, interest.Pattern), out GroupQueue? group))
+            _groups[(name, interest.Pattern)] = group = new(network, directory, name);
+        group.Add(new(++_lastOffer, group, publication, isReplay));
+    }
+
+    private void Trim(TimeSpan now)
     {
         while (_unclaimed.TryPeek(out Publication? first)
             && (directory.LearnSubscribers(first.Payload.Topic) != DirectoryState.Pending || network.IsDue(first.PublishedAt + ReplayAge)))
@@ -57,21 +115,19 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             _unclaimed.Dequeue().Unhold();
         }
 
-        long maxBytes = _unclaimed.Count > 0 ? JoiningReplayBytes : ReplayBytes;
-        while (_recent.TryPeek(out Publication? oldest)
-            && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + ReplayAge <= network.Now))
+        if (network.IsStranded)
         {
-            _recentBytes -= _recent.Dequeue().Payload.Cost;
+            foreach (Publication publication in _unclaimed.Where(publication => publication is { Released: not null, IsReleased: false }))
+                publication.Fail(MeshCalls.HasEnded());
         }
 
+        // Until the subscribers are known, the replay is their backlog.
+        (long maxBytes, TimeSpan maxAge) = _unclaimed.Count > 0 || !directory.IsComplete
+            ? (network.Context.Settings.BacklogBytes, network.Context.Settings.BacklogAge)
+            : (ReplayBytes, ReplayAge);
+        while (_recent.TryPeek(out Publication? oldest) && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + maxAge <= now))
+            _recentBytes -= _recent.Dequeue().Payload.Cost;
         if (_recent.Count > 0)
-            network.WakeAt(_recent.Peek().PublishedAt + (2 * ReplayAge));
-    }
-
-    /// <summary>Stops waiting for subscribers to become known.</summary>
-    public void Stop()
-    {
-        while (_unclaimed.TryDequeue(out Publication? publication))
-            publication.Unhold();
+            network.WakeAt(_recent.Peek().PublishedAt + (2 * maxAge));
     }
 }

@@ -27,6 +27,8 @@ internal sealed class ServerSession : Session
     /// <summary>Whether the client has sent a message. A replayed handshake never gets that far.</summary>
     public bool IsConfirmed { get; private set; }
 
+    public ISessionServer Server => _server;
+
     /// <summary>The memory that it used after it last transmitted.</summary>
     public long BufferedBytes { get; private set; }
 

@@ -13,6 +13,7 @@ internal abstract class Session
     private SessionScheduler.Alarm? _alarm;
     private bool _isScheduled;
     private bool _isTunnelTurn;
+    private bool _wantsAcknowledgement;
 
     protected Session(SessionTable table, PeerId peer, long id, SessionPacketType dataType)
     {
@@ -33,6 +34,8 @@ internal abstract class Session
 
     /// <summary>When the session last received a packet or had a new reply to send.</summary>
     public TimeSpan ActiveAt { get; protected set; }
+
+    public TimeSpan RoundTrip => Channel.Sender.LastRoundTrip;
 
     public bool IsClosed { get; private set; }
 
@@ -83,6 +86,13 @@ internal abstract class Session
         _isScheduled = true;
     }
 
+    /// <summary>Makes the other end acknowledge the next transmission at once, instead of waiting for data that could carry it.</summary>
+    public void RequestAcknowledgement()
+    {
+        _wantsAcknowledgement = true;
+        TransmitSoon();
+    }
+
     /// <summary>Sends all that is due and fits into the window.</summary>
     public virtual void Transmit()
     {
@@ -94,17 +104,14 @@ internal abstract class Session
         Path.Update(isOverdue: sender.Timeouts > 0);
         if (sender.Deadline <= now && Path.IsQueued(now))
             sender.Postpone(now);
-        bool maySend;
-        while (Channel.Poll(Transport.Buffers, now, maySend = Path.TryEnter()) is { } segment && Cipher is { } cipher)
+        bool maySend = SendSegments(now);
+        if (_wantsAcknowledgement && !IsClosed && !Channel.IsDrained)
         {
-            Transport.Buffers.Segment.ResetWrittenCount();
-            segment.Write(Transport.Buffers.Segment);
-            SessionPacket packet = new(_dataType, Id, cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan));
-            Path.Send(packet, segment.Number > 0 ? segment.Number : null, segment.Number > 0 ? sender.Timeouts : 0);
-            if (!segment.Data.IsEmpty || sender.Timeouts > 0)
-                OnTraffic(segment.Data.Length);
+            Channel.Probe(now);
+            maySend = SendSegments(now);
         }
 
+        _wantsAcknowledgement = false;
         WakeAt(maySend ? Channel.Deadline : Channel.AckDeadline);
     }
 
@@ -159,6 +166,24 @@ internal abstract class Session
     protected abstract void OnMessage(SessionMessage message, TimeSpan sentAt);
 
     protected abstract void OnClosed();
+
+    /// <returns>Whether the path has room for more data.</returns>
+    private bool SendSegments(TimeSpan now)
+    {
+        SegmentSender sender = Channel.Sender;
+        bool maySend;
+        while (Channel.Poll(Transport.Buffers, now, maySend = Path.TryEnter()) is { } segment && Cipher is { } cipher)
+        {
+            Transport.Buffers.Segment.ResetWrittenCount();
+            segment.Write(Transport.Buffers.Segment);
+            SessionPacket packet = new(_dataType, Id, cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan));
+            Path.Send(packet, segment.Number > 0 ? segment.Number : null, segment.Number > 0 ? sender.Timeouts : 0);
+            if (!segment.Data.IsEmpty || sender.Timeouts > 0)
+                OnTraffic(segment.Data.Length);
+        }
+
+        return maySend;
+    }
 
     private SessionMessage? TakeInTurn()
     {

@@ -25,9 +25,9 @@ internal sealed class SessionTable(SessionTransport transport)
     /// <summary>Whether every session has sent what it owes, or waiting for that is pointless.</summary>
     public bool IsFlushed => All.All(session => session.IsFlushed);
 
-    private IEnumerable<Session> All => _byPeer.Values.SelectMany(sessions => sessions);
+    public IEnumerable<ServerSession> Servers => All.OfType<ServerSession>();
 
-    private IEnumerable<ServerSession> Servers => All.OfType<ServerSession>();
+    private IEnumerable<Session> All => _byPeer.Values.SelectMany(sessions => sessions);
 
     /// <summary>Opens a session. Its handshake starts with the first <see cref="Session.TransmitSoon"/>.</summary>
     public ClientSession Open(PeerId server, ISessionClient client) => Add(new ClientSession(this, server, client));

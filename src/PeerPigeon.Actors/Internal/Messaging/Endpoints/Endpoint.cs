@@ -12,11 +12,19 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>The version of this peer's profile that first announced the pattern. The registry sets it.</summary>
     public long Version { get; set; }
 
+    /// <summary>Whether callers can take their work to another member, so that a draining peer withdraws the endpoint.</summary>
+    public abstract bool SharesWork { get; }
+
+    public virtual TopicInterest Interest => new(Pattern, Version);
+
     /// <summary>When the endpoint was registered. The registry sets it.</summary>
     public TimeSpan? StartedAt { get; set; }
 
     /// <summary>Passes a durable message to the application, and reports how that ended. The task never fails.</summary>
     public abstract Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel);
+
+    /// <summary>Hands back the shared work that has not started.</summary>
+    public abstract void RefuseWaiting();
 }
 
 /// <summary>An incoming message on its way to an endpoint. It is deserialized there, outside the actors.</summary>
@@ -28,10 +36,19 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     /// <summary>Receives the outcome of a durable message from a subscription's reader.</summary>
     public TaskCompletionSource<SessionMessage.Reply>? Completion { get; init; }
 
+    /// <summary>For a message of a subscription group: reports to the publisher whether it was taken from the queue, or is handed back.</summary>
+    public Action<bool>? Settle { get; init; }
+
     /// <summary>The sender, as logs name it.</summary>
     public string Sender => MemberLabel.Of(From, FromName);
 
     /// <exception cref="MeshException">The payload is not a <typeparamref name="T"/>.</exception>
-    public TopicMessage<T> Read<T>(PayloadSerializer serializer) =>
-        new(Payload.Topic, Payloads.Deserialize<T>(Payload.Bytes, serializer), From, Network) { FromName = FromName, MessageId = MessageId };
+    public TopicMessage<T> Read<T>(PayloadSerializer serializer, TimeSpan? timeLeft = null) =>
+        new(Payload.Topic, Payloads.Deserialize<T>(Payload.Bytes, serializer), From, Network)
+        {
+            FromName = FromName,
+            MessageId = MessageId,
+            Headers = Payload.Headers,
+            TimeLeft = timeLeft,
+        };
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -9,7 +10,13 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class EndpointRegistry
 {
+    private const int MaxJournals = 8;
+
     private readonly Lock _gate = new();
+    private readonly Dictionary<NetworkName, PublicationJournal> _journals = [];
+    private long _journalCount;
+    private long? _run;
+    private volatile bool _isStopping;
     private volatile Snapshot _current = new([], 0);
 
     /// <summary>Raised after each change, on the thread that made it.</summary>
@@ -23,8 +30,24 @@ internal sealed class EndpointRegistry
 
     public Snapshot Current => _current;
 
-    /// <summary>The <see cref="Protocol.MemberProfile.Run"/> that the versions belong to. Only the messaging actor uses it.</summary>
-    public long? Run { get; set; }
+    /// <summary>The handlers that are running, including those of disposed endpoints.</summary>
+    public WorkCounter Running { get; } = new();
+
+    /// <summary>Whether the host is stopping, so that the draining is final.</summary>
+    public bool IsStopping => _isStopping;
+
+    /// <summary>The <see cref="MemberProfile.Run"/> that the versions belong to. Only the messaging actor uses it.</summary>
+    public long GetRun(Lazy<Random> random) => _run ??= random.Value.NextInt64(1L << 52);
+
+    /// <summary>The sequence numbers of this peer's publications in a network. Only the messaging actor uses them.</summary>
+    public PublicationJournal JournalOf(NetworkName network, Lazy<Random> random)
+    {
+        if (_journals.TryGetValue(network, out PublicationJournal? journal))
+            return journal;
+        if (_journals.Count >= MaxJournals)
+            _journals.Clear();
+        return _journals[network] = new(GetRun(random) + _journalCount++);
+    }
 
     /// <summary>Dates the endpoints that were added before the start, so that they accept no replay of what an earlier process received.</summary>
     public void Start(MessagingContext context)
@@ -36,20 +59,27 @@ internal sealed class EndpointRegistry
         }
     }
 
-    /// <exception cref="MeshException">The endpoint is a second handler for its pattern.</exception>
+    /// <exception cref="MeshException">The endpoint is a second handler for its pattern, or adds one group too many.</exception>
     public void Add(Endpoint endpoint)
     {
         lock (_gate)
         {
-            Endpoint? twin = _current.Endpoints.Find(
+            ImmutableList<Endpoint> same = _current.Endpoints.FindAll(
                 other => Topics.Comparer.Equals(other.Pattern, endpoint.Pattern) && other is Subscription == endpoint is Subscription);
-            if (twin is RequestHandler)
+            if (endpoint is RequestHandler && !same.IsEmpty)
                 throw new MeshException(MeshErrors.Conflict, $"this peer already has a handler for '{endpoint.Pattern}'; dispose that one first");
+            if (endpoint.Interest.Group is { } group)
+                CheckGroups(group);
+            endpoint.Version = _current.Version + 1;
             // Publishers already send a pattern that is announced, so a second subscription to it is served at once.
-            bool isAnnounced = twin?.Options.InGlobal == endpoint.Options.InGlobal;
-            endpoint.Version = isAnnounced ? twin!.Version : _current.Version + 1;
+            if (same.Find(other => other.Options.InGlobal == endpoint.Options.InGlobal && other.Interest.Mode == endpoint.Interest.Mode)
+                is Subscription twin)
+            {
+                (endpoint.Version, ((Subscription)endpoint).Positions) = (twin.Version, twin.Positions);
+            }
+
             endpoint.StartedAt = Context?.Now;
-            _current = new(_current.Endpoints.Add(endpoint), Math.Max(endpoint.Version, _current.Version));
+            _current = _current with { Endpoints = _current.Endpoints.Add(endpoint), Version = Math.Max(endpoint.Version, _current.Version) };
         }
 
         Changed?.Invoke();
@@ -60,12 +90,50 @@ internal sealed class EndpointRegistry
         lock (_gate)
         {
             ImmutableList<Endpoint> others = _current.Endpoints.Remove(endpoint);
-            _current = new(others, _current.Version + (others.Exists(other => other.Version == endpoint.Version) ? 0 : 1));
+            bool hasTwin = others.Exists(other => other.Version == endpoint.Version);
+            _current = _current with { Endpoints = others, Version = _current.Version + (hasTwin ? 0 : 1) };
         }
 
         Changed?.Invoke();
     }
 
+    /// <summary>Withdraws the handlers and subscription groups, and hands back their queued work, because this peer is about to leave.</summary>
+    /// <param name="isFinal">Whether the host is stopping. Otherwise <see cref="Resume"/> restores them.</param>
+    public void Drain(bool isFinal)
+    {
+        if (isFinal)
+            _isStopping = true;
+        SetDraining(true);
+    }
+
+    public void Resume() => SetDraining(false);
+
+    private void SetDraining(bool isDraining)
+    {
+        lock (_gate)
+        {
+            if (_current.IsDraining == (isDraining |= _isStopping))
+                return;
+            _current = new(_current.Endpoints, _current.Version + (_current.Endpoints.Exists(endpoint => endpoint.SharesWork) ? 1 : 0), isDraining);
+        }
+
+        if (!_current.Endpoints.IsEmpty)
+            Changed?.Invoke();
+    }
+
+    private void CheckGroups(string added)
+    {
+        string[] groups = [.. _current.Endpoints.Select(endpoint => endpoint.Interest.Group).OfType<string>().Append(added).Distinct()];
+        int bytes = groups.Sum(group => RawJson.FromString(group).Utf8.Length - 2);
+        if (groups.Length > MemberProfile.MaxGroups || bytes > MemberProfile.MaxGroupBytes)
+        {
+            throw new MeshException(
+                MeshErrors.TooLarge,
+                $"with '{added}', this peer would be in {groups.Length} subscription groups whose names have {bytes} bytes, and the limits are "
+                + $"{MemberProfile.MaxGroups} and {MemberProfile.MaxGroupBytes}; use one group for several topics");
+        }
+    }
+
     /// <summary>The endpoints in the order of their registration, and the version of the profile that announces them.</summary>
-    public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version);
+    public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false);
 }

@@ -1,143 +1,195 @@
-using System.Diagnostics;
-using System.Text;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Runs the application's handler for one topic outside the actors, with a concurrency limit and a bounded queue.</summary>
+/// <summary>
+/// Runs the application's handler for one topic outside the actors, with a concurrency limit. It queues only the requests that it expects to finish
+/// in time, and refuses the others, so that an overloaded handler spends no time on replies that would come too late.
+/// </summary>
 internal abstract class RequestHandler(EndpointRegistry registry, string pattern, ReceiveOptions options)
     : Endpoint(pattern, options), IAsyncDisposable
 {
-    private readonly Lock _gate = new();
-    private readonly LinkedList<TaskCompletionSource<bool>> _waiting = [];
-    private TaskCompletionSource? _drained;
-    private long _admittedBytes;
-    private int _running;
-    private int _awaited;       // requests whose caller still waits
+    private static readonly AsyncLocal<HandlerRun?> CurrentRun = new();
 
-    /// <summary>Runs the handler when it has a free slot. The task never fails, and the handler never runs on the calling thread.</summary>
-    /// <param name="delivery">The request.</param>
-    /// <param name="deadline">The caller's deadline on the clock of <see cref="MessagingContext.Now"/>, if it has one.</param>
-    /// <param name="cancel">Removes the request from the queue, or cancels its handler.</param>
-    /// <returns>The reply, with the id 0.</returns>
-    public async Task<SessionMessage.Reply> RunAsync(Delivery delivery, TimeSpan? deadline, CancellationToken cancel)
+    private readonly Lock _gate = new();
+    private readonly LinkedList<HandlerRun> _waiting = [];
+    private readonly Queue<HandlerRun> _startingInOrder = [];
+    private readonly ServiceTime _serviceTime = new();
+    private readonly WorkCounter _pending = new();
+    private long _admittedBytes;
+    private int _usedSlots;
+    private bool _isDisposed;
+
+    public override bool SharesWork => true;
+
+    /// <summary>Starts or queues a run, or refuses it. The handler never runs on the calling thread.</summary>
+    public void Start(HandlerRun run)
     {
-        if (Admit(delivery, out LinkedListNode<TaskCompletionSource<bool>>? turn) is { } refusal)
-            return new(0, refusal);
-        CancellationTokenRegistration abandoned = cancel.UnsafeRegister(_ => EndWait(turn), null);
-        var hasSlot = true;
-        try
+        lock (_gate)
         {
-            if (turn is not null)
-                hasSlot = await turn.Value.Task;
-            await Task.Yield();
-            return cancel.IsCancellationRequested ? new(0, ReplyStatus.Cancelled)
-                : hasSlot ? await InvokeAsync(delivery, deadline - delivery.Context.Now, cancel)
-                : new(0, ReplyStatus.NoHandler);
-        }
-        finally
-        {
-            Release(delivery, hasSlot);
-            if (abandoned.Unregister() || !cancel.CanBeCanceled)
-                EndWait(turn);
+            bool hasSlot = _usedSlots < Options.MaxConcurrency;
+            if (_isDisposed || (!hasSlot && !MayWait(run)))
+            {
+                run.Complete(new(0, _isDisposed ? ReplyStatus.NoHandler : ReplyStatus.Busy));
+                return;
+            }
+
+            run.IsPending = true;
+            _admittedBytes += run.Delivery.Payload.Cost;
+            _pending.Enter();
+            registry.Running.Enter();
+            if (hasSlot)
+                Launch(run);
+            else
+                run.Node = _waiting.AddLast(run);
         }
     }
 
-    public override Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel) =>
-        RunAsync(delivery, deadline: null, cancel);
+    /// <summary>Refuses a run if it is still queued, while the refusal can still reach its caller.</summary>
+    public void Shed(HandlerRun run)
+    {
+        lock (_gate)
+            Refuse(run, ReplyStatus.Busy);
+    }
 
-    // A handler that ignores its cancellation token keeps its slot, but cannot block disposal.
+    /// <summary>Ends a run whose caller no longer waits. A handler that ignores its token keeps its slot, but blocks no disposal.</summary>
+    public void Cancel(HandlerRun run)
+    {
+        lock (_gate)
+        {
+            Refuse(run, ReplyStatus.Cancelled);
+            if (!run.IsPending)
+                return;
+            Finish(run, new(0, ReplyStatus.Cancelled));
+        }
+
+        // Cancelling runs the application's callbacks, which must not block the actor or throw into it.
+        _ = Task.Factory.StartNew(run.Cancellation.Cancel, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Current);
+    }
+
+    public override void RefuseWaiting()
+    {
+        lock (_gate)
+        {
+            while (_waiting.First?.Value is { } run)
+                Refuse(run, ReplyStatus.NoHandler);
+        }
+    }
+
+    public override async Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel)
+    {
+        DurableRun run = new(this, delivery);
+        Start(run);
+        await using CancellationTokenRegistration cancelled = cancel.UnsafeRegister(_ => Cancel(run), null);
+        return await run.Outcome.Task;
+    }
+
+    // Called from one of its own runs, it cannot wait: that run is among those that it would wait for.
     public ValueTask DisposeAsync()
     {
         registry.Remove(this);
         lock (_gate)
         {
-            _drained ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            while (_waiting.First is { } turn)
-                EndTurn(turn, hasSlot: false);
-            return _awaited == 0 ? default : new(_drained.Task);
+            _isDisposed = true;
+            RefuseWaiting();
+            return CurrentRun.Value is { IsPending: true } run && run.Handler == this ? default : new(_pending.WhenIdle());
         }
     }
 
+    /// <summary>Calls the application. The task never fails.</summary>
     protected abstract Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel);
 
-    private ReplyStatus? Admit(Delivery delivery, out LinkedListNode<TaskCompletionSource<bool>>? turn)
+    private bool MayWait(HandlerRun run) => _waiting.Count < Options.Capacity && _admittedBytes < run.Delivery.Context.Settings.ReceiveBytes
+        && Fits(run, rounds: (_waiting.Count + 1.0) / Options.MaxConcurrency);
+
+    private bool Fits(HandlerRun run, double rounds) =>
+        run.ReplyBy is not { } replyBy || _serviceTime.Fits(rounds, replyBy - run.Delivery.Context.Now, run.Timeout);
+
+    private void Launch(HandlerRun run)
     {
-        turn = null;
+        _usedSlots++;
+        if (!Options.StartsInline)
+        {
+            _ = ExecuteAsync(run);
+            return;
+        }
+
+        _startingInOrder.Enqueue(run);
+        if (_startingInOrder.Count == 1)
+            _ = StartInOrderAsync(run);
+    }
+
+    private async Task StartInOrderAsync(HandlerRun first)
+    {
+        await Task.Yield();
+        for (HandlerRun? run = first; run is not null;)
+        {
+            _ = ExecuteAsync(run);
+            lock (_gate)
+            {
+                _startingInOrder.Dequeue();
+                _startingInOrder.TryPeek(out run);
+            }
+        }
+    }
+
+    private async Task ExecuteAsync(HandlerRun run)
+    {
+        if (!Options.StartsInline)
+            await Task.Yield();
+        CurrentRun.Value = run;
+        MessagingContext context = run.Delivery.Context;
+        TimeSpan start = context.Now;
+        SessionMessage.Reply? reply = run.IsPending ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token) : null;
         lock (_gate)
         {
-            if (_drained is not null)
-                return ReplyStatus.NoHandler;
-            if (_running < Options.MaxConcurrency)
-                _running++;
-            else if (_waiting.Count < Options.Capacity && _admittedBytes < delivery.Context.Settings.ReceiveBytes)
-                turn = _waiting.AddLast(new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously));
-            else
-                return ReplyStatus.Busy;
-            _admittedBytes += delivery.Payload.Cost;
-            _awaited++;
-            return null;
+            _serviceTime.Add(context.Now - start, wasCancelled: !run.IsPending);
+            _admittedBytes -= run.Delivery.Payload.Cost;
+            _usedSlots--;
+            if (run.IsPending)
+                Finish(run, reply!);
+            LaunchNext();
         }
     }
 
-    private void Release(Delivery delivery, bool hasSlot)
+    private void LaunchNext()
     {
-        lock (_gate)
+        while (_waiting.First?.Value is { } next)
         {
-            _admittedBytes -= delivery.Payload.Cost;
-            if (hasSlot && _waiting.First is { } next)
-                EndTurn(next, hasSlot: true);
-            else if (hasSlot)
-                _running--;
+            if (Fits(next, rounds: 0))
+            {
+                _waiting.RemoveFirst();
+                Launch(next);
+                return;
+            }
+
+            Refuse(next, ReplyStatus.Busy);
         }
     }
 
-    private void EndWait(LinkedListNode<TaskCompletionSource<bool>>? turn)
+    private void Refuse(HandlerRun run, ReplyStatus status)
     {
-        lock (_gate)
-        {
-            if (turn?.List is not null)
-                EndTurn(turn, hasSlot: false);
-            if (--_awaited == 0)
-                _drained?.TrySetResult();
-        }
+        if (run.Node?.List is null)
+            return;
+        _waiting.Remove(run.Node);
+        _admittedBytes -= run.Delivery.Payload.Cost;
+        Finish(run, new(0, status));
     }
 
-    private void EndTurn(LinkedListNode<TaskCompletionSource<bool>> turn, bool hasSlot)
+    // The reply is on its way before a drain sees that the work has ended.
+    private void Finish(HandlerRun run, SessionMessage.Reply reply)
     {
-        _waiting.Remove(turn);
-        turn.Value.SetResult(hasSlot);
+        run.IsPending = false;
+        run.Complete(reply);
+        _pending.Exit();
+        registry.Running.Exit();
     }
-}
 
-/// <summary>Deserializes a request, calls the application's delegate in a consumer span, and serializes its result or exception.</summary>
-internal sealed class RequestHandler<TRequest, TReply>(
-    MeshView view, string pattern, ReceiveOptions options, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler)
-    : RequestHandler(view.Endpoints, pattern, options)
-{
-    protected override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
+    private sealed class DurableRun(RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
     {
-        PayloadSerializer serializer = Options.Serializer ?? view.Serializer;
-        using Activity? span = MeshActivities.StartConsumer(delivery);
-        TopicMessage<TRequest>? request = null;
-        try
-        {
-            request = delivery.Read<TRequest>(serializer) with { TimeLeft = timeLeft };
-            TReply reply = await handler(request.Value, request, cancel);
-            return new(0, ReplyStatus.Ok, Body: delivery.MessageId is null ? Payloads.Serialize(reply, serializer) : default);
-        }
-        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
-        {
-            return new(0, ReplyStatus.Cancelled);
-        }
-        catch (Exception error)
-        {
-            MeshActivities.SetError(span, error);
-            if (request is not null)
-                MeshLog.RequestHandlerThrew.To(delivery.Context.Log, error, delivery.Payload.Topic, delivery.Sender);
-            return new(
-                0, request is null ? ReplyStatus.BadContent : ReplyStatus.Failed, Labels.Escape(error.GetType().ToString(), 256),
-                Encoding.UTF8.GetBytes(Labels.Escape(error.Message, ProtocolLimits.MaxTextLength)));
-        }
+        public TaskCompletionSource<SessionMessage.Reply> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override void Complete(SessionMessage.Reply reply) => Outcome.SetResult(reply);
     }
 }

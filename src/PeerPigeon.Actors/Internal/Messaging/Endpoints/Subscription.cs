@@ -14,13 +14,38 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     private long _missedAtTail;
     private bool _isClosed;
 
+    /// <summary>How far it has got in each publisher's sequence. Subscriptions that receive the same messages share it.</summary>
+    public PublisherPositions Positions { get; set; } = new();
+
+    public override bool SharesWork => Options.Group is not null;
+
+    public override TopicInterest Interest => new(Pattern, Version)
+    {
+        Group = Options.Group,
+        IsMonitor = Options.Group is null && (Options.IsMonitor ?? TopicInterest.IsMonitorByDefault(Pattern)),
+    };
+
+    /// <summary>The number of queued messages, plus one if the reader is not waiting for the next.</summary>
+    public int Load
+    {
+        get
+        {
+            lock (_gate)
+                return _queue.Count + (_readable is null ? 1 : 0);
+        }
+    }
+
     public void Add(Delivery delivery)
     {
         var dropped = 0;
         lock (_gate)
         {
             if (_isClosed)
+            {
+                delivery.Settle?.Invoke(false);
                 return;
+            }
+
             _queue.Enqueue((delivery, _missedAtTail));
             (_bytes, _missedAtTail) = (_bytes + delivery.Payload.Cost, 0);
             for (; _queue.Count > Options.Capacity || _bytes > delivery.Context.Settings.ReceiveBytes; dropped++)
@@ -90,11 +115,31 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 : (_readable = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
+    public override void RefuseWaiting()
+    {
+        lock (_gate)
+        {
+            for (int count = SharesWork ? _queue.Count : 0; count > 0; count--)
+            {
+                (Delivery Delivery, long MissedBefore) entry = _queue.Dequeue();
+                if (entry.Delivery.Settle is not { } settle)
+                {
+                    _queue.Enqueue(entry);
+                    continue;
+                }
+
+                (_bytes, _missedAtTail) = (_bytes - entry.Delivery.Payload.Cost, _missedAtTail + entry.MissedBefore);
+                settle(false);
+            }
+        }
+    }
+
     public void Close()
     {
         lock (_gate)
         {
             _isClosed = true;
+            RefuseWaiting();
             _durable.ForEach(delivery => delivery.Completion!.TrySetResult(new(0, ReplyStatus.NoHandler)));
             _durable.Clear();
             WakeReader();
@@ -106,6 +151,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
         (Delivery delivery, long missedBefore) = _queue.Dequeue();
         _bytes -= delivery.Payload.Cost;
         _missedAtHead += missedBefore;
+        delivery.Settle?.Invoke(true);
         return delivery;
     }
 

@@ -1,0 +1,33 @@
+using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>One request or durable message at a <see cref="RequestHandler"/>, whose lock guards its state.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and the application may keep its token.")]
+internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
+{
+    public RequestHandler Handler => handler;
+
+    public Delivery Delivery => delivery;
+
+    /// <summary>The caller's deadline on the clock of <see cref="MessagingContext.Now"/>. A durable message has none.</summary>
+    public TimeSpan? Deadline { get; init; }
+
+    /// <summary>The last moment at which a reply would still reach the caller before the deadline.</summary>
+    public TimeSpan? ReplyBy { get; init; }
+
+    /// <summary>The time that the caller had left when it sent the request.</summary>
+    public TimeSpan Timeout { get; init; }
+
+    public CancellationTokenSource Cancellation { get; } = new();
+
+    /// <summary>Its place in the handler's queue, if it had to wait.</summary>
+    public LinkedListNode<HandlerRun>? Node { get; set; }
+
+    /// <summary>Whether it was admitted, and has no outcome yet.</summary>
+    public bool IsPending { get; set; }
+
+    /// <summary>Receives the outcome, once and under the handler's lock.</summary>
+    public abstract void Complete(SessionMessage.Reply reply);
+}

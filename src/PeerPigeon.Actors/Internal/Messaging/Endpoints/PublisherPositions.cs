@@ -1,0 +1,28 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// For one pattern: how many of each publisher's matching publications were received or reported as missed. Only the messaging actor uses it.
+/// </summary>
+internal sealed class PublisherPositions
+{
+    private const int MaxPublishers = 4096;
+
+    private readonly TwoGenerationDictionary<(PeerIdentity, long), Position> _positions = new(MaxPublishers);
+
+    public Position Of(PeerIdentity member, long journal)
+    {
+        if (!_positions.TryPromote((member, journal), out Position? position))
+            _positions.Set((member, journal), position = new());
+        return position;
+    }
+
+    public sealed class Position
+    {
+        public long Sequence { get; set; }
+
+        /// <summary>The time up to which the publications are accounted for; null at the first contact.</summary>
+        public TimeSpan? Until { get; set; }
+    }
+}

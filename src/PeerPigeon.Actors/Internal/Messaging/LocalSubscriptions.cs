@@ -1,0 +1,140 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A member whose publications arrive here.</summary>
+/// <param name="Id">The member.</param>
+/// <param name="Name">The name that it claims.</param>
+/// <param name="Journal">The id of its sequence numbers. Version 0.3.0 has none, and knows no groups.</param>
+internal sealed record RemotePublisher(PeerId Id, string? Name, long? Journal);
+
+/// <summary>Passes publications to the subscriptions that one network can reach, and detects the gaps in each publisher's sequence.</summary>
+internal sealed class LocalSubscriptions
+{
+    private readonly NetworkContext _network;
+    private readonly ServiceDirectory _directory;
+    private readonly Subscription[] _all;
+    private readonly TopicIndex<Subscription[]> _twins;     // subscriptions that share their version and their positions
+    private readonly TopicIndex<Subscription> _grouped;
+
+    public LocalSubscriptions(NetworkContext network, ServiceDirectory directory, Subscription[] subscriptions)
+    {
+        (_network, _directory, _all) = (network, directory, subscriptions);
+        _twins = new(subscriptions.Where(one => !one.SharesWork).GroupBy(one => one.Positions, (_, twins) => (twins.First().Pattern, twins.ToArray())));
+        _grouped = new(subscriptions.Where(one => one.SharesWork).Select(one => (one.Pattern, one)));
+    }
+
+    public void DeliverOwn(TopicPayload payload)
+    {
+        foreach (Subscription[] twins in _twins.Match(payload.Topic))
+        {
+            foreach (Subscription subscription in twins)
+                subscription.Add(new(payload, _network.Self, _network.OwnName, _network.Name, _network.Context));
+        }
+    }
+
+    public void Deliver(SessionMessage.Publish message, RemotePublisher from, TimeSpan sentAt)
+    {
+        TimeSpan publishedAt = sentAt - message.Age;
+        Delivery delivery = new(message.Payload, from.Id, from.Name, _network.Name, _network.Context);
+        foreach (Subscription[] twins in _twins.Match(message.Payload.Topic))
+        {
+            if (!TryAdvance(twins[0], from, (message.After, message.Version), new(publishedAt)))
+                continue;
+            foreach (Subscription subscription in twins)
+            {
+                if (subscription.StartedAt <= publishedAt)
+                    subscription.Add(delivery);
+            }
+        }
+
+        if (from.Journal is not null)
+            return;
+        foreach (Subscription subscription in Elected(message.Payload.Topic, from))
+        {
+            if (subscription.Version > message.After && subscription.Version <= message.Version && subscription.StartedAt <= publishedAt)
+                subscription.Add(delivery);
+        }
+    }
+
+    /// <param name="message">The message.</param>
+    /// <param name="from">Its publisher.</param>
+    /// <param name="sentAt">When it was sent.</param>
+    /// <param name="settle">Receives whether a subscription took it, on any thread.</param>
+    public void Deliver(SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<bool> settle)
+    {
+        Subscription? subscription = _grouped.Match(message.Payload.Topic)
+            .Where(one => Topics.Comparer.Equals(one.Options.Group, message.Group))
+            .Where(one => message.Age == TimeSpan.Zero || one.StartedAt <= sentAt - message.Age)
+            .MinBy(one => one.Load);
+        if (subscription is null)
+        {
+            settle(false);
+            return;
+        }
+
+        ReportMissed(subscription, message.Missed, from);
+        subscription.Add(new(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = settle });
+    }
+
+    public void OnSkipped(SessionMessage.Skipped skipped, RemotePublisher from, TimeSpan sentAt)
+    {
+        (long after, long version, TimeSpan oldest, TimeSpan newest) = skipped.Scope ?? (0, long.MaxValue, TimeSpan.Zero, TimeSpan.Zero);
+        TimedCount lost = new(sentAt - oldest, sentAt - newest, skipped.Count);
+        IEnumerable<Subscription> affected = skipped.Topic.Length == 0 ? _all : _twins.Match(skipped.Topic)
+            .Where(twins => TryAdvance(twins[0], from, (after, version), lost))
+            .SelectMany(twins => twins)
+            .Concat(from.Journal is null ? Elected(skipped.Topic, from) : []);
+        foreach (Subscription subscription in affected)
+            ReportMissed(subscription, lost.Since(subscription.StartedAt ?? sentAt), from);
+    }
+
+    /// <summary>The subscriptions for which a publisher wants to report its sequence numbers, oldest first.</summary>
+    public Subscription[] List(SessionMessage.ListSubscriptions query) =>
+    [
+        .. _all.Where(one => !one.SharesWork && one.Version > query.After && one.Version <= query.Version)
+            .Take(SessionMessage.SubscriptionList.MaxEntries),
+    ];
+
+    /// <summary>Reports the publications between each subscription's own position and the publisher's sequence number as missed.</summary>
+    public void OnPositions(Subscription[] listed, SessionMessage.Positions positions, RemotePublisher from, TimeSpan sentAt)
+    {
+        foreach (var twins in listed.Zip(positions.Entries).GroupBy(entry => entry.First.Positions))
+        {
+            PublisherPositions.Position own = twins.Key.Of(from.Id, from.Journal ?? 0);
+            long sequence = twins.First().Second.Sequence, gap = sequence - own.Sequence;
+            foreach ((Subscription subscription, (_, long sinceOpened)) in twins)
+                ReportMissed(subscription, subscription.StartedAt <= own.Until ? gap : Math.Min(gap, sinceOpened), from);
+            (own.Sequence, own.Until) = (sequence, sentAt);
+        }
+    }
+
+    private static bool TryAdvance(Subscription subscription, RemotePublisher from, (long After, long Version) scope, TimedCount publications)
+    {
+        if (subscription.Version <= scope.After || subscription.Version > scope.Version)
+            return false;
+        if (from.Journal is { } journal)
+        {
+            PublisherPositions.Position own = subscription.Positions.Of(from.Id, journal);
+            (own.Sequence, own.Until) = (own.Sequence + publications.Count, own.Until > publications.Last ? own.Until : publications.Last);
+        }
+
+        return true;
+    }
+
+    // Version 0.3.0 sends a copy to every member of a group, so the members agree on one that takes that publisher's messages.
+    private IEnumerable<Subscription> Elected(string topic, RemotePublisher from) => _grouped.Match(topic)
+        .GroupBy(one => one.Options.Group!, Topics.Comparer)
+        .Where(group => _directory.Elect(group.Key!, topic, from.Id) == _network.Self)
+        .Select(group => group.MinBy(one => one.Load)!);
+
+    private void ReportMissed(Subscription subscription, long count, RemotePublisher from)
+    {
+        if (count <= 0)
+            return;
+        subscription.AddMissed(count);
+        _network.Context.ReportMissed(
+            subscription.Pattern, count, $"the connection from {MemberLabel.Of(from.Id, from.Name)} was too slow, interrupted or not yet open");
+    }
+}

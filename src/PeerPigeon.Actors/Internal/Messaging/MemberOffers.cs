@@ -1,0 +1,63 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The messages of subscription groups that were assigned to one member, until it settles them. Each <see cref="GroupQueue"/> bounds its share.</summary>
+internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
+{
+    private readonly Queue<GroupOffer> _unsent = [];
+    private readonly SortedDictionary<long, GroupOffer> _sent = [];
+
+    public long LastId { get; private set; }
+
+    public bool HasUnsent => _unsent.Count > 0;
+
+    public bool AwaitsReceipts => _sent.Count > 0;
+
+    public void Add(GroupOffer offer)
+    {
+        _unsent.Enqueue(offer);
+        LastId = offer.Id;
+    }
+
+    public SessionMessage? Take()
+    {
+        if (!_unsent.TryDequeue(out GroupOffer? offer))
+            return null;
+        _sent.Add(offer.Id, offer);
+        TimeSpan age = offer.IsReplay ? network.Now - offer.Publication.PublishedAt : TimeSpan.Zero;
+        return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Queue.TakeMissed(), age, offer.Publication.Payload);
+    }
+
+    public void OnReceipt(SessionMessage.GroupReceipt receipt)
+    {
+        if (!_sent.Remove(receipt.Id, out GroupOffer? offer))
+            return;
+        if (receipt.IsTaken)
+        {
+            offer.Queue.OnTaken(offer, member);
+        }
+        else
+        {
+            offer.Refusers = offer.Refusers.Add(member);
+            offer.Queue.OnReturned(offer, member);
+        }
+
+        offer.Queue.Dispatch();
+    }
+
+    /// <summary>Hands the unsent messages back, so that the next dispatch chooses again.</summary>
+    public void ReturnUnsent()
+    {
+        while (_unsent.TryDequeue(out GroupOffer? offer))
+            offer.Queue.OnReturned(offer, member);
+    }
+
+    public void OnLost()
+    {
+        ReturnUnsent();
+        foreach (GroupOffer offer in _sent.Values)
+            offer.Queue.OnLost(offer, member);
+        _sent.Clear();
+    }
+}

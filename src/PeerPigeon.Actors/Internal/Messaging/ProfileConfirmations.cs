@@ -1,0 +1,94 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.MessagingProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Implements <c>WaitUntilKnownAsync</c>: sends this peer's profile to the selected members, and waits for their acknowledgements.</summary>
+internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirectory directory)
+{
+    // Version 0.3.0 cannot confirm, so the announcement gets this long to reach it.
+    private static readonly TimeSpan AnnouncementTime = TimeSpan.FromSeconds(2);
+
+    private readonly List<(ConfirmProfile Call, long Version, TimeSpan StartedAt)> _waiting = [];
+    private readonly SortedDictionary<PeerIdentity, MemberQueue> _unlisted = [];        // members that only publish have no profile
+
+    public void Start(ConfirmProfile call)
+    {
+        if (network.Profile is not { } profile)
+        {
+            call.Result.TrySetResult(true);
+        }
+        else if (_waiting.Count >= network.Context.Settings.PendingRequests)
+        {
+            call.Fail(OutgoingRequests.TooMany(_waiting.Count));
+        }
+        else
+        {
+            _waiting.Add((call, profile.Version, network.Now));
+            Review();
+        }
+    }
+
+    public void Review()
+    {
+        if (_waiting.RemoveAll(TryComplete) == 0 || _waiting.Count > 0)
+            return;
+        foreach (MemberQueue member in directory.Members)
+            member.CancelConfirmation();
+        CloseUnlisted();
+    }
+
+    public void Stop()
+    {
+        _waiting.ForEach(waiting => waiting.Call.Fail(OutgoingRequests.LeftNetwork(network.Name)));
+        CloseUnlisted();
+    }
+
+    private bool TryComplete((ConfirmProfile Call, long Version, TimeSpan StartedAt) waiting)
+    {
+        (ConfirmProfile call, long version, TimeSpan startedAt) = waiting;
+        bool isComplete = directory.Learn(call.Members, topic: null) == DirectoryState.Complete;
+        MemberFact[] selected =
+        [
+            .. directory.Facts.Where(member => member.Id != network.Self && member.Capabilities.Contains(Capabilities.Messaging)
+                && call.Members.Matches(member.Id, member.Profile?.Name, member.Profile?.Tags ?? MemberProfile.NoTags)),
+        ];
+        MemberFact[] unconfirmed = [.. selected.Where(member => !IsConfirmed(member, version, startedAt))];
+        bool isOverdue = network.IsDue(startedAt + call.Timeout);
+        if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : isComplete))
+            call.Result.TrySetResult(true);
+        else if (call.Members.IsSingle && call.Members.Matches(network.Self, network.OwnName, MemberProfile.NoTags))
+            call.Result.TrySetResult(true);
+        else if (network.IsStranded)
+            call.Fail(MeshCalls.HasEnded());
+        else if (isOverdue && unconfirmed.Length > 0)
+            call.Fail(Unconfirmed(unconfirmed, call.Timeout));
+        else if (isOverdue && !isComplete)
+            call.Fail(directory.ExplainIncomplete(call.Timeout));
+        else if (selected.Length == 0 && isComplete && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
+            call.Fail(directory.Explain(call.Members, topic: null));
+        return call.Result.Task.IsCompleted;
+    }
+
+    private static MeshException Unconfirmed(MemberFact[] members, TimeSpan timeout) => new(
+        MeshErrors.PeerUnreachable,
+        $"{members.Length} of the members did not confirm within {timeout.TotalSeconds:0.#} s: "
+        + $"{string.Join(", ", members.Take(16).Select(member => MemberLabel.Of(member.Id, member.Profile?.Name)))}; try again, or select fewer");
+
+    private bool IsConfirmed(MemberFact member, long version, TimeSpan startedAt)
+    {
+        if (!member.Capabilities.Contains(Capabilities.Messaging2))
+            return network.IsDue(startedAt + AnnouncementTime);
+        if (directory.Find(member.Id) is not { IsPresent: true } queue && !_unlisted.TryGetValue(member.Id, out queue))
+            _unlisted[member.Id] = queue = new(network, member.Id.ToLowerCase(), new(Run: 0, Version: 0)) { HasMessaging2 = true };
+        return queue.Confirm(version);
+    }
+
+    private void CloseUnlisted()
+    {
+        foreach (MemberQueue member in _unlisted.Values)
+            member.Close("the profile was confirmed");
+        _unlisted.Clear();
+    }
+}

@@ -1,0 +1,38 @@
+using System.Buffers;
+using System.Collections.Immutable;
+
+namespace PeerPigeon.Protocol;
+
+/// <summary>An application message: its topic, its serialized value and its W3C trace context. Absent trace fields are empty.</summary>
+internal sealed record TopicPayload(string Topic, ReadOnlyMemory<byte> Bytes, string TraceParent = "", string TraceState = "")
+{
+    public const int MaxBytes = 1024 * 1024, MaxTraceBytes = 512;
+
+    private readonly int _headerCost;
+
+    /// <summary>The application's headers. <see cref="Write"/> leaves them out, because version 0.3.0 has no place for them.</summary>
+    public ImmutableSortedDictionary<string, string> Headers
+    {
+        get;
+        init => (field, _headerCost) = (value, value.Sum(header => header.Key.Length + header.Value.Length + 64));
+    } = MessageHeaders.None;
+
+    /// <summary>The approximate memory that the message takes in a queue.</summary>
+    public int Cost => Bytes.Length + Topic.Length + TraceState.Length + _headerCost + 128;
+
+    /// <summary>Reads the rest of the input. The bytes are copied, so that a queued message does not keep its whole segment alive.</summary>
+    public static TopicPayload Read(ref BinaryFieldReader fields) => new(
+        Topic: fields.ReadText(Topics.MaxBytes), TraceParent: fields.ReadText(MaxTraceBytes), TraceState: fields.ReadText(MaxTraceBytes),
+        Bytes: fields.Remaining.ToArray());
+
+    public TopicPayload With(ImmutableSortedDictionary<string, string> headers) =>
+        headers.IsEmpty && Headers.IsEmpty ? this : this with { Headers = headers };
+
+    public void Write(ArrayBufferWriter<byte> output)
+    {
+        output.WriteText(Topic);
+        output.WriteText(TraceParent);
+        output.WriteText(TraceState);
+        output.Write(Bytes.Span);
+    }
+}
