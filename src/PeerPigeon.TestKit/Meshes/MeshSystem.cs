@@ -51,7 +51,7 @@ internal sealed class MeshSystem(ActorSystem system)
         }))
         {
             Networks = ports.Networks,
-            Serializer = options.Serializer,
+            Serializer = MeshSerializer.Of(options.Serializer),
         };
         var context = new MeshContext(self, ports, settings, new())
         {

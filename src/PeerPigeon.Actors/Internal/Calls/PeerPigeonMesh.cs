@@ -44,14 +44,14 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _records = new(_calls, view, _messaging);
         _streams = new(_calls, view);
         _storage = new(_calls, view, _messaging);
-        view.StatusChanged += change => StatusChanged?.Invoke(this, change);
-        view.MessageReceived += message => MessageReceived?.Invoke(this, message);
-        view.BinaryReceived += binary => BinaryReceived?.Invoke(this, binary);
-        view.PeerConnected += linked => PeerConnected?.Invoke(this, linked);
-        view.PeerDisconnected += unlinked => PeerDisconnected?.Invoke(this, unlinked);
-        view.MemberJoined += joined => MemberJoined?.Invoke(this, joined);
-        view.MessagesMissed += missed => MessagesMissed?.Invoke(this, missed);
-        view.MemberLeft += left => MemberLeft?.Invoke(this, left);
+        view.StatusChanged += change => StatusChanged.Raise(this, change);
+        view.MessageReceived += message => MessageReceived.Raise(this, message);
+        view.BinaryReceived += binary => BinaryReceived.Raise(this, binary);
+        view.PeerConnected += linked => PeerConnected.Raise(this, linked);
+        view.PeerDisconnected += unlinked => PeerDisconnected.Raise(this, unlinked);
+        view.MemberJoined += joined => MemberJoined.Raise(this, joined);
+        view.MessagesMissed += missed => MessagesMissed.Raise(this, missed);
+        view.MemberLeft += left => MemberLeft.Raise(this, left);
     }
 
     /// <summary>
@@ -385,7 +385,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     private SendOptions EffectiveOptions(SendOptions? options) =>
         _view.Handlers.IsHandling ? (options ?? SendOptions.Default) with { IsUrgent = true } : options ?? SendOptions.Default;
 
-    private void OnStream(MeshStream stream) => _streamReceived?.Invoke(this, stream);
+    private void OnStream(MeshStream stream) => _streamReceived.Raise(this, stream);
 
     private void Activate(bool isActive)
     {

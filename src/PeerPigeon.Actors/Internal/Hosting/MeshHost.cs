@@ -51,7 +51,7 @@ internal sealed class MeshHost
         {
             Handlers = _handlers,
             HubTokens = tokens,
-            Serializer = options.Serializer,
+            Serializer = MeshSerializer.Of(options.Serializer),
             Networks = options.NetworkKey is null
                 ? null
                 : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),

@@ -36,6 +36,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         else if (bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
             MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.NameOf(frame.Network) };
+            ApplicationJson.Bind(message.Content, view.Serializer);
             mesh.Counters.CountDelivered();
             Dispatch(message, deliver.Inbound);
             view.RaiseDelivered(frame, deliver.Opened.IsAbsent ? frame.Content : deliver.Opened, verified, trail);

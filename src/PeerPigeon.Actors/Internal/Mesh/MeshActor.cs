@@ -53,6 +53,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         mesh = mesh.WithOwnFaultFlag();
         (_view, _unlisted, _subscriptions) = (view, unlisted, retained.Subscriptions);
         view.SetCounters(mesh.Counters);
+        view.Serializer.LogTo(_log);
         view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);

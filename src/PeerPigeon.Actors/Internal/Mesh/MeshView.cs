@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -141,9 +140,8 @@ public sealed class MeshView
     /// <summary>The application's subscriptions and request handlers.</summary>
     internal EndpointRegistry Endpoints { get; } = new();
 
-    /// <summary>The default serializer of topics and requests.</summary>
-    [AllowNull]
-    internal PayloadSerializer Serializer { get => field ?? PayloadSerializer.NewtonsoftJson; init; }
+    /// <summary>The serializer that the application chose for the mesh.</summary>
+    internal MeshSerializer Serializer { get; init; } = MeshSerializer.Of(chosen: null);
 
     /// <summary>Groups of PeerPigeon 1.1.3.</summary>
     internal GroupKeys Groups { get; } = new();
