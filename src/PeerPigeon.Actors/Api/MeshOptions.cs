@@ -101,6 +101,7 @@ public sealed class MeshOptions
     /// The directory that persists the peer's key, its recent networks and hubs, and its fallback choice across restarts. Only one mesh can use it at
     /// a time. If null, the peer gets a new key, and therefore a new id, at each start.
     /// </summary>
+    /// <remarks>A relative path starts at the host's content root, and <c>~</c> is the user's home directory.</remarks>
     public string? StatePath { get; set; }
 
     /// <summary>The name by which the members of the home network address this peer: 1 to 64 characters without white space, or null.</summary>
@@ -142,6 +143,8 @@ public sealed class MeshOptions
             throw new ValidationException($"NodeType ({type}) must be Member, Server or Leaf");
         if (PeerId is not null && !Protocol.PeerId.TryParse(PeerId, out _))
             throw new ValidationException($"PeerId: '{PeerId}' must be {Protocol.PeerId.TextLength} hexadecimal characters");
+        if (StatePath is not null && Transport.UserPath.ValidateDirectory(StatePath) is { } badPath)
+            throw new ValidationException($"StatePath {badPath}, or omit it");
         if (Name is not null && Protocol.Labels.ValidateName(Name) is { } badName)
             throw new ValidationException($"Name: {badName}");
         if (Protocol.Labels.ValidateTags([.. Tags]) is { } badTags)

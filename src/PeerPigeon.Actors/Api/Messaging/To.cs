@@ -49,6 +49,9 @@ public readonly record struct To
         : RequiredTag is var (key, value) ? $"member with tag {key}={value}"
         : "member";
 
+    /// <inheritdoc cref="Labels.NormalizeName" />
+    internal static string? NormalizeName(string? name) => name is null ? null : Labels.NormalizeName(name);
+
     /// <summary>The members that a leaf has to learn in order to make this selection.</summary>
     /// <param name="topic">The topic that they handle, or null. It is ignored for one member, whose missing handler must be reported.</param>
     internal MemberSelector ToSelector(string? topic = null) =>

@@ -76,6 +76,12 @@ public static class MeshLog
         LogLevel.WarningLevel,
         "Members know peer id {Peer} by its key and ignore its unsigned messages; start it with the state directory that has the key, or under another id");
 
+    /// <summary>A state directory that an earlier version created in the current directory is still in use.</summary>
+    /// <remarks>Make StatePath absolute, or move the directory while the peer is stopped.</remarks>
+    public static readonly LogLine StateKeptInPlace = new(
+        new(1020, nameof(StateKeptInPlace)), LogLevel.WarningLevel,
+        "Using the existing state directory '{Used}', which depends on the current directory; move it to '{Intended}', or make StatePath absolute");
+
     /// <summary>A network name is easily confused with a different one.</summary>
     /// <remarks>Check that all peers spell the name identically.</remarks>
     public static readonly LogLine NameMistakable = new(
@@ -256,6 +262,7 @@ public static class MeshLog
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
+        StateKeptInPlace,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, BridgeNotGranted, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, HubJoined, HubLost, IdInUse,

@@ -14,11 +14,13 @@ internal sealed class MeshConfiguration
     ];
 
     private readonly IConfigurationSection _section;
+    private readonly IEnumerable<IConfigurationProvider> _sources;
 
     /// <exception cref="ValidationException">The section is missing.</exception>
     public MeshConfiguration(IConfiguration configuration)
     {
         _section = ConfigurationSettings.SectionOf(configuration);
+        _sources = (configuration as IConfigurationRoot)?.Providers ?? [];
         Settings = new(
             _section.GetChildren().Where(child => !IsOption(child) && !ConfigurationSettings.IsHub(child)), MeshSettings.Reference,
             OptionNames.Except([nameof(MeshOptions.NodeType)]));      // it is a setting too, and so is suggested already
@@ -50,6 +52,7 @@ internal sealed class MeshConfiguration
             if (!string.IsNullOrEmpty(type.Value) && !Enum.GetNames<NodeType>().Contains(type.Value, StringComparer.OrdinalIgnoreCase))
                 throw new ValidationException($"{type.Path} ({type.Value}) must be Member, Server or Leaf");
             _section.Bind(options);
+            RestoreTags(tags, options.Tags);
             options.SignalingUrls =
                 [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls)))
                     .Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
@@ -57,6 +60,19 @@ internal sealed class MeshConfiguration
         catch (Exception error) when (error is InvalidOperationException or UriFormatException)
         {
             throw new ValidationException($"{_section.Path}: {error.Message}", error);
+        }
+    }
+
+    // Configuration returns a key in the case of any source that has it, and a JSON boolean as "True". An environment variable in capitals
+    // overrides the value of a tag, but the first source still spells its key.
+    private void RestoreTags(IConfigurationSection section, IDictionary<string, string> tags)
+    {
+        string[] spellings = [.. _sources.SelectMany(source => source.GetChildKeys([], section.Path))];
+        foreach (IConfigurationSection tag in section.GetChildren())
+        {
+            tags.Remove(tag.Key);
+            tags[Array.Find(spellings, key => key.Equals(tag.Key, StringComparison.OrdinalIgnoreCase)) ?? tag.Key] =
+                tag.Value switch { "True" => "true", "False" => "false", var text => text! };
         }
     }
 
