@@ -43,13 +43,22 @@ internal static partial class TextFile
     [GeneratedRegex(@"\r(?!\n)", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 10_000)]
     public static partial Regex BareCarriageReturn();
 
-    internal static string Decode(ReadOnlySpan<byte> bytes)
+    /// <summary>The encoding whose byte-order mark begins the bytes, or null. It throws on invalid input.</summary>
+    public static Encoding? EncodingOfMark(ReadOnlySpan<byte> bytes)
     {
         foreach (var encoding in BomEncodings)
         {
             if (bytes.StartsWith(encoding.Preamble))
-                return Decode(encoding, bytes[encoding.Preamble.Length..]);
+                return encoding;
         }
+
+        return null;
+    }
+
+    internal static string Decode(ReadOnlySpan<byte> bytes)
+    {
+        if (EncodingOfMark(bytes) is { } encoding)
+            return Decode(encoding, bytes[encoding.Preamble.Length..]);
 
         // ASCII characters in UTF-16 contain a zero byte, which is valid UTF-8 but does not occur in real text.
         var zero = bytes.IndexOf((byte)0);

@@ -22,6 +22,12 @@ internal sealed class CommandFields
     /// <summary>The same fields, accepting the name of a member of the mesh in place of its id.</summary>
     public CommandFields WithNamesOf(IPeerPigeonMesh mesh) => new(_object, mesh);
 
+    /// <summary>The names of all fields.</summary>
+    public IEnumerable<string> Names => _object.EnumerateObject().Select(property => property.Name);
+
+    /// <summary>Whether the field is present and not null.</summary>
+    public bool Has(string name) => _object.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null;
+
     /// <summary>The raw JSON text of a field; null when absent.</summary>
     public string? RawText(string name) => _object.TryGetProperty(name, out JsonElement value) ? value.GetRawText() : null;
 

@@ -32,7 +32,7 @@ internal static class DhtFields
     /// <summary><c>owner</c> (a peer id), <c>frozen</c>, <c>homeOnly</c>.</summary>
     public static DhtGetOptions GetOptions(CommandFields fields) => new()
     {
-        Owner = fields.OptionalPeer("owner"),
+        Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
         Frozen = fields.OptionalFlag("frozen"),
         HomeOnly = fields.OptionalFlag("homeOnly"),
     };
@@ -53,7 +53,8 @@ internal static class DhtFields
     }
 
     // An empty list of readers is an error, so that a record meant for some peers does not become readable by all.
-    private static ImmutableArray<PeerId> ReadersOf(CommandFields fields) => fields.OptionalTexts("readers") is not { } readers
+    private static ImmutableArray<PeerId> ReadersOf(CommandFields fields) =>
+        fields.WithoutLookalikeOf("readers").OptionalTexts("readers") is not { } readers
         ? []
         : [.. (readers.Length == 0 ? [""] : readers).Select(text => fields.FindPeer(text)
             ?? throw new MeshException(

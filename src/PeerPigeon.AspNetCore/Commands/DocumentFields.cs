@@ -34,7 +34,7 @@ internal static class DocumentFields
     /// <summary><c>owner</c> (a peer id), <c>space</c>, <c>ifVersion</c>.</summary>
     public static DocumentOptions Options(CommandFields fields) => new()
     {
-        Owner = fields.OptionalPeer("owner"),
+        Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
         Space = SpaceOf(fields),
         IfVersion = fields.OptionalText("ifVersion"),
     };
@@ -46,7 +46,7 @@ internal static class DocumentFields
         return new()
         {
             Prefix = fields.OptionalText("prefix") ?? all.Prefix,
-            Owner = fields.OptionalPeer("owner"),
+            Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
             Space = SpaceOf(fields),
             After = fields.OptionalText("after"),
             Limit = (int)(fields.OptionalNumber("limit", 1, MaxLimit) ?? all.Limit),

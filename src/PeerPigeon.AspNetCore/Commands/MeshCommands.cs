@@ -40,6 +40,10 @@ internal sealed class MeshCommands : IDisposable
     public Task<SentMessage> SendAsync(string content, bool requireEncryption, CancellationToken stop, string? group = null) =>
         _mesh.SendMessageAsync(content, new() { RequireEncryption = requireEncryption, Group = group }, stop);
 
+    /// <summary>Broadcasts <c>content</c>, to all members or to <c>group</c>.</summary>
+    public Task<SentMessage> SendAsync(CommandFields fields, CancellationToken stop) => SendAsync(
+        fields.Text("content"), fields.OptionalFlag("requireEncryption"), stop, fields.WithoutLookalikeOf("group").OptionalText("group"));
+
     /// <summary>Joins a group of PeerPigeon 1.1.3.</summary>
     public JObject AddGroupKey(JToken key)
     {

@@ -9,6 +9,8 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
     private const int MaxTimeoutSeconds = 86_400, MaxExpirySeconds = 365 * 86_400;
     private const int MaxUnansweredPerTopic = 256;
 
+    private static readonly string[] AskFields = ["topic", "content", "to", "tag", "timeoutSeconds", "idempotent"];
+
     // The host may have chosen a default serializer that cannot handle a JToken.
     private static readonly CallOptions Calling = new() { Serializer = PayloadSerializer.NewtonsoftJson };
     private static readonly ReceiveOptions Receiving =
@@ -16,7 +18,7 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 
     public async Task<JObject> PublishAsync(CommandFields fields, CancellationToken stop)
     {
-        string topic = fields.Text("topic");
+        string topic = fields.WithoutAddressee("use ask or enqueue to address a member").Text("topic");
         await mesh.PublishAsync(topic, fields.Value("content"), Calling, stop);
         return new() { ["topic"] = topic };
     }
@@ -50,13 +52,23 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 
     /// <summary>Splits <c>KEY=VALUE</c> at the first equals sign.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
-    public static (string Key, string Value) SplitTag(string tag) => tag.Split('=', 2) is [var key, var value]
-        ? (key, value)
-        : throw new MeshException(MeshErrors.BadName, $"tag '{Printable.Brief(tag)}' has no '='; write KEY=VALUE, such as role=edge");
+    public static (string Key, string Value) SplitTag(string tag) => tag.Split('=', 2) switch
+    {
+        // Selectors in the syntax of Kubernetes would be one tag that no member has.
+        [[.., '!'], _] or [_, ['=', _, ..]] => throw BadTag(tag, "has an operator; write KEY=VALUE with one '='"),
+        [_, var value] when value.Split('=') is [var first, [_, ..], ..] && first.Contains(',') => throw BadTag(tag, "is a list; give one KEY=VALUE"),
+        [var key, var value] => (key, value),
+        _ => throw BadTag(tag, "has no '='; write KEY=VALUE"),
+    };
+
+    private static MeshException BadTag(string tag, string fault) =>
+        new(MeshErrors.BadName, $"tag '{Printable.Brief(tag)}' {fault}, such as role=edge");
 
     private static To Selection(CommandFields fields)
     {
         string? to = fields.OptionalText("to");
+        if (to is null)
+            fields.WithOnly(AskFields);
         if (fields.OptionalText("tag") is not { } tag)
             return to is null ? To.Any : To.Parse(to);
         (string key, string value) = SplitTag(tag);

@@ -34,7 +34,7 @@ internal sealed record ListedMember(MeshMember Member, string Path)
 
     /// <summary>Whether every word of the search begins the id or occurs in one of the texts, ignoring case.</summary>
     public static bool Matches(string? search, PeerId id, string?[] texts) =>
-        (search ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).All(word =>
+        (To.NormalizeName(search) ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).All(word =>
             id.ToString().StartsWith(word, StringComparison.OrdinalIgnoreCase)
-            || texts.Any(text => text?.Contains(word, StringComparison.OrdinalIgnoreCase) == true));
+            || texts.Any(text => To.NormalizeName(text)?.Contains(word, StringComparison.OrdinalIgnoreCase) == true));
 }

@@ -34,11 +34,14 @@ internal static class MemberNames
             return id;
         MeshStatus status = mesh.GetStatus();
         IEnumerable<PeerId> others = mesh.GetMembers().Members
-            .Where(member => member.Name == nameOrId && member.NetworkName == status.OriginalNetworkName)
+            .Where(member => IsSame(member.Name, nameOrId) && member.NetworkName == status.OriginalNetworkName)
             .Select(member => member.PeerId);
-        PeerId[] named = status.Name == nameOrId ? [status.PeerId, .. others] : [.. others];
+        PeerId[] named = IsSame(status.Name, nameOrId) ? [status.PeerId, .. others] : [.. others];
         return named switch { [] => null, [PeerId one] => one, _ => throw Ambiguous(nameOrId, named) };
     }
+
+    /// <summary>Compares names as the mesh does.</summary>
+    public static bool IsSame(string? one, string? other) => To.NormalizeName(one) == To.NormalizeName(other);
 
     public static MeshException Ambiguous(string text, IReadOnlyCollection<PeerId> members) => new(
         MeshErrors.AmbiguousName, $"'{Printable.Brief(text)}' matches {members.Count} members: {string.Join(", ", members.Take(16))}; use an id");

@@ -56,5 +56,11 @@ internal sealed partial class NodeApiEndpoints
         capacity: 1);
 
     private static RequestDelegate Command(Func<CommandFields, CancellationToken, Task<JObject>> run, int status = StatusCodes.Status200OK) =>
-        async http => await Problems.WriteJsonAsync(http, status, await run(await BodyAsync(http), http.RequestAborted));
+        async http =>
+        {
+            CommandFields body = await BodyAsync(http);
+            if (!body.Has("to"))
+                RefuseSelectorsInQuery(http);
+            await Problems.WriteJsonAsync(http, status, await run(body, http.RequestAborted));
+        };
 }

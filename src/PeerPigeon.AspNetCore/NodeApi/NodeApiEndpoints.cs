@@ -104,20 +104,29 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private static async Task<CommandFields> BodyAsync(HttpContext http) =>
         CommandFields.Read(await RequestGuard.ReadBodyAsync(http) is { Length: > 0 } body ? body : "{}"u8.ToArray(), "body");
 
+    private static void RefuseSelectorsInQuery(HttpContext http)
+    {
+        if (http.Request.QueryString.HasValue && QueryFields.Of(http.Request).FindSelector() is { } name)
+        {
+            throw new MeshException(
+                MeshErrors.BadCommand, $"'{Printable.Brief(name)}' is in the query, which this call does not read; put its fields in the body");
+        }
+    }
+
     private async Task SendAsync(HttpContext http)
     {
         CommandFields fields = _commands.WithNames(await BodyAsync(http));
-        bool requireEncryption = fields.OptionalFlag("requireEncryption");
-        if (fields.OptionalText("to") is null)
+        if (fields.WithoutLookalikeOf("to").OptionalText("to") is null)
         {
-            SentMessage sent = await _commands.SendAsync(
-                fields.Text("content"), requireEncryption, http.RequestAborted, fields.OptionalText("group"));
+            RefuseSelectorsInQuery(http);
+            SentMessage sent = await _commands.SendAsync(fields, http.RequestAborted);
             await Problems.WriteJsonAsync(http, StatusCodes.Status202Accepted, MeshJson.Of(sent));
             return;
         }
 
         SentDirectMessage direct = await _commands.SendDirectAsync(
-            fields.Peer("to"), fields.Value("content"), requireEncryption, http.RequestAborted, fields.OptionalFlag("allowLegacyEncryption"));
+            fields.Peer("to"), fields.Value("content"), fields.OptionalFlag("requireEncryption"), http.RequestAborted,
+            fields.OptionalFlag("allowLegacyEncryption"));
         await Problems.WriteJsonAsync(http, direct.Acknowledged ? StatusCodes.Status200OK : StatusCodes.Status202Accepted, MeshJson.Of(direct));
     }
 }

@@ -13,7 +13,7 @@ internal sealed record PublishRequest(
 [Description("A message that was accepted for publishing.")]
 internal sealed record PublishedBody([property: Description("Its topic.")] string Topic);
 
-[Description("A request. Without `to` and `tag`, every member that handles the topic matches.")]
+[Description("A request. Without `to` and `tag`, every member that handles the topic matches. Without `to`, unknown fields give 400.")]
 internal sealed record AskRequest(
     [property: Description("The topic of the handler.")] string Topic,
     [property: Description("Any JSON value.")] JsonNode? Content,

@@ -111,9 +111,9 @@ internal static class CliOptions
         HelpName = "DIR",
         CustomParser = result => Parse<string?>(
             result,
-            text => text.Length == 0 || System.IO.File.Exists(text)
+            text => text.Length == 0 || System.IO.File.Exists(UserPath.Of(text))
                 ? (text, $"{name} '{Shown(text)}' is not a directory; specify a directory, which is created if necessary")
-                : (text, null)),
+                : (UserPath.Of(text), UserPath.ValidateDirectory(text) is { } fault ? $"{name} {Printable.Of(fault)}" : null)),
     };
 
     /// <summary>A peer id.</summary>
@@ -202,7 +202,10 @@ internal static class CliOptions
     public static string Shown(string text) => Printable.Input(text);
 
     private static FileInfo? ParseFile(ArgumentResult result, string name) => Parse<FileInfo?>(
-        result, text => System.IO.File.Exists(text) ? (new FileInfo(text), null) : (null, $"{name} '{Shown(text)}' is not a file; check the path"));
+        result,
+        text => UserPath.Of(text) is var path && System.IO.File.Exists(path)
+            ? (new FileInfo(path), null)
+            : (null, $"{name} '{Shown(text)}' is not a file; check the path"));
 
     private static NetworkName ParseNetwork(ArgumentResult result, string name) => Parse<NetworkName>(result, text =>
     {

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using PeerPigeon.Cli.Remote;
+using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Cli.CommandLine;
@@ -19,17 +21,38 @@ internal static class ParseErrors
     public static bool HasUnknownVerb(ParseResult parsed) =>
         parsed.CommandResult.Command.Subcommands.Count > 0 && parsed.UnmatchedTokens.Any(token => !token.StartsWith('-'));
 
+    /// <summary>Refuses a word that looks like an option, which the parser has taken for an argument because it knows no such option.</summary>
+    /// <exception cref="CliException">There is one before <c>--</c>.</exception>
+    public static void RefuseMistypedOption(ParseResult parsed, string[] arguments)
+    {
+        Command command = parsed.CommandResult.Command;
+        string? mistyped = parsed.CommandResult.Children.OfType<ArgumentResult>()
+            .Where(result => result.Argument != ValueInput.Text || !parsed.GetValue(ValueInput.AsText))
+            .SelectMany(result => result.Tokens, (_, token) => token.Value)
+            .FirstOrDefault(word => word is ['-' or '–' or '—', ..] && TypedValue.OptionWord().IsMatch(word)
+                && arguments.TakeWhile(argument => argument != "--").Contains(word, StringComparer.Ordinal));
+        if (mistyped is not null && parsed.Action == command.Action)
+        {
+            string path = PathOf(command);
+            throw new CliException(ExitCodes.UsageError, $"{path}: {Printable.Of(DescribeOption(mistyped, command))} (see {path} --help)");
+        }
+    }
+
+    private static string DescribeOption(string unknown, Command command) =>
+        $"unknown option '{CliOptions.Shown(unknown)}'"
+        + (NearName.Of(unknown.Split('=')[0], Options(command)) is { } name ? $"; did you mean {name}?"
+            : command.Arguments.Count > 0 ? "; if it is a value, put -- before it"
+            : "");
+
     private static string DescribeError(ParseResult parsed, Command command)
     {
         if (parsed.UnmatchedTokens.Count > 0)
         {
             string unknown = parsed.UnmatchedTokens.FirstOrDefault(token => token.Length > 1 && token[0] == '-') ?? parsed.UnmatchedTokens[0];
-            bool option = unknown.StartsWith('-');
+            if (unknown.StartsWith('-'))
+                return DescribeOption(unknown, command);
             string shown = CliOptions.Shown(unknown);
-            IEnumerable<string> known = option ? Options(command) : command.Subcommands.Select(verb => verb.Name);
-            string near = NearName.Of(unknown.Split('=')[0], known) is { } name ? $"; did you mean {name}?" : "";
-            if (option)
-                return $"unknown option '{shown}'{(near.Length == 0 && command.Arguments.Count > 0 ? "; if it is a value, put -- before it" : near)}";
+            string near = NearName.Of(unknown.Split('=')[0], command.Subcommands.Select(verb => verb.Name)) is { } name ? $"; did you mean {name}?" : "";
             return command.Subcommands.Count > 0
                 ? $"unknown verb '{shown}'{near}"
                 : $"unexpected argument '{shown}'; quote values that contain spaces";

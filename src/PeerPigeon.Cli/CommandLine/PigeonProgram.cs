@@ -41,6 +41,7 @@ internal static class PigeonProgram
                 .Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
             if (parsed.Errors.Count > 0 || ParseErrors.HasUnknownVerb(parsed))
                 throw new CliException(ExitCodes.UsageError, ParseErrors.Describe(parsed));
+            ParseErrors.RefuseMistypedOption(parsed, arguments);
 
             return await parsed.InvokeAsync(new InvocationConfiguration
             {
@@ -101,7 +102,7 @@ internal static class PigeonProgram
                         "pigeon hub                                            run a hub on http://127.0.0.1:3000",
                         "pigeon join ws://127.0.0.1:3000 --network gaming      run a peer; type to chat",
                         "pigeon networks ws://127.0.0.1:3000                   list the hub's networks",
-                        "pigeon dm 3fa1 \"hello\" --node http://127.0.0.1:8080   send through a running peer (join … --http 8080)",
+                        "pigeon dm alice hello --node http://127.0.0.1:8080    send through a running peer (join … --http 8080)",
                         "pigeon sim mesh --seeds 10                            run ten simulations in virtual time",
                         "pigeon lab hocon/lab/fallback.conf                    run a scenario with real processes",
                         "pigeon bench gossip                                   measure performance on this machine",

@@ -141,13 +141,13 @@ internal sealed class JsonCommandLoop : IDisposable
     // Async, so that an invalid field fails the command, not the loop.
     private async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
     {
-        "send" => MeshJson.Of(await _mesh.SendAsync(fields.Text("content"), fields.OptionalFlag("requireEncryption"), stop, fields.OptionalText("group"))),
+        "send" => MeshJson.Of(await _mesh.SendAsync(fields.WithoutAddressee("use dm to address a member"), stop)),
         "dm" => MeshJson.Of(await _mesh.SendDirectAsync(
             fields.Peer("to"), fields.Value("content"), fields.OptionalFlag("requireEncryption"), stop,
             fields.OptionalFlag("allowLegacyEncryption"))),
         "groupKey" => _mesh.AddGroupKey(fields.Value("key")),
         "binary" => await _mesh.SendBinaryAsync(fields.Peer("to"), fields.Bytes("base64"), stop),
-        "stream" => await _mesh.SendFileAsync(fields.Peer("to"), fields.Text("path"), fields.OptionalFlag("confirm"), stop),
+        "stream" => await _mesh.SendFileAsync(fields.Peer("to"), UserPath.Of(fields.Text("path")), fields.OptionalFlag("confirm"), stop),
         "status" => _mesh.Status(),
         "peers" => _mesh.Peers(fields.OptionalFlag("all")),
         "members" => _mesh.Members(fields.OptionalText("search")),

@@ -57,7 +57,7 @@ internal sealed class PeerHost : IAsyncDisposable
                 akka.WithWebRtc(static options => new PeerPigeon.WebRtc.SipSorcery.SipSorceryStack(options));
 #endif
                 for (var i = 0; i < peers.Count; i++)
-                    akka.WithPeerPigeon(Name(i), peers[i]);
+                    akka.WithPeerPigeon(Name(i), peers[i] + AnchorStatePath);
                 then(akka);
             });
             host = builder.Build();
@@ -84,6 +84,9 @@ internal sealed class PeerHost : IAsyncDisposable
 
     /// <summary>The name under which a peer is registered.</summary>
     public static string Name(int index) => $"peer-{index}";
+
+    // A path on the command line starts at the current directory, whereas this host's content root is the program's directory.
+    private static void AnchorStatePath(MeshOptions mesh) => mesh.StatePath = mesh.StatePath is { } path ? Path.GetFullPath(path) : null;
 
     private static Exception Explain(string verb, FileInfo? file, Exception fault) => fault switch
     {

@@ -6,6 +6,7 @@ using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Join;
 
@@ -64,8 +65,9 @@ internal sealed class TextCommands
     {
         try
         {
-            if (line.StartsWith('/'))
-                await RunCommandAsync(line.Trim(), stop);
+            // A command after a stray space must not be broadcast, least of all a direct message.
+            if (line.StartsWith('/') || Names.Contains(Split(line.TrimStart().TrimStart('\ufeff')).Word, StringComparer.Ordinal))
+                await RunCommandAsync(line.Trim().TrimStart('\ufeff'), stop);
             else if (!string.IsNullOrWhiteSpace(line))
                 await _commands.SendAsync(line, requireEncryption: false, stop);
         }
@@ -165,7 +167,7 @@ internal sealed class TextCommands
         switch (what)
         {
             case "put" when text.Length > 0:
-                JObject put = await _commands.DhtPutAsync(key, JsonText.Typed(text), DhtPutOptions.Default, stop);
+                JObject put = await _commands.DhtPutAsync(key, TypedValue.ReadInteractive(text), DhtPutOptions.Default, stop);
                 _show($"{Printable.Of(key)} stored in {Printable.Of((string)put["networkName"]!)} by {Counted.Of((long)put["owners"]!, "other member")}"
                     + (put["shortfall"] is { } why ? $": {Printable.Of((string)why!)}" : ""));
                 break;
@@ -194,7 +196,7 @@ internal sealed class TextCommands
             return;
         }
 
-        await _files.SendAsync(Find(who), path, stop);
+        await _files.SendAsync(Find(who), UserPath.Of(path), stop);
     }
 
     private async Task ShowNetworksAsync(CancellationToken stop)
@@ -211,19 +213,13 @@ internal sealed class TextCommands
     {
         if (PeerId.TryParse(text, out PeerId whole))
             return whole;
-        IEnumerable<PeerId> ids = _mesh.GetPeers().Select(peer => peer.PeerId).Concat(_mesh.GetMembers().Members.Select(member => member.PeerId));
-        PeerId[] known = [.. ids.Where(id => id != _mesh.PeerId && id.ToString().StartsWith(text, StringComparison.OrdinalIgnoreCase)).Distinct()];
-        if (_mesh.FindPeer(text) is { } named)
-            return known.All(id => id == named) ? named : throw MemberNames.Ambiguous(text, [.. known.Union([named])]);
-        return known switch
-        {
-            [PeerId one] => one,
-            [] => throw new MeshException(
+        MeshMembers known = _mesh.GetMembers();
+        IEnumerable<PeerId> ids = _mesh.GetPeers().Select(peer => peer.PeerId).Concat(known.Members.Select(member => member.PeerId));
+        bool areNamesUsed = _mesh.GetStatus().Name is not null || known.Members.Any(member => member.Name is not null);
+        return IdPrefix.Resolve(text, _mesh.FindPeer(text) is { } named ? [named] : [], ids.Where(id => id != _mesh.PeerId), areNamesUsed)
+            ?? throw new MeshException(
                 MeshErrors.UnknownPeer,
-                $"no known peer has the name or id prefix '{CliOptions.Shown(text)}'; give the full id, or see /peers and /members"),
-            _ => throw new MeshException(
-                MeshErrors.UnknownPeer, $"{known.Length} known peers' ids begin with '{CliOptions.Shown(text)}'; give more characters"),
-        };
+                $"no known peer has the name or id prefix '{CliOptions.Shown(text)}'; give the full id, or see /peers and /members");
     }
 
     private async Task ConnectAsync(string rest, CancellationToken stop)

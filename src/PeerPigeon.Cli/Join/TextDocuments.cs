@@ -1,5 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Terminal;
 
@@ -54,10 +55,10 @@ internal sealed class TextDocuments(IMeshStorage storage, Action<string> show)
         if (rest.StartsWith(SpaceOption, StringComparison.Ordinal))
             (options["space"], rest) = TextCommands.Split(rest[SpaceOption.Length..].TrimStart());
         (string name, string text) = TextCommands.Split(rest);
-        if (text.Length == 0)
+        if (text.Length == 0 || TypedValue.OptionWord().IsMatch(name))
             return false;
         StoreOptions given = DocumentFields.StoreOptions(CommandFields.Of(options));
-        Document document = await storage.StoreAsync(name, JsonText.Typed(text), given, stop);
+        Document document = await storage.StoreAsync(name, TypedValue.ReadInteractive(text), given, stop);
         show($"{Printable.Of(document.Name)} written, {document.Space.ToString().ToLowerInvariant()}");
         return true;
     }

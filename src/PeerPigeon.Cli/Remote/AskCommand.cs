@@ -53,7 +53,7 @@ internal static class AskCommand
             ["topic"] = NodeVerb.Validate("ask", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)),
             ["content"] = await ValueInput.ReadAsync("ask", parsed, env, node.Stopping),
             // The peer resolves names itself, and can wait for a member list that is still arriving. It does not know id prefixes.
-            ["to"] = member?.All(char.IsAsciiHexDigit) == true ? (await node.FindAsync(member)).ToString() : member,
+            ["to"] = member is not null && IdPrefix.IsPossible(member) ? (await node.FindAsync(member)).ToString() : member,
             ["tag"] = tag,
             ["timeoutSeconds"] = parsed.GetValue(Timeout),
             ["idempotent"] = parsed.GetValue(Idempotent),

@@ -10,10 +10,6 @@ namespace PeerPigeon.Cli.Remote;
 internal static class DhtCommand
 {
     private static readonly Argument<string> Key = new("KEY") { Description = "The key; any text" };
-    private static readonly Argument<string> Value = new("VALUE")
-    {
-        Description = "The value: JSON or plain text"
-    };
 
     private static readonly Option<string?> Readers = new("--readers")
     {
@@ -25,7 +21,7 @@ internal static class DhtCommand
         Verb verb = new("dht", "Read and write records in the distributed hash table, through a running peer.")
         {
             NodeVerb.Sub(
-                "dht", "put", "Store a value under a key.", env, PutAsync, [Key, Value], [Readers],
+                "dht", "put", "Store a value under a key.", env, PutAsync, [Key, ValueInput.Text], [Readers, ValueInput.File, ValueInput.AsText],
                 ["pigeon dht put motd \"be kind\"", "pigeon dht put limits '{\"players\":8}'"],
                 ["One stored line: key, networkName, owners (other members that store it), shortfall (the reason, if there are none)."]),
             NodeVerb.Sub(
@@ -54,7 +50,7 @@ internal static class DhtCommand
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JToken value = NodeVerb.Validate("dht put", () => JsonText.Typed(parsed.GetValue(Value)!));
+        JToken value = await ValueInput.ReadAsync("dht put", parsed, env, node.Stopping);
 
         JObject put = await node.PutAsync(
             PathOf(parsed) + (parsed.GetValue(Readers) is { } readers ? $"?readers={Uri.EscapeDataString(readers)}" : ""), value, ("networkName", JTokenType.String), ("owners", JTokenType.Integer));

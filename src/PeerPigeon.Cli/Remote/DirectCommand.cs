@@ -12,7 +12,7 @@ internal static class DirectCommand
 {
     private static readonly Argument<string> To = new("ID")
     {
-        Description = "Recipient: a member's name, its id, or a unique id prefix"
+        Description = "Recipient: a member's name, its id, or a unique id prefix (8 characters; 4 if no member has a name)"
     };
     private static readonly Argument<string> Text = new("TEXT") { Description = "Message text; quote it if it contains spaces" };
 
@@ -20,7 +20,7 @@ internal static class DirectCommand
     {
         Verb verb = new("dm", "Send a direct message to one member through a running peer.") { To, Text, NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
-            ["pigeon dm 3fa1 \"are you there?\" --node http://127.0.0.1:8080"],
+            ["pigeon dm edge-1 \"are you there?\" --node http://127.0.0.1:8080"],
             (
                 "Delivery",
                 [

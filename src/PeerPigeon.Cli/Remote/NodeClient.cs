@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Protocol;
@@ -100,48 +101,33 @@ internal sealed class NodeClient : IDisposable
         NodeVerb.Validate(_verb, () => To.Name(text));
         JArray linked = await ListAsync("api/peers");
         JObject members = await GetAsync("api/members", ("members", JTokenType.Array));
-        string[] known =
-        [
-            .. NodeJson.Objects(linked)
-            .Concat(NodeJson.Objects(members["members"]))
-            .Select(peer => NodeJson.Raw(peer["peerId"]))
-            .OfType<string>()
-                .Where(id => id.StartsWith(text, StringComparison.OrdinalIgnoreCase) && PeerId.TryParse(id, out _)).Distinct(StringComparer.Ordinal),
-        ];
-        PeerId[] named = await NamedAsync(text, members);
-        if (named.Length > 0)
+        JObject status = await GetAsync("api/status");
+        JObject[] others = [.. NodeJson.Objects(members["members"])];
+        // Names count only in the home network: during a fallback, the members belong to the global network.
+        bool isHome = NodeJson.Raw(members["networkName"]) == NodeJson.Raw(status["originalNetworkName"]);
+        PeerId[] named = [.. IdsOf((isHome ? others : []).Append(status).Where(member => MemberNames.IsSame(NodeJson.Raw(member["name"]), text)))];
+        try
         {
-            // A member must not capture another one's messages by taking a prefix of its id as a name.
-            PeerId[] all = [.. named.Union(known.Select(id => PeerId.Parse(id)))];
-            return all is [PeerId only] ? only : throw Failed($"{MemberNames.Ambiguous(text, all).Message} ({MeshErrors.AmbiguousName})");
+            bool areNamesUsed = others.Append(status).Any(member => NodeJson.Raw(member["name"]) is not null);
+            if (IdPrefix.Resolve(text, named, IdsOf(NodeJson.Objects(linked).Concat(others)), areNamesUsed) is { } found)
+                return found;
+        }
+        catch (MeshException unclear)
+        {
+            throw Failed($"{unclear.Message} ({unclear.Code})");
         }
 
-        return known switch
-        {
-            [string one] => PeerId.Parse(one),
-            [] when text.Length > PeerId.TextLength || !text.All(char.IsAsciiHexDigit) => throw new CliException(
+        throw text.Length <= PeerId.TextLength && text.All(char.IsAsciiHexDigit)
+            ? Failed($"no known peer has an id that begins with '{text}', or that name; see pigeon members, or give all {PeerId.TextLength} characters")
+            : new CliException(
                 ExitCodes.UsageError,
                 $"pigeon {_verb}: peer id '{Printable.Input(text)}' must be {PeerId.TextLength} hexadecimal characters, or the first few of them, "
-                    + "or the name of a current member; see pigeon members"),
-            [] => throw Failed(
-                $"no known peer has an id that begins with '{text}'; see pigeon members, or give all {PeerId.TextLength} characters"),
-            _ => throw Failed($"{known.Length} peers have ids that begin with '{text}'; give more characters"),
-        };
+                    + "or the name of a current member; see pigeon members");
+
+        static IEnumerable<PeerId> IdsOf(IEnumerable<JObject> peers) => peers.Select(peer => NodeJson.Peer(peer["peerId"])).OfType<PeerId>();
     }
 
     public void Dispose() => _http.Dispose();
-
-    // Names count only in the home network: during a fallback, the members belong to the global network.
-    private async Task<PeerId[]> NamedAsync(string name, JObject members)
-    {
-        JObject status = await GetAsync("api/status");
-        bool isHome = NodeJson.Raw(members["networkName"]) == NodeJson.Raw(status["originalNetworkName"]);
-        return
-        [
-            .. NodeJson.Objects(isHome ? members["members"] : null).Append(status)
-                .Where(member => NodeJson.Raw(member["name"]) == name).Select(member => NodeJson.Peer(member["peerId"])).OfType<PeerId>(),
-        ];
-    }
 
     private async Task<JObject> ObjectAsync(
         HttpMethod method, string path, JToken? body, IReadOnlyList<(string Path, JTokenType Type)> fields, Action<HttpRequestMessage>? add = null)

@@ -5,6 +5,7 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -114,7 +115,7 @@ internal static partial class StoreCommand
     private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         StoreBackup backup = BackupOf(node, parsed, env);
-        Report("exported", await backup.ExportAsync(parsed.GetValue(ExportFile)!), backup, parsed, env);
+        Report("exported", await backup.ExportAsync(UserPath.Of(parsed.GetValue(ExportFile)!)), backup, parsed, env);
     }
 
     private static async Task ImportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

@@ -94,7 +94,7 @@ internal static partial class StoreCommand
                     ])),
             NodeVerb.Sub(
                 "store", "get", "Read a document.", env, GetAsync, [Name], [Owner, InSpace],
-                ["pigeon store get list/milk", "pigeon store get news --owner 3fa1", "pigeon store get settings --json | jq .document.version"],
+                ["pigeon store get list/milk", "pigeon store get news --owner edge-1", "pigeon store get settings --json | jq .document.version"],
                 ["One document line; its document field is the same as in pigeon store put."],
                 (
                     "Output",
@@ -135,7 +135,7 @@ internal static partial class StoreCommand
         {
             verb.Subcommands.Add(NodeVerb.Sub(
                 "store", name, description, env, (node, parsed, _) => ChangeReadersAsync(node, parsed, env, name), [Name, Reader], [],
-                [$"pigeon store {name} diary 3fa1"],
+                [$"pigeon store {name} diary edge-1"],
                 ["One stored line, as in pigeon store put; document.readers lists the readers' ids."]));
         }
 

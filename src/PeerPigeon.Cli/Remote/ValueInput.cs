@@ -1,6 +1,5 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.RegularExpressions;
+using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
@@ -11,7 +10,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Remote;
 
 /// <summary>Reads a verb's value from the command line, a file or standard input, and prints values.</summary>
-internal static partial class ValueInput
+internal static class ValueInput
 {
     /// <summary>The value itself, or <c>-</c> for standard input.</summary>
     public static readonly Argument<string?> Text = new("VALUE")
@@ -26,31 +25,40 @@ internal static partial class ValueInput
     /// <summary>Whether to treat the value as a string even if it looks like JSON.</summary>
     public static readonly Option<bool> AsText = new("--text") { Description = "Treat the value as text, even if it looks like JSON" };
 
+    // How long a pipe may stay open before the user is told that nothing has been sent.
+    private static readonly TimeSpan OpenPipeNotice = TimeSpan.FromSeconds(5);
+
     /// <summary>Reads the value from the source that was given.</summary>
     /// <exception cref="CliException">No source or two sources were given, or the source cannot be read.</exception>
     public static async Task<JToken> ReadAsync(string verb, ParseResult parsed, CliEnvironment env, CancellationToken stop)
     {
-        bool isText = parsed.GetValue(AsText);
         try
         {
             return (parsed.GetValue(Text), parsed.GetValue(File)) switch
             {
                 (null, null) => throw Usage.Error(verb, "no value given; write VALUE, - for standard input, or --file FILE"),
-                ("-", null) => Typed(await ReadAllAsync(env.In, stop), "standard input", isText),
-                (string text, null) => isText ? new JValue(text) : JsonText.Typed(text),
-                (null, { } file) => await ReadFileAsync(file, isText, stop),
+                ("-", null) => Typed(await ReadInputAsync(parsed, env, stop), "standard input", parsed),
+                (string text, null) => parsed.GetValue(AsText) ? new JValue(text) : ReadArgument(verb, text, env),
+                (null, { } file) => await ReadFileAsync(file, parsed, stop),
                 _ => throw Usage.Error(verb, "VALUE and --file cannot be used together; use only one"),
             };
         }
-        catch (Exception refused) when (refused is MeshException or HoconParserException)
+        catch (Exception refused) when (Describe(refused) is { } fault)
         {
-            throw Usage.Error(verb, refused.Message, refused);
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
-        {
-            throw Usage.Error(verb, $"the value cannot be read: {refused.Message.TrimEnd('.')}; check its permissions", refused);
+            throw Usage.Error(verb, fault, refused);
         }
     }
+
+    /// <summary>Describes a fault of the input; null for any other exception.</summary>
+    public static string? Describe(Exception fault) => fault switch
+    {
+        MeshException or HoconParserException => fault.Message,
+        DecoderFallbackException => "the input is not valid in the encoding of its byte-order mark; save it as UTF-8",
+        IOException or UnauthorizedAccessException => $"the value cannot be read: {fault.Message.TrimEnd('.')}; check its permissions",
+        _ => null,
+    };
+
+    public static FileStream Open(FileInfo file) => file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
 
     /// <summary>Prints only the value: a string as plain text, anything else as JSON.</summary>
     public static void Write(JToken value, CliEnvironment env)
@@ -60,45 +68,41 @@ internal static partial class ValueInput
         env.Out.WriteLine(env.OutIsTerminal ? Printable.Of(text) : text);
     }
 
-    private static async Task<JToken> ReadFileAsync(FileInfo file, bool isText, CancellationToken stop)
+    private static JToken ReadArgument(string verb, string text, CliEnvironment env)
     {
-        await using FileStream stream = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        return Typed(await ReadAllAsync(stream, stop), $"--file '{CliOptions.Shown(file.Name)}'", isText);
+        JToken value = TypedValue.Read(text, "VALUE", "correct it, pass it with --file, or add --text");
+        if (TypedValue.Doubt(text, value) is { } doubt)
+            env.Error.WriteLine($"pigeon {verb}: warning: VALUE '{CliOptions.Shown(text)}' {doubt}; it is used as text, which --text confirms");
+        return value;
     }
 
+    private static async Task<JToken> ReadFileAsync(FileInfo file, ParseResult parsed, CancellationToken stop)
+    {
+        await using FileStream stream = Open(file);
+        return Typed(await ReadAllAsync(stream, stop), $"--file '{CliOptions.Shown(file.Name)}'", parsed);
+    }
+
+    private static async Task<byte[]> ReadInputAsync(ParseResult parsed, CliEnvironment env, CancellationToken stop)
+    {
+        Task<byte[]> input = ReadAllAsync(env.In, stop);
+        if (OffersLines(parsed) && await Task.WhenAny(input, Task.Delay(OpenPipeNotice, env.Time, stop)) != input && !stop.IsCancellationRequested)
+            env.Error.WriteLine("pigeon pub: waiting for the end of standard input; add --lines to publish each line as it arrives");
+        return await input;
+    }
+
+    private static bool OffersLines(ParseResult parsed) => parsed.CommandResult.Command.Options.Contains(PublishCommand.Lines);
+
     // Normalize the encoding and line ends and drop the final line end, so that the same lines always give the same value.
-    private static JToken Typed(byte[] bytes, string source, bool isText)
+    private static JToken Typed(byte[] bytes, string source, ParseResult parsed)
     {
         string text = TextFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         // Empty input usually means that the program before the pipe failed.
         if (text.Length == 0)
             throw new MeshException(MeshErrors.BadContent, $"{source} is empty; for an empty text, give '\"\"' as VALUE");
         text = text.EndsWith('\n') ? text[..^1] : text;
-        JToken value = isText ? new JValue(text) : JsonText.Typed(text);
-        return !isText && BrokenJson(text, value) is { } fault
-            ? throw new MeshException(MeshErrors.BadContent, $"{source} begins like JSON but is invalid: {fault}; correct it, or add --text")
-            : value;
+        return parsed.GetValue(AsText) ? new JValue(text) : TypedValue.Read(
+            text, source, $"{(OffersLines(parsed) && TypedValue.IsJsonLines(text) ? "add --lines" : "correct it")}, or add --text");
     }
-
-    // For text that begins like a JSON object or array but did not parse, returns the position of the error. Otherwise returns null.
-    private static string? BrokenJson(string text, JToken read)
-    {
-        if (read.Type != JTokenType.String || !BeginsLikeJson().IsMatch(text))
-            return null;
-        try
-        {
-            using JsonDocument parsed = JsonDocument.Parse(text);
-            return "a number is too large";
-        }
-        catch (JsonException error)
-        {
-            return $"line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1} (JSON has no comments, trailing commas or NaN)";
-        }
-    }
-
-    // Also matches after comments and inside a Markdown fence.
-    [GeneratedRegex(@"\A(\s|//[^\n]*\n|/\*([^*]|\*+[^*/])*\*+/|```json\s)*[{\[]", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
-    private static partial Regex BeginsLikeJson();
 
     private static async Task<byte[]> ReadAllAsync(Stream stream, CancellationToken stop)
     {

@@ -1,0 +1,62 @@
+using PeerPigeon.Actors;
+using PeerPigeon.Hocon;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>
+/// Refuses slips in the optional fields that select members. Other unknown fields are ignored, but a call that loses its selector reaches members
+/// that it was not meant for.
+/// </summary>
+internal static class SelectorFields
+{
+    // What other APIs call each selector, and what this one calls it in its output.
+    private static readonly Dictionary<string, string[]> Synonyms = new(StringComparer.Ordinal)
+    {
+        ["to"] = ["name", "toname", "toid", "peer", "peerid", "topeer", "member", "recipient", "receiver", "target", "targetpeerid", "dest",
+            "destination", "tag", "too", "ot"],
+        ["group"] = ["groupid", "groupname", "queue", "queuegroup"],
+        ["owner"] = ["ownerid", "ownername"],
+        ["readers"] = ["readerid"],
+    };
+
+    /// <summary>If the command lacks the field <paramref name="selector"/>, refuses a field that seems to stand for it.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
+    public static CommandFields WithoutLookalikeOf(this CommandFields fields, string selector) =>
+        !fields.Has(selector) && fields.FindLookalike(selector) is { } name
+            ? throw Bad($"'{Printable.Brief(name)}' is not a field of this call; write '{selector}', or remove it")
+            : fields;
+
+    /// <summary>Refuses an addressee in a call that goes to every member.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
+    public static CommandFields WithoutAddressee(this CommandFields fields, string remedy) =>
+        fields.Find("to") is { } name
+            ? throw Bad($"'{Printable.Brief(name)}' does not limit who receives this message; remove it, or {remedy}")
+            : fields;
+
+    /// <summary>Refuses every field except the given ones and the envelope of a JSON Lines command.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
+    public static CommandFields WithOnly(this CommandFields fields, IReadOnlyList<string> known) =>
+        fields.Names.FirstOrDefault(name => name is not ("id" or "cmd") && !known.Contains(name)) is { } unknown
+            ? throw Bad($"'{Printable.Brief(unknown)}' is not a field of this call; use only {string.Join(", ", known)}")
+            : fields;
+
+    /// <summary>The name of a field that seems to select the receivers of a message, or null.</summary>
+    public static string? FindSelector(this CommandFields fields) => fields.Find("to") ?? fields.Find("group");
+
+    private static string? Find(this CommandFields fields, string selector) => fields.Has(selector) ? selector : fields.FindLookalike(selector);
+
+    private static string? FindLookalike(this CommandFields fields, string selector) =>
+        fields.Names.FirstOrDefault(name => name is not ("id" or "cmd" or "content" or "topic" or "owned") && name != selector && Resembles(name, selector));
+
+    private static bool Resembles(string name, string selector)
+    {
+        string letters = string.Concat(name.Where(char.IsLetter)).ToLowerInvariant();
+        return Array.Exists([selector, .. Synonyms[selector]], word => letters == word || letters == word + "s")
+            || (selector.Length > 2 && letters.Length > 2 && letters[0] == selector[0] && NearName.Distance(letters, selector) <= MaxEdits(letters));
+
+        // Two swapped letters count as two edits.
+        int MaxEdits(string typed) => typed.Order().SequenceEqual(selector.Order()) ? 2 : 1;
+    }
+
+    private static MeshException Bad(string message) => new(MeshErrors.BadCommand, message);
+}

@@ -1,0 +1,44 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.AspNetCore.Tests.Fakes;
+
+namespace PeerPigeon.AspNetCore.Tests.Api;
+
+public sealed class SelectorFieldTests
+{
+    [Fact]
+    public async Task Call_that_has_lost_its_selector_is_refused_and_reaches_nobody()
+    {
+        await using TwoPeers peers = await TwoPeers.StartAsync();
+        var handled = 0;
+        await using IAsyncDisposable handler = peers.Second.Handle<int, int>("reboot", (_, _) => Task.FromResult(Interlocked.Increment(ref handled)));
+        await peers.LinkedAsync();
+        (string Method, string Path, string? Body, string Named)[] slips =
+        [
+            ("POST", "ask", """{"topic":"reboot","content":1,"To":"till"}""", "'To'"),
+            ("POST", "ask", """{"topic":"reboot","content":1,"to":null,"device":"till"}""", "'device'"),
+            ("POST", "ask?tag=a%3Db", """{"topic":"reboot","content":1}""", "'tag' is in the query"),
+            ("POST", "ask/all", """{"topic":"reboot","content":1,"selector":"a=b"}""", "'selector'"),
+            ("POST", "ask/all", """{"topic":"reboot","content":1,"tag":"role!=till"}""", "operator"),
+            ("POST", "ask/all", """{"topic":"reboot","content":1,"tag":"role=till,site=north"}""", "list"),
+            ("POST", "publish", """{"topic":"reboot","content":1,"to":"till"}""", "'to'"),
+            ("POST", "publish?to=till", """{"topic":"reboot","content":1}""", "'to' is in the query"),
+            ("POST", "messages", """{"content":"secret","peer_id":"till"}""", "'peer_id'"),
+            ("POST", "messages", """{"content":"secret","gruop":"staff"}""", "'gruop'"),
+            ("POST", "messages?recipient=till", """{"content":"secret"}""", "'recipient' is in the query"),
+            ("PUT", $"dht/salary?reader={peers.Second.PeerId}", "1", "'reader'"),
+            ("DELETE", $"storage/plan?Owner={peers.Second.PeerId}", null, "'Owner'"),
+        ];
+
+        foreach ((string method, string path, string? body, string named) in slips)
+        {
+            JToken problem = (await peers.Host.SendAsync(method, $"/api/{path}", 400, body)).Body;
+            Assert.Contains(named, (string?)problem["detail"], StringComparison.Ordinal);
+        }
+
+        // Unknown fields stay harmless where they cannot widen a call.
+        await peers.Host.SendAsync("POST", "/api/messages?_=1", 202, """{"content":"hello","sentAt":1,"type":"chat"}""");
+        await peers.Host.SendAsync("POST", "/api/publish", 202, """{"topic":"news","content":1,"source":"till"}""");
+        string addressed = $$"""{"topic":"reboot","content":1,"to":"{{peers.Second.PeerId}}","name":"nightly","timeoutSeconds":50}""";
+        Assert.Equal(1, (int)(await peers.Host.SendAsync("POST", "/api/ask", 200, addressed)).Body["content"]!);
+    }
+}
