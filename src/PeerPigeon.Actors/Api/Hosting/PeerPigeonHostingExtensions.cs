@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Hosting;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Actors;
@@ -14,7 +13,7 @@ public static class PeerPigeonHostingExtensions
     // The host handles termination signals and stops its services in order. Akka.NET's own hook would stop the meshes while they are still in use.
     private static readonly Config HostsLifetime = HoconConfig.Parse("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
 
-    private const string Unreachable = "IPeerPigeonMesh is not registered in this host; call services.AddPeerPigeon() beside AddAkka, or move "
+    private const string Unreachable = "IPeerPigeonMesh is not registered in this host; call services.AddPeerPigeon() after AddAkka, or move "
         + "'using Akka.Hosting;' out of the namespace { } block, to the top of the file";
 
     /// <summary>Adds the default mesh of the host. Inject it as <see cref="IPeerPigeonMesh"/>.</summary>
@@ -46,11 +45,10 @@ public static class PeerPigeonHostingExtensions
             .AddHocon(HostsLifetime, HoconAddMode.Append)
             .WithActors(async (system, registry, services) =>
             {
-                if (services.GetService<MeshRegistry>() is null)
-                    throw new InvalidOperationException(Unreachable);
-                CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-                await host.StartAsync(system, Supervisor(system, registry), stopping);
+                ShutdownSequence shutdown = services.GetService<ShutdownSequence>() ?? throw new InvalidOperationException(Unreachable);
+                await host.StartAsync(system, Supervisor((ExtendedActorSystem)system, registry, shutdown), shutdown);
                 MeshPubSub pubSub = PubSubExtension.Of(system).Meshes[name] = new(system, host.Mesh, $"pigeon-mediator-{host.Mesh.PeerId}");
+                host.Mediator = pubSub.Mediator;
                 if (name == MeshRegistry.DefaultName)
                     registry.Register<MeshPubSub>(pubSub.Mediator);
             });
@@ -106,13 +104,15 @@ public static class PeerPigeonHostingExtensions
             });
     }
 
-    private static IActorRef Supervisor(ActorSystem system, IActorRegistry registry)
+    private static IActorRef Supervisor(ExtendedActorSystem system, IActorRegistry registry, ShutdownSequence shutdown)
     {
         if (registry.TryGet<MeshesKey>(out IActorRef found))
             return found;
         // Warn once here, because all meshes of an actor system share its settings.
         UnknownSettings.Warn(system);
-        IActorRef supervisor = system.ActorOf(MeshSupervisor.Props(), "pigeon");
+        shutdown.Attach(system);
+        // A system actor outlives the user's actors, which may send until their PostStop.
+        IActorRef supervisor = system.SystemActorOf(MeshSupervisor.Props(), "pigeon");
         registry.Register<MeshesKey>(supervisor);
         return supervisor;
     }

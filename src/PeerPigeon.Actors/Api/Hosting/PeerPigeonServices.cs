@@ -1,6 +1,7 @@
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.Actors;
 
@@ -37,8 +38,13 @@ public static class PeerPigeonServices
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
+        ActorSystemService.Decorate(services);
         if (services.Any(service => service.ServiceType == typeof(MeshRegistry)))
             return services;
+
+        // Hosted services stop in reverse order, so the first one has the last word.
+        services.AddSingleton<ShutdownSequence>();
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => provider.GetRequiredService<ShutdownSequence>()));
 
         // The meshes are created with the builder of the actor system. Resolving a mesh before the host starts creates the builder early.
         services.AddSingleton<OwnedMeshes>();

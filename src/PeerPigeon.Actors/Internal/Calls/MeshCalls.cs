@@ -15,6 +15,7 @@ internal sealed class MeshCalls(MeshView view)
     private readonly List<MeshProtocol.ICommand> _beforeStart = [];
     private int _maxInFlight;
     private int _inFlight;
+    private TaskCompletionSource? _idle;
 
     public Task<IActorRef> Actor => _actor.Task;
 
@@ -64,7 +65,7 @@ internal sealed class MeshCalls(MeshView view)
         await _actor.Task.WaitAsync(cancellationToken);
         if (Interlocked.Increment(ref _inFlight) > _maxInFlight)
         {
-            Interlocked.Decrement(ref _inFlight);
+            OnPublicationEnded();
             throw new MeshException(
                 MeshErrors.Busy, $"{_maxInFlight} publications (publications.in-flight) are in progress at once; await some of them first");
         }
@@ -75,7 +76,7 @@ internal sealed class MeshCalls(MeshView view)
         }
         finally
         {
-            Interlocked.Decrement(ref _inFlight);
+            OnPublicationEnded();
         }
     }
 
@@ -93,18 +94,30 @@ internal sealed class MeshCalls(MeshView view)
         };
     }
 
+    /// <summary>Completes when no call of <see cref="PublishAsync{T}"/> is in progress. For one caller at a time.</summary>
+    public Task WhenIdleAsync()
+    {
+        var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _idle, idle);
+        return Volatile.Read(ref _inFlight) == 0 ? Task.CompletedTask : idle.Task;
+    }
+
     /// <summary>The exception for a call that was still unanswered when the mesh shut down.</summary>
     public static MeshException HasEnded() => new(MeshErrors.NotConnected, "the mesh has ended: its host has stopped, or is stopping");
+
+    private void OnPublicationEnded()
+    {
+        if (Interlocked.Decrement(ref _inFlight) == 0)
+            Volatile.Read(ref _idle)?.TrySetResult();
+    }
 
     // A stopped actor never replies, and a stopping host waits for these callers, so shutdown must cancel the wait.
     private async Task<object> AskUntilEndedAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
-        bool waitsForPeer = command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson;
-        if (waitsForPeer && view.Ending.HasBegun && view.Status.ConnectedCount == 0)
+        if (view.Ending.Ended.IsCancellationRequested
+            || (command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson && view.Ending.HasBegun && view.IsAlone))
             throw HasEnded();
-        using MeshShutdown.CallScope wait = command is MeshProtocol.DisconnectMesh
-            ? new(view.Ending.Ended)
-            : view.Ending.CreateScope(waitsForPeer, cancellationToken);
+        using MeshShutdown.CallScope wait = view.Ending.CreateScope(CallLimits.Of(command, view), cancellationToken);
         try
         {
             return await SendAsync(actor, command, wait.Token);

@@ -155,6 +155,17 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Makes all calls fail with this exception, because the actor did not start.</summary>
     public void Fail(Exception reason) => _calls.Fail(reason);
 
+    /// <summary>The first step of a shutdown: withdraws the request handlers, and waits for the running ones.</summary>
+    internal async Task DrainAsync(CancellationToken giveUp)
+    {
+        _view.Ending.Begin(() => _view.IsAlone, TimeProvider.System);
+        await _messaging.DrainAsync(giveUp);
+        _view.Ending.OnDrained();
+    }
+
+    /// <summary>Completes when no message, record or document call is in progress.</summary>
+    internal Task WhenIdleAsync() => _calls.WhenIdleAsync();
+
     /// <summary>Also accepts newcomers to the home network through this hub connection.</summary>
     internal Task MeetNewcomersAsync(ISignalingConnection hub, CancellationToken stop) =>
         _calls.AskAsync<MeshProtocol.Done>(new MeshProtocol.MeetNewcomers(hub), stop);

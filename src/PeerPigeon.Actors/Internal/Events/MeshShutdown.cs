@@ -3,85 +3,149 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Cancels pending calls during shutdown. Once the host begins to stop, calls get a short grace period; those that wait for a peer are cancelled
-/// immediately if no link is open. When the mesh has stopped, all calls are cancelled.
+/// The shutdown state of one mesh, which decides how long its calls may wait. A call keeps its own deadline until the mesh has ended, unless it
+/// would hold up the stopping host without getting anywhere (<see cref="CallLimits"/>).
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The timer ends with the mesh, or by itself a moment later.")]
+[SuppressMessage("Design", "CA1001", Justification = "The timers end by themselves within seconds.")]
 internal sealed class MeshShutdown
 {
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
+    private readonly CancellationTokenSource _begun = new(), _subscriptions = new(), _ended = new();
+    private TimeProvider _time = TimeProvider.System;
+    private Func<bool> _isAlone = static () => false;
+    private volatile bool _isDrained;
 
-    private readonly CancellationTokenSource _peerWaits = new();
-    private readonly CancellationTokenSource _replyWaits = new();
-    private readonly CancellationTokenSource _end = new();
-    private ITimer? _graceTimer;
+    /// <summary>Whether the host has begun to stop, or the mesh has ended.</summary>
+    public bool HasBegun => _begun.IsCancellationRequested || _ended.IsCancellationRequested;
 
-    /// <summary>Whether the host has begun to stop.</summary>
-    public bool HasBegun => Volatile.Read(ref _graceTimer) is not null;
-
-    /// <summary>Cancelled when the grace period for replies has passed.</summary>
-    public CancellationToken Answers => _replyWaits.Token;
+    /// <summary>
+    /// Ends a subscription loop, which the host may be waiting for. Read it once for each loop: a loop that starts late in the shutdown gets a few
+    /// seconds of its own.
+    /// </summary>
+    public CancellationToken Answers =>
+        _subscriptions.IsCancellationRequested && !_ended.IsCancellationRequested ? CreateLateToken() : _subscriptions.Token;
 
     /// <summary>Cancelled when the mesh has ended.</summary>
-    public CancellationToken Ended => _end.Token;
+    public CancellationToken Ended => _ended.Token;
 
-    /// <summary>Starts the grace period, because the host is stopping.</summary>
+    /// <summary>Completes when the transport that runs over this mesh has sent its last message. The mesh leaves after that.</summary>
+    public Func<Task> WaitForTransport { get; set; } = static () => Task.CompletedTask;
+
+    /// <summary>The host has begun to stop.</summary>
     /// <param name="isAlone">Whether no link is open, so no message could be sent.</param>
-    public void Begin(bool isAlone)
+    /// <param name="time">The clock of the <see cref="CallLimits"/>.</param>
+    public void Begin(Func<bool> isAlone, TimeProvider time)
     {
-        Volatile.Write(
-            ref _graceTimer,
-            TimeProvider.System.CreateTimer(static ending => ((MeshShutdown)ending!).EndWaits(), this, GracePeriod, Timeout.InfiniteTimeSpan));
-        if (isAlone)
-            _peerWaits.Cancel();
+        (_isAlone, _time) = (isAlone, time);
+        _begun.Cancel();
+    }
+
+    /// <summary>The running request handlers have finished, so none of them depends on an open-ended wait.</summary>
+    public void OnDrained()
+    {
+        _isDrained = true;
+        CancelAfter(_subscriptions, CallLimits.GracePeriod);
     }
 
     /// <summary>The mesh has ended.</summary>
     public void End()
     {
-        EndWaits();
-        _end.Cancel();
-        Volatile.Read(ref _graceTimer)?.Dispose();
+        _ended.Cancel();
+        _subscriptions.Cancel();
     }
 
     /// <summary>Creates the cancellation scope of a call, which combines the caller's token with shutdown.</summary>
-    /// <param name="waitsForPeer">Whether the call may have to wait for a peer to connect.</param>
+    /// <param name="limits">Null for a call that ends only with the mesh.</param>
     /// <param name="cancellationToken">The caller's token.</param>
-    public CallScope CreateScope(bool waitsForPeer, CancellationToken cancellationToken)
+    public CallScope CreateScope(CallLimits? limits, CancellationToken cancellationToken)
     {
-        if (HasBegun)
-            return new(new CancellationTokenSource(GracePeriod, TimeProvider.System), Ended, cancellationToken);
-        CancellationToken shutdown = waitsForPeer ? _peerWaits.Token : _replyWaits.Token;
-        return cancellationToken.CanBeCanceled ? new(timer: null, shutdown, cancellationToken) : new(shutdown);
+        if (limits is null && !cancellationToken.CanBeCanceled)
+            return new(Ended, source: null, watchdog: null);
+        var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Ended);
+        return new(source.Token, source, limits is null ? null : new Watchdog(this, limits, source));
     }
 
-    private void EndWaits()
+    public CallScope CreateScope(bool waitsForPeer, CancellationToken cancellationToken) =>
+        CreateScope(waitsForPeer ? CallLimits.NeedsLink : CallLimits.OpenEnded, cancellationToken);
+
+    private CancellationToken CreateLateToken()
     {
-        _peerWaits.Cancel();
-        _replyWaits.Cancel();
+        var late = CancellationTokenSource.CreateLinkedTokenSource(Ended);
+        CancelAfter(late, CallLimits.StallTimeout);
+        return late.Token;
     }
+
+    private void CancelAfter(CancellationTokenSource source, TimeSpan delay) =>
+        new CancellationTokenSource(delay, _time).Token.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), source);
 
     /// <summary>The cancellation scope of one call. Dispose it when the call completes.</summary>
-    internal readonly struct CallScope : IDisposable
+    internal readonly struct CallScope(CancellationToken token, CancellationTokenSource? source, IDisposable? watchdog) : IDisposable
     {
-        private readonly CancellationTokenSource? _timer;
-        private readonly CancellationTokenSource? _linked;
-
-        public CallScope(CancellationToken token) => Token = token;
-
-        public CallScope(CancellationTokenSource? timer, CancellationToken shutdown, CancellationToken callerToken)
-        {
-            _timer = timer;
-            _linked = CancellationTokenSource.CreateLinkedTokenSource(callerToken, shutdown, timer?.Token ?? CancellationToken.None);
-            Token = _linked.Token;
-        }
-
-        public CancellationToken Token { get; }
+        public CancellationToken Token => token;
 
         public void Dispose()
         {
-            _linked?.Dispose();
+            watchdog?.Dispose();
+            source?.Dispose();
+        }
+    }
+
+    /// <summary>Cancels one call when it exceeds its limits. It has no timer until the host begins to stop.</summary>
+    private sealed class Watchdog : IDisposable
+    {
+        private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100), Never = Timeout.InfiniteTimeSpan;
+
+        private readonly MeshShutdown _shutdown;
+        private readonly CallLimits _limits;
+        private readonly CancellationTokenSource _call;
+        private readonly CancellationTokenRegistration _starting;
+        private ITimer? _timer;
+        private long _linkedAt, _advancedAt;
+
+        public Watchdog(MeshShutdown shutdown, CallLimits limits, CancellationTokenSource call)
+        {
+            (_shutdown, _limits, _call) = (shutdown, limits, call);
+            _starting = shutdown._begun.Token.UnsafeRegister(static watchdog => ((Watchdog)watchdog!).Start(), this);
+        }
+
+        public void Dispose()
+        {
+            _starting.Dispose();      // waits for a concurrent Start
             _timer?.Dispose();
+        }
+
+        private void Start()
+        {
+            _linkedAt = _advancedAt = _shutdown._time.GetTimestamp();
+            _timer = _shutdown._time.CreateTimer(static watchdog => ((Watchdog)watchdog!).Check(), this, Never, Never);
+            _timer.Change(TimeSpan.Zero, Never);
+        }
+
+        private void Check()
+        {
+            TimeProvider time = _shutdown._time;
+            long now = time.GetTimestamp();
+            bool isAlone = _shutdown._isAlone();
+            if (!isAlone)
+                _linkedAt = now;
+            if (_limits.HasAdvanced?.Invoke() == true || !_shutdown._isDrained)
+                _advancedAt = now;
+            if ((isAlone && time.GetElapsedTime(_linkedAt, now) >= _limits.WithoutLink)
+                || time.GetElapsedTime(_advancedAt, now) >= _limits.WithoutProgress)
+                Cancel();
+            else
+                _timer!.Change(Interval, Never);
+        }
+
+        private void Cancel()
+        {
+            try
+            {
+                _call.Cancel();
+            }
+            catch (ObjectDisposedException)
+            {
+                // The call completed during this check.
+            }
         }
     }
 }

@@ -1,16 +1,27 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
+using static System.Threading.Tasks.ConfigureAwaitOptions;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Owns the resources of one mesh (key, state directory and stores), starts its actor and shuts it down gracefully.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The cancellation source has no timer.")]
 internal sealed class MeshHost
 {
+    private const string SerializationCheckUnsupported = "akka.actor.serialize-messages is on, but the actors of a mesh exchange sockets and "
+        + "callbacks, which cannot be serialized; turn it off in a host that calls WithPeerPigeon";
+
+    private static readonly TimeSpan LastCallsTimeout = TimeSpan.FromSeconds(2), DisconnectTimeout = TimeSpan.FromSeconds(6);
+
+    private readonly CancellationTokenSource _leaving = new();
+    private readonly Lazy<Task> _drained;
     private readonly MeshOptions _options;
     private readonly PeerState? _state;
     private readonly PreferenceWriter? _keeper;
@@ -30,6 +41,7 @@ internal sealed class MeshHost
         _options = options;
         _state = state;
         _key = key;
+        _drained = new(() => Mesh!.DrainAsync(_leaving.Token));
         HubUrlTokens tokens = new();
         Uri? hub = choices.Hub is null ? null : tokens.Remove(choices.Hub);
         _view = new(new()
@@ -70,6 +82,9 @@ internal sealed class MeshHost
     }
 
     public PeerPigeonMesh Mesh { get; }
+
+    /// <summary>The mediator, whose mailbox may hold the last messages of the user's actors.</summary>
+    public IActorRef? Mediator { get; set; }
 
     public static MeshHost Create(MeshOptions options)
     {
@@ -121,12 +136,14 @@ internal sealed class MeshHost
     /// <summary>Starts the mesh.</summary>
     /// <param name="system">The actor system to run in.</param>
     /// <param name="supervisor">The parent actor of all meshes.</param>
-    /// <param name="stopping">Cancelled when the host begins to stop.</param>
-    public async Task StartAsync(ActorSystem system, IActorRef supervisor, CancellationToken stopping)
+    /// <param name="shutdown">Stops the mesh once it has started.</param>
+    public async Task StartAsync(ActorSystem system, IActorRef supervisor, ShutdownSequence shutdown)
     {
         _hasStarted = true;
         try
         {
+            if (system.Settings.SerializeAllMessages)
+                throw new ConfigurationException(SerializationCheckUnsupported);
             if (_state is not null)
                 UnstartedStateDirectories.Start(_options.StatePath!, _state);
             UndeliveredMessages.Watch(system);
@@ -190,14 +207,13 @@ internal sealed class MeshHost
             if (answer is not MeshSupervisor.MeshStarted started)
                 throw new InvalidOperationException(((MeshProtocol.Refused)answer).Message);
 
-            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, $"goodbye-{Mesh.PeerId}", LeaveAsync);
             _metered = MeshMeters.Add(_view, context.Counters, () => Mesh.StorageFault() is not null);
             // Before Attach, so that calls which have waited for the start find the mesh connecting.
             Task connecting = _options is { AutoConnect: true, ProgramConnects: false, Hubs.IsEmpty: false }
                 ? Mesh.ConnectAsync(hub: null, CancellationToken.None)
                 : Task.CompletedTask;
             Mesh.Attach(started.Mesh, settings.Router.InFlight);
-            stopping.Register(() => _view.Ending.Begin(isAlone: _view.Status.ConnectedCount == 0));
+            shutdown.Add(this);
             await connecting;
         }
         catch (Exception error)
@@ -206,6 +222,34 @@ internal sealed class MeshHost
             await CloseStateAsync();
             throw;
         }
+    }
+
+    /// <summary>Withdraws the request handlers, and completes when the running ones have finished. Calls still work.</summary>
+    public Task DrainAsync() => _drained.Value;
+
+    /// <summary>Sends what is queued, disconnects and closes the state directory. Call it once. Calls that are still waiting then fail.</summary>
+    public async Task LeaveAsync()
+    {
+        try
+        {
+            await _leaving.CancelAsync();
+            await DrainAsync();
+            // PostStop cannot await its calls.
+            await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+            await Mesh.DisconnectAsync().WaitAsync(DisconnectTimeout, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+        }
+        finally
+        {
+            _view.Ending.End();
+            await CloseStateAsync();
+        }
+    }
+
+    private async Task FinishCallsAsync()
+    {
+        if (Mediator is { } mediator)
+            await mediator.Ask<ActorIdentity>(new Identify(null), LastCallsTimeout, _view.Ending.Ended);
+        await Mesh.WhenIdleAsync();
     }
 
     // Fallback is on by default. Warn a user who never chose it that messages meant for the home network will reach other peers.
@@ -221,20 +265,6 @@ internal sealed class MeshHost
             if (!Mesh.IsFallbackChosen)
                 MeshLog.FellBackUnasked.To(log, change.Status.OriginalNetworkName);
         }
-    }
-
-    private async Task<Akka.Done> LeaveAsync()
-    {
-        try
-        {
-            await Mesh.DisconnectAsync();
-        }
-        finally
-        {
-            await CloseStateAsync();
-        }
-
-        return Akka.Done.Instance;
     }
 
     private async Task CloseStateAsync()

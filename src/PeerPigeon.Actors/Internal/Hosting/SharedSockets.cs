@@ -31,7 +31,6 @@ internal sealed class SharedSockets : IExtension
         _read = SettingsReader.Of(system.Settings.Config);
         _log = Logging.GetLogger(system, typeof(SharedSockets));
         Verifier = new EcdsaSignatureVerifier();
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "close-sockets", CloseAsync);
     }
 
     public WebSocketSignalingConnector Signaling { get; } = new();
@@ -123,7 +122,8 @@ internal sealed class SharedSockets : IExtension
         }
     }
 
-    private async Task<Akka.Done> CloseAsync()
+    /// <summary>Called after the last mesh has left.</summary>
+    public async Task CloseAsync()
     {
         Task<ImmutableArray<ILinkTransport>>? started;
         lock (_starting)
@@ -136,7 +136,6 @@ internal sealed class SharedSockets : IExtension
 
         _monitor.Dispose();
         Signaling.Dispose();
-        return Akka.Done.Instance;
     }
 
     public sealed class Id : ExtensionIdProvider<SharedSockets>

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Starts and supervises every mesh of an actor system, under <c>/user/pigeon/{peerId}</c>.</summary>
+/// <summary>Starts and supervises every mesh of an actor system, under <c>/system/pigeon/{peerId}</c> in a host.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshSupervisor : UntypedActor
 {

@@ -94,6 +94,9 @@ public sealed class MeshView
     /// <summary>The shutdown state of the mesh.</summary>
     internal MeshShutdown Ending { get; } = new();
 
+    /// <summary>Whether no link of any kind is open.</summary>
+    internal bool IsAlone => Status.ConnectedCount == 0 && _counters?.OnDemandLinks.Open.Count is null or 0;
+
     /// <summary>The tokens that were given in the URLs of hubs.</summary>
     internal HubUrlTokens HubTokens { get; init; } = new();
 
@@ -158,6 +161,10 @@ public sealed class MeshView
         NetworkName home = Status.OriginalNetworkName;
         return name == home ? home : name;
     }
+
+    /// <summary>Whether a peer is a neighbour or a member. A leaf does not know all members, so it cannot rule any out.</summary>
+    internal bool MayReach(PeerId peer) => Status.NodeType == NodeType.Leaf
+        || Peers.Any(link => link.PeerId.SameBytes(peer)) || Members.Members.Any(member => member.PeerId.SameBytes(peer));
 
     /// <summary>The latest member list of a network; null if there is none.</summary>
     internal MembersProtocol.MembersChanged? MembersOf(NetworkName network) => Volatile.Read(ref _members).GetValueOrDefault(network)?.Source;

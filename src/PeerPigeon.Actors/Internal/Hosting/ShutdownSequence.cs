@@ -1,0 +1,130 @@
+using System.Collections.Concurrent;
+using Akka;
+using Akka.Actor;
+using Microsoft.Extensions.Hosting;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// Stops the meshes of a host in one order (docs/embedding.md, "Start and stop"): request handlers drain first, then hosted services and actors
+/// stop, then Akka.Remote flushes, and the meshes leave last. The host or the actor system can start the sequence.
+/// </summary>
+internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null) : IHostedLifecycleService
+{
+    // After the host's timeout, neighbours should still get a leave notice, or they wait for their failure detectors.
+    private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentQueue<MeshHost> _meshes = [];
+    private readonly TaskCompletionSource _actorsStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private ActorSystem? _system;
+    private Task? _leaving, _stoppingSystem;
+    private volatile bool _isHostStopping, _waitsForServices;
+
+    /// <summary>Adds a mesh that has started.</summary>
+    public void Add(MeshHost mesh)
+    {
+        _meshes.Enqueue(mesh);
+        lifetime?.ApplicationStopping.Register(() => _ = mesh.DrainAsync());
+    }
+
+    /// <summary>Ties the sequence to the actor system, before its first mesh starts.</summary>
+    public void Attach(ExtendedActorSystem system)
+    {
+        _system = system;
+        var phases = CoordinatedShutdown.Get(system);
+        phases.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "peerpigeon-withdraw-handlers", () =>
+        {
+            _ = DrainAsync();
+            return Task.FromResult(Done.Instance);
+        });
+        phases.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "peerpigeon-finish-requests", async () =>
+        {
+            await DrainAsync();
+            return Done.Instance;
+        });
+        TerminationHookActor.Register(system, "pigeon-terminator", OnActorsStoppedAsync);
+    }
+
+    /// <summary>Stops the actor system as far as its user actors. The system actors, and so the meshes, stay for the remaining services.</summary>
+    /// <param name="stop">Stops the whole actor system.</param>
+    /// <param name="timeout">The host's timeout.</param>
+    public async Task StopActorsAsync(Func<Task> stop, CancellationToken timeout)
+    {
+        _waitsForServices = _isHostStopping && !_meshes.IsEmpty;
+        if (_waitsForServices)
+            await UntilAsync(Task.WhenAny(_stoppingSystem = stop(), _actorsStopped.Task), timeout);
+        else
+            await stop();
+    }
+
+    // The handlers finish before any service stops, because they may depend on one.
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        _isHostStopping = true;
+        if (_meshes.IsEmpty)
+            return;
+        // A service may ignore the timeout and keep waiting for a call, which then has to fail.
+        cancellationToken.Register(() => _ = LeaveAsync());
+        // The host raises this event next, unless a signal has done so. A handler may be waiting for it.
+        lifetime?.StopApplication();
+        await UntilAsync(DrainAsync(), cancellationToken);
+    }
+
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        _servicesStopped.TrySetResult();
+        if (_meshes.IsEmpty)
+            return;
+        Task finished = Task.WhenAll(
+            LeaveAsync(), _stoppingSystem ?? Task.CompletedTask, _actorsStopped.Task.IsCompleted ? _system!.WhenTerminated : Task.CompletedTask);
+        await UntilAsync(finished, cancellationToken);
+        using var lastChance = new CancellationTokenSource(LastChance, TimeProvider.System);
+        await UntilAsync(finished, lastChance.Token);
+    }
+
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedService.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private static async Task UntilAsync(Task task, CancellationToken timeout)
+    {
+        try
+        {
+            await task.WaitAsync(timeout);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            // The remaining steps still have to run.
+        }
+    }
+
+    private Task DrainAsync() => Task.WhenAll(_meshes.Select(mesh => mesh.DrainAsync()));
+
+    private async Task OnActorsStoppedAsync()
+    {
+        await Task.WhenAll(_meshes.Select(mesh => mesh.Mesh.View.Ending.WaitForTransport()));
+        _actorsStopped.TrySetResult();
+        if (_waitsForServices)
+            await _servicesStopped.Task;
+        await LeaveAsync();
+    }
+
+    private Task LeaveAsync()
+    {
+        lock (_gate)
+            return _leaving ??= LeaveAllAsync();
+    }
+
+    private async Task LeaveAllAsync()
+    {
+        await Task.Yield();      // out of the lock
+        await Task.WhenAll(_meshes.Select(mesh => mesh.LeaveAsync()));
+        await SharedSockets.Of(_system!).CloseAsync();
+    }
+}
