@@ -32,6 +32,8 @@ public static class MeshRemotingExtensions
         // An explicit provider would override one that is set in HOCON, such as that of a cluster.
         if (existing.GetString("akka.actor.provider", "local") is "local" or "Akka.Actor.LocalActorRefProvider" && !akka.ActorRefProvider.HasValue)
             akka.WithActorRefProvider(ProviderSelection.Remote.Instance);
+        if (!others.Any(path => path != Mesh))
+            akka.AddHocon(Reference.GetConfig($"{Mesh}.only-transport"), HoconAddMode.Append);
         return akka
             .AddSetup(new MeshTransportSetup(mesh, options))
             .AddHocon(HoconConfig.Parse($"{Transports} = [{enabled}]"), HoconAddMode.Prepend)
@@ -54,6 +56,20 @@ public static class MeshRemotingExtensions
         return MeshTransport.AddressOf(member, systemName).WithProtocol($"akka.{MeshTransport.Scheme}");
     }
 
+    /// <summary>
+    /// Closes the associations of members that <see cref="MeshRemotingOptions.AllowWhen"/> no longer allows. Without this call, they close within a
+    /// second. Messages that have already arrived are still delivered.
+    /// </summary>
+    /// <returns>The number of associations that were closed.</returns>
+    /// <exception cref="InvalidOperationException">The actor system does not use the mesh transport.</exception>
+    public static int CloseRevokedAssociations(this ActorSystem system)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        return system.Settings.Setup.Get<MeshTransportSetup>() is { HasValue: true } setup
+            ? setup.Value.Access.CloseRevoked()
+            : throw new InvalidOperationException($"actor system '{system.Name}' has no associations over a mesh; call WithPeerPigeonRemoting");
+    }
+
     private static PeerPigeonMesh FindMesh(AkkaConfigurationBuilder akka, MeshRemotingOptions options)
     {
         if (!MeshRegistry.Of(akka).TryGet(options.MeshName, out IPeerPigeonMesh? mesh))
@@ -64,6 +80,6 @@ public static class MeshRemotingExtensions
             throw new ValidationException("remoting needs an id that is proven by a key; do not set PeerId");
         return options.HasChoice
             ? (PeerPigeonMesh)mesh
-            : throw new ValidationException("remoting allows no member; call AllowAllMembers(), or Allow(ids) with at least one id");
+            : throw new ValidationException("remoting allows no member; call AllowAllMembers(), AllowWhen(predicate), or Allow(ids) with an id");
     }
 }

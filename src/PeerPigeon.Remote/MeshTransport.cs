@@ -16,10 +16,14 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     // Akka.Remote requires a port, which has no meaning here.
     public const int Port = 1;
 
+    private static readonly TimeSpan RevocationInterval = TimeSpan.FromSeconds(1);
+
     private readonly MeshTransportSetup _setup;
-    private readonly ILoggingAdapter _log;
+    private readonly MemberAccess _access;
     private readonly Address _address;
     private readonly TaskCompletionSource<IAssociationEventListener> _associations = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _flushed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ICancelable? _revocations;
 
     /// <summary>Called by Akka.Remote.</summary>
     public MeshTransport(ActorSystem system, Config config)
@@ -28,7 +32,8 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
         _setup = system.Settings.Setup.Get<MeshTransportSetup>() is { HasValue: true } setup
             ? setup.Value
             : throw new ConfigurationException("the transport akka.remote.pigeon cannot be enabled in HOCON alone; call WithPeerPigeonRemoting");
-        _log = Logging.GetLogger(system, typeof(MeshTransport));
+        _access = _setup.Access;
+        _access.Log = Logging.GetLogger(system, typeof(MeshTransport));
         _address = AddressOf(_setup.Mesh.PeerId, system.Name);
     }
 
@@ -42,6 +47,9 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         _setup.Mesh.View.Endpoints.Listener = new(TunnelProtocol, TryAccept);
+        _setup.Mesh.View.Ending.WaitForTransport = WaitForFlushAsync;
+        if (_access.IsDynamic)
+            _revocations = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(RevocationInterval, RevocationInterval, () => _access.CloseRevoked());
         return Task.FromResult((_address, _associations));
     }
 
@@ -52,7 +60,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
         if (!PeerId.TryParse(remoteAddress.Host, out PeerId member) || remoteAddress.Port != Port)
             throw new InvalidAssociationException($"{remoteAddress} is not the address of a member; create it with mesh.AddressOf(id, systemName)");
         // An association carries messages both ways, so opening one grants the same access as accepting one.
-        if (!_setup.Options.IsAllowed(member))
+        if (!_access.IsAllowed(member))
             throw new InvalidAssociationException($"member {member} is not allowed; add it with Allow in WithPeerPigeonRemoting");
         try
         {
@@ -64,17 +72,26 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
         }
     }
 
+    // Akka.Remote has written its last frames. The listener stays registered, so that the mesh flushes the tunnels before it leaves.
     public override Task<bool> Shutdown()
     {
-        _setup.Mesh.View.Endpoints.Listener = null;
+        _revocations?.Cancel();
+        _flushed.TrySetResult();
         return Task.FromResult(true);
     }
 
+    // Akka.Remote abandons its shutdown after this timeout, possibly without calling Shutdown.
+    private async Task WaitForFlushAsync() => await _flushed.Task
+        .WaitAsync(System.Settings.Config.GetTimeSpan("akka.remote.shutdown-timeout"), TimeProvider.System)
+        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     private bool TryAccept(Tunnel tunnel)
     {
-        if (!_setup.Options.IsAllowed(tunnel.Peer))
+        if (_flushed.Task.IsCompleted)
+            return false;
+        if (!_access.IsAllowed(tunnel.Peer))
         {
-            MeshLog.AssociationRefused.To(_log, tunnel.Peer, "it is not allowed in WithPeerPigeonRemoting");
+            MeshLog.AssociationRefused.To(_access.Log, tunnel.Peer, "it is not allowed in WithPeerPigeonRemoting");
             return false;
         }
 
@@ -86,7 +103,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     private async Task AcceptAsync(Tunnel tunnel) =>
         (await _associations.Task).Notify(new InboundAssociation(Wrap(tunnel, AddressOf(tunnel.Peer, System.Name))));
 
-    private TunnelAssociation Wrap(Tunnel tunnel, Address remote) => new(_address, remote, tunnel, _setup.Mesh.View.Ending, _log);
+    private TunnelAssociation Wrap(Tunnel tunnel, Address remote) => new(_address, remote, tunnel, _access);
 }
 
 /// <summary>Passes the mesh and the options to the transport, which Akka.Remote creates by reflection.</summary>
@@ -94,5 +111,5 @@ internal sealed class MeshTransportSetup(PeerPigeonMesh mesh, MeshRemotingOption
 {
     public PeerPigeonMesh Mesh => mesh;
 
-    public MeshRemotingOptions Options => options;
+    public MemberAccess Access { get; } = new(options);
 }

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Remote;
 
@@ -10,20 +10,33 @@ namespace PeerPigeon.Remote;
 internal sealed class TunnelAssociation : AssociationHandle
 {
     private readonly Tunnel _tunnel;
-    private readonly MeshShutdown _shutdown;
-    private readonly ILoggingAdapter _log;
-    private bool _hasEnded;
+    private readonly MemberAccess _access;
+    private volatile bool _hasEnded;
 
-    public TunnelAssociation(Address local, Address remote, Tunnel tunnel, MeshShutdown shutdown, ILoggingAdapter log) : base(local, remote)
+    public TunnelAssociation(Address local, Address remote, Tunnel tunnel, MemberAccess access) : base(local, remote)
     {
-        (_tunnel, _shutdown, _log) = (tunnel, shutdown, log);
+        (_tunnel, _access) = (tunnel, access);
+        access.Add(this);
         _ = StartAsync();
     }
+
+    public PeerId Peer => _tunnel.Peer;
 
     public override bool Write(ByteString payload) => _tunnel.TryWrite(payload.Memory);
 
     [Obsolete("Akka.Remote calls it through the overload with a reason.")]
-    public override void Disassociate() => _tunnel.Close();
+    public override void Disassociate() => Close();
+
+    /// <summary>Ends the association. Akka.Remote receives no further frame from it.</summary>
+    /// <returns>False if it had already ended.</returns>
+    public bool Refuse(string reason)
+    {
+        if (_hasEnded)
+            return false;
+        MeshLog.AssociationRefused.To(_access.Log, Peer, reason);
+        _ = EndAsync();
+        return true;
+    }
 
     private async Task StartAsync()
     {
@@ -35,16 +48,24 @@ internal sealed class TunnelAssociation : AssociationHandle
     {
         if (_hasEnded)
             return;
-        if (frame is { } bytes && HandshakeOrigin.IsTruthful(bytes, _tunnel.Peer))
-        {
+        if (frame is not { } bytes)
+            _ = EndAsync();
+        else if (HandshakeOrigin.IsTruthful(bytes, Peer))
             listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(bytes)));
-            return;
-        }
+        else
+            Refuse("it sent a malformed frame, or a handshake with an address that is not its own");
+    }
 
-        if (frame is not null)
-            MeshLog.AssociationRefused.To(_log, _tunnel.Peer, "it sent a malformed frame, or a handshake with an address that is not its own");
+    private async Task EndAsync()
+    {
+        Close();
+        (await ReadHandlerSource.Task).Notify(new Disassociated(DisassociateInfo.Unknown));
+    }
+
+    private void Close()
+    {
         _hasEnded = true;
         _tunnel.Close();
-        listener.Notify(new Disassociated(_shutdown.HasBegun ? DisassociateInfo.Shutdown : DisassociateInfo.Unknown));
+        _access.Remove(this);
     }
 }

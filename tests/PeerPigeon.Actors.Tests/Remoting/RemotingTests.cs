@@ -1,11 +1,9 @@
+using System.Collections.Concurrent;
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Remote;
 using Google.Protobuf;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using PeerPigeon.Hub;
 using PeerPigeon.Protocol;
 using PeerPigeon.Remote;
 using PeerPigeon.Transport;
@@ -13,26 +11,9 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Akka.Remote between real hosts on loopback.</summary>
-public sealed class RemotingTests : IAsyncLifetime
+public sealed class RemotingTests : RemotingFixture
 {
-    private const string Tcp = "akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }";
-
-    // Only a hang takes this long.
-    private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
-    private static readonly string Key = NetworkKey.Create(new Random(1)).ToText();
     private static readonly PeerId Other = PeerId.Parse(new('a', 40));
-
-    private readonly List<IHost> _hosts = [];
-    private HubServer _hub = null!;
-
-    public async Task InitializeAsync() => _hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
-
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_hosts.Select(host => host.StopAsync()));
-        _hosts.ForEach(host => host.Dispose());
-        await _hub.DisposeAsync();
-    }
 
     [Fact]
     public async Task Ask_and_watch_work_with_and_without_a_tcp_transport_beside_the_mesh()
@@ -59,6 +40,46 @@ public sealed class RemotingTests : IAsyncLifetime
         MeshException refusal = await Assert.ThrowsAsync<MeshException>(() => member.OpenTunnelAsync(choosy));
         Assert.Contains("does not accept", refusal.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ActorNotFoundException>(() => choosy.Select(member).ResolveOne(HangGuard));
+    }
+
+    [Fact]
+    public async Task Watcher_learns_of_a_clean_stop_without_a_failure_detector()
+    {
+        Node watcher = await StartAsync(before: "akka.remote.watch-failure-detector.acceptable-heartbeat-pause = 1 h"), leaver = await StartAsync();
+        await watcher.WaitForAsync(leaver);
+        IActorRef echo = await watcher.Select(leaver).ResolveOne(HangGuard);
+        using Inbox inbox = Inbox.Create(watcher.System);
+        inbox.Watch(echo);
+        // Watch passes through two local actors first, so the first round trip could overtake it.
+        for (var i = 0; i < 10; i++)
+            await echo.Ask<string>("ping", HangGuard);
+
+        await leaver.Host.StopAsync();
+
+        Assert.False(Assert.IsType<Terminated>(await inbox.ReceiveAsync(HangGuard)).AddressTerminated);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Member_can_be_enrolled_and_revoked_while_the_host_runs(bool closesExplicitly)
+    {
+        ConcurrentDictionary<PeerId, bool> enrolled = [];
+        Node device = await StartAsync(), office = await StartAsync(remoting: options => options.AllowWhen(id => enrolled[id]));
+        await device.WaitForAsync(office);
+        await Assert.ThrowsAsync<MeshException>(() => device.OpenTunnelAsync(office));      // the predicate throws
+
+        enrolled[device.Mesh.PeerId] = true;
+        using Inbox events = Inbox.Create(device.System);
+        device.System.EventStream.Subscribe(events.Receiver, typeof(DisassociatedEvent));
+        Assert.Equal("hello", await device.Select(office).Ask<string>("hello", HangGuard));
+        Assert.Equal(0, office.System.CloseRevokedAssociations());
+
+        enrolled[device.Mesh.PeerId] = false;
+        if (closesExplicitly)
+            office.System.CloseRevokedAssociations();
+        await events.ReceiveAsync(HangGuard);
+        await Assert.ThrowsAsync<MeshException>(() => device.OpenTunnelAsync(office));
     }
 
     [Fact]
@@ -119,47 +140,5 @@ public sealed class RemotingTests : IAsyncLifetime
         static byte[] Field(int number, params byte[] bytes) => [(byte)((number << 3) | 2), (byte)bytes.Length, .. bytes];
         static byte[] Text(int number, string text) => Field(number, ByteString.CopyFromUtf8(text).ToByteArray());
         return Field(2, [0x08, 1, .. Field(2, Field(1, [.. Text(1, system), .. Text(2, host.ToString()), 0x18, 1, .. Text(4, "pigeon")]))]);
-    }
-
-    private async Task<Node> StartAsync(Action<MeshOptions>? configure = null, Action<MeshRemotingOptions>? remoting = null, string before = "")
-    {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddPeerPigeon().AddAkka("app", akka => akka
-            .AddHocon($"akka.loglevel = OFF\npeerpigeon.links = [direct]\n{before}", HoconAddMode.Prepend)
-            .WithPeerPigeon(mesh =>
-            {
-                (mesh.NetworkName, mesh.NetworkKey, mesh.SignalingUrl) = ("fleet", Key, new(_hub.Urls[0]));
-                configure?.Invoke(mesh);
-            })
-            .WithPeerPigeonRemoting(remoting ?? (options => options.AllowAllMembers()))
-            .WithStrictSerialization()
-            .WithActors((system, _) => system.ActorOf(Props.Create(() => new Echo()), "echo")));
-        IHost host = builder.Build();
-        await host.StartAsync();
-        _hosts.Add(host);
-        return new(host.Services.GetRequiredService<ActorSystem>(), (PeerPigeonMesh)host.Services.GetRequiredService<IPeerPigeonMesh>());
-    }
-
-    private sealed record Node(ActorSystem System, PeerPigeonMesh Mesh)
-    {
-        public IEnumerable<string> Protocols => ((IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider).Transport.Addresses
-            .Select(address => address.Protocol).Order(StringComparer.Ordinal);
-
-        public ActorSelection Select(Node other) =>
-            System.ActorSelection(new RootActorPath(Mesh.AddressOf(other.Mesh.PeerId, "app")) / "user" / "echo");
-
-        public Task<Tunnel> OpenTunnelAsync(Node other) => Mesh.OpenTunnelAsync(other.Mesh.PeerId, MeshTransport.TunnelProtocol);
-
-        public async Task WaitForAsync(Node other)
-        {
-            using var guard = new CancellationTokenSource(HangGuard);
-            foreach (PeerPigeonMesh mesh in new[] { Mesh, other.Mesh })
-                await MeshEventFeed.ReadAsync(mesh, guard.Token).FirstAsync(_ => !mesh.GetMembers().Members.IsEmpty, guard.Token);
-        }
-    }
-
-    private sealed class Echo : UntypedActor
-    {
-        protected override void OnReceive(object message) => Sender.Tell(message);
     }
 }
