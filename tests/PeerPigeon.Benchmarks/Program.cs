@@ -15,6 +15,19 @@ if (args is ["--client", var product, var url, var role])
     return 0;
 }
 
+if (args is ["--cluster-node", var name, var seed, var address, var state])
+{
+    await ClusterNode.RunAsync(name, seed, address, state);
+    return 0;
+}
+
+if (args is ["--cluster-lab", .. var options])
+{
+    return options is [] or ["--symmetric"]
+        ? await ClusterLab.RunAsync(isSymmetric: options.Length > 0, Console.Out)
+        : UsageError($"Unknown argument '{options[0]}'. --cluster-lab takes only --symmetric.");
+}
+
 const string Npm = "--npm=", Page = "--page=";
 string? npm = ValueOf(Npm), page = ValueOf(Page);
 bool quick = args.Contains("--quick");

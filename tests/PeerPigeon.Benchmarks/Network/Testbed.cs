@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using PeerPigeon.Cli.Hosting;
@@ -59,6 +60,18 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
         return start;
     }
 
+    /// <summary>The URL at which a machine reaches the hub.</summary>
+    public string HubUrlFor(LabMachine machine) => $"http://{new IPEndPoint(_lab!.AddressesOf(_hub!.Name, machine.Name).First(), HubPort)}";
+
+    /// <summary>Drops all packets between a machine and all others, including the hub's, for a time.</summary>
+    public async Task IsolateAsync(LabMachine machine, TimeSpan duration)
+    {
+        ImmutableArray<string> others = [.. _machines.Where(other => other != machine).Select(other => other.Name)];
+        await _lab!.ConnectAsync([machine.Name], others, isConnected: false);
+        await Task.Delay(duration, stop);
+        await _lab.ConnectAsync([machine.Name], others, isConnected: true);
+    }
+
     /// <summary>Starts a peer on each of two machines, in a network of their own.</summary>
     public (TestbedPeer, TestbedPeer) StartPair(LabMachine one, LabMachine other) => (Join(one, one.Name), Join(other, one.Name));
 
@@ -85,8 +98,7 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
 
     private TestbedPeer Join(LabMachine machine, string network)
     {
-        IPEndPoint hub = new(_lab!.AddressesOf(_hub!.Name, machine.Name).First(), HubPort);
-        TestbedPeer peer = new(On(machine, Tool.Pigeon("join", $"http://{hub}", "--network", network, "--no-fallback")), stop);
+        TestbedPeer peer = new(On(machine, Tool.Pigeon("join", HubUrlFor(machine), "--network", network, "--no-fallback")), stop);
         _processes.Add(peer);
         return peer;
     }

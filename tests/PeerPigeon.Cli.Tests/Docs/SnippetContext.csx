@@ -12,6 +12,7 @@ global using Newtonsoft.Json.Linq;
 global using PeerPigeon.ActorKernel;
 global using PeerPigeon.Actors;
 global using PeerPigeon.AspNetCore;
+global using PeerPigeon.Cluster;
 global using PeerPigeon.Dashboard;
 global using PeerPigeon.Hub;
 global using PeerPigeon.Hub.Cluster;

@@ -246,6 +246,11 @@ public static class MeshLog
     public static readonly LogLine AssociationRefused = new(
         new(1721, nameof(AssociationRefused)), LogLevel.WarningLevel, "Refused an Akka.Remote association from {Peer}: {Reason}");
 
+    /// <summary>An Akka.Cluster node has neither joined nor formed a cluster within 30 seconds. It keeps trying.</summary>
+    /// <remarks>Start all seeds, and give the nodes the same seeds, system name and allowed members.</remarks>
+    public static readonly LogLine ClusterNotJoined = new(
+        new(1722, nameof(ClusterNotJoined)), LogLevel.WarningLevel, "This node has not joined the cluster yet: {Reason}");
+
     /// <summary>A type has an attribute of the JSON library that is not in use; logged once for each type.</summary>
     /// <remarks>Add the attribute of the library in use, or choose the other serializer.</remarks>
     public static readonly LogLine AttributeIgnored = new(
@@ -269,7 +274,7 @@ public static class MeshLog
         HubRefused, WaitingForOthers,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed,
-        MediatorCommandFailed, AssociationRefused,
+        MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
     ];
 }
