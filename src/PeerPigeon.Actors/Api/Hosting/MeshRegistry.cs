@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.Actors;
 
@@ -33,6 +34,9 @@ public sealed class MeshRegistry
     /// <summary>Tries to get the mesh with the given name.</summary>
     public bool TryGet(string name, [NotNullWhen(true)] out IPeerPigeonMesh? mesh) => _meshes.TryGetValue(name, out mesh);
 
+    /// <summary>The host's content root, against which a relative state directory is resolved.</summary>
+    internal string? ContentRoot { get; private set; }
+
     /// <summary>The meshes of one actor system.</summary>
     internal static MeshRegistry Of(AkkaConfigurationBuilder akka) => Registries.GetOrCreateValue(akka);
 
@@ -53,6 +57,7 @@ public sealed class MeshRegistry
         try
         {
             services.GetService<OwnedMeshes>()?.Add(Of(akka));
+            Of(akka).ContentRoot = services.GetService<IHostEnvironment>()?.ContentRootPath;
             build(akka, services);
         }
         finally

@@ -38,6 +38,7 @@ public static class PeerPigeonHostingExtensions
 
         var options = new MeshOptions();
         configure(options);
+        StateLocation.Resolve(options, MeshRegistry.Of(akka).ContentRoot, akka);
         MeshHost host = MeshHost.Create(options);
         MeshRegistry.Of(akka).Add(name, host);
         return akka
