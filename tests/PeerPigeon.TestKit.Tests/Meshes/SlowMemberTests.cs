@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
@@ -64,6 +66,27 @@ public sealed class SlowMemberTests : IDisposable
         Assert.Equal(paces, _missed[peers[2]] == 0);
     }
 
+    // A backlog that stops draining, and one whose limit falls when its drain rate becomes known.
+    [Theory, InlineData(SmallBacklog, 1), InlineData("link.backlog-bytes = 4 MiB, router.seen-window = 100 s", 40_000)]
+    public void Slow_member_silences_nobody_and_is_named_by_the_publisher(string settings, int rate)
+    {
+        TestPeer[] peers = Start(4, settings);
+        List<string> warnings = [];
+        _world.System.EventStream.Subscribe(_world.System.ActorOf(Props.Create(() => new WarningListener(warnings))), typeof(Warning));
+        List<DateTimeOffset> arrivals = [_world.Time.GetUtcNow()];
+        peers[1].Mesh.MessageReceived += (_, _) => arrivals.Add(_world.Time.GetUtcNow());
+        _world.Links.LimitBandwidth(peers[3].Id, upBytesPerSecond: null, rate);
+
+        while (_world.Time.GetUtcNow() - arrivals[0] < TimeSpan.FromSeconds(rate == 1 ? 12 : 40))
+        {
+            _world.Run(() => peers[0].Mesh.SendMessageAsync(new string('x', 10_000)));
+            _world.Advance(5 * Interval);
+        }
+
+        Assert.InRange(arrivals.Zip(arrivals.Skip(1), (one, next) => (next - one).TotalSeconds).Max(), 0, 3);
+        Assert.Contains($"{peers[3].Id}", Assert.Single(warnings, warning => warning.Contains("slowed down", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void A_neighbour_that_takes_nothing_is_disconnected()
     {
@@ -117,5 +140,10 @@ public sealed class SlowMemberTests : IDisposable
         }
 
         return peers;
+    }
+
+    private sealed class WarningListener(List<string> warnings) : UntypedActor
+    {
+        protected override void OnReceive(object message) => warnings.Add($"{((Warning)message).Message}");
     }
 }

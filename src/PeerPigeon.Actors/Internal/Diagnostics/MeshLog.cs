@@ -190,6 +190,12 @@ public static class MeshLog
         new(1305, nameof(NeighbourSkips)), LogLevel.WarningLevel,
         "{Peer} in '{Network}' is too far behind and skips broadcasts; send less, or raise link.backlog-bytes");
 
+    /// <summary>Broadcasts wait for a slow neighbour; logged at most once a minute.</summary>
+    /// <remarks>Speed up that member's handlers or its connection, or send less. If it is the only neighbour, check this peer's connection.</remarks>
+    public static readonly LogLine PublisherThrottled = new(
+        new(1310, nameof(PublisherThrottled)), LogLevel.WarningLevel,
+        "Broadcasts in '{Network}' are slowed down to the pace of {Peer}, whose handlers or link cannot keep up; send less, or set link.pace-publishers = off to let it skip messages");
+
     /// <summary>A stream failed after the call that sent it had completed.</summary>
     /// <remarks>Set <c>StreamOptions.Confirm</c>, so that the call reports the failure.</remarks>
     public static readonly LogLine StreamLost = new(
@@ -269,7 +275,8 @@ public static class MeshLog
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         StateKeptInPlace,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
-        PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, BridgeNotGranted, RecordsNotDurable, ShardLost,
+        PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
+        BridgeNotGranted, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, HubJoined, HubLost, IdInUse,
         HubRefused, WaitingForOthers,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,

@@ -68,7 +68,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _routes = new(mesh, _neighbours, _clock);
         _checks = new(mesh, _memory, _routes);
         _beacons = new(mesh, _neighbours, _frames, MonotonicTime.Of(scheduler), Context.Parent);
-        _backpressure = new(mesh.Settings, _neighbours);
+        _backpressure = new(mesh.Settings, _neighbours, _clock, peer => MeshLog.PublisherThrottled.To(_log, network, LabelOf(peer)));
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, random, _clock, Context.Parent);
@@ -240,6 +240,9 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         else if (!_neighbours.Contains(links.Changed))
             _checks.Forget(links.Changed);
     }
+
+    private string LabelOf(PeerId peer) =>
+        MemberLabel.Of(peer, _members.List?.Members.FirstOrDefault(member => member.Id.SameBytes(peer))?.Profile?.Name);
 
     private void OnMembers(MembersProtocol.MembersChanged list)
     {

@@ -1,0 +1,106 @@
+using Akka.Actor;
+using Akka.Event;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Linq;
+using Newtonsoft.Json.Serialization;
+using Stj = System.Text.Json.Serialization;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>These tests change <see cref="JsonConvert.DefaultSettings"/>, so they run alone.</summary>
+[CollectionDefinition(nameof(ChosenSerializerTests), DisableParallelization = true), Collection(nameof(ChosenSerializerTests))]
+public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel = WARNING\nakka.loggers = []")
+{
+    private static readonly Invoice Sample = new(7, 1.10m, [new("tea", 2)], new(2027, 1, 4, 1, 30, 0, TimeSpan.FromHours(9)));
+
+    [Theory, InlineData("newtonsoft", "Pin"), InlineData("web", "Password"), InlineData("custom", "Password")]
+    public void Ignored_member_is_sent_by_no_api(string serializer, string secret)
+    {
+        Start(serializer);
+        object account = new Account("ann", Password: "Password", Pin: "Pin");
+
+        Assert.All(ThroughJsonApis<System.Text.Json.JsonElement>(account), json => Assert.DoesNotContain(secret, json.GetRawText()));
+    }
+
+    [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("snake"), InlineData("custom"), InlineData("binary"), InlineData("raw")]
+    public void Values_of_released_versions_and_of_this_one_are_read_with_any_serializer(string serializer)
+    {
+        Start(serializer);
+        JToken released = JToken.FromObject(Sample);
+        released["RetiredField"] = 1;
+
+        Assert.All([.. ThroughJsonApis<Invoice>(released), .. ThroughJsonApis<Invoice>(Sample)], copy => Assert.Equivalent(Sample, copy, strict: true));
+        Assert.All(ThroughJsonApis<string>("49"), copy => Assert.Equal("49", copy));
+        Assert.All(ThroughJsonApis<int>(49), copy => Assert.Equal(49, copy));
+        Assert.ThrowsAny<JsonException>(() => ThroughJsonApis<Line>(new { ItemName = "tea", UnitCount = 2.6 }));
+    }
+
+    [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("binary"), InlineData("raw")]
+    public void Released_versions_read_what_is_stored(string serializer)
+    {
+        Start(serializer);
+
+        Assert.All(ThroughJsonApis<JToken>(Sample), json => Assert.Equivalent(Sample, json!.ToObject<Invoice>(), strict: true));
+    }
+
+    [Fact]
+    public void Stored_field_cannot_set_a_member_that_the_serializer_ignores()
+    {
+        Start("web");
+
+        Assert.All(ThroughJsonApis<Account>(JToken.FromObject(new Account("ann", "stolen", null))), copy => Assert.Equal(new("ann", null, null), copy));
+    }
+
+    [Fact]
+    public void Process_wide_settings_only_help_to_read_values_of_released_versions()
+    {
+        Start("newtonsoft");
+        JsonConvert.DefaultSettings = static () => new()
+        {
+            TypeNameHandling = TypeNameHandling.All,
+            ContractResolver = new DefaultContractResolver { NamingStrategy = new SnakeCaseNamingStrategy() },
+        };
+        try
+        {
+            JObject hostile = new() { ["any_value"] = new JObject { ["$type"] = "System.Text.StringBuilder, System.Private.CoreLib" } };
+
+            Assert.All(ThroughAllApis<JObject>(new Line("tea", 2)), json => Assert.Equal(["ItemName", "UnitCount"], json!.Properties().Select(field => field.Name)));
+            Assert.All(ThroughJsonApis<Box>(hostile), box => Assert.IsType<JObject>(box!.AnyValue));
+            Assert.All(ThroughJsonApis<Invoice>(JToken.FromObject(Sample)), copy => Assert.Equivalent(Sample, copy, strict: true));
+        }
+        finally
+        {
+            JsonConvert.DefaultSettings = null;
+        }
+    }
+
+    [Theory, InlineData("newtonsoft", "[JsonIgnore] on Password"), InlineData("web", "[JsonIgnore] on Pin"), InlineData("binary", "as JSON")]
+    public void Ignored_attributes_are_reported_once_for_each_type(string serializer, string expected)
+    {
+        Start(serializer);
+        List<string> warnings = [];
+        World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
+        object[] values = [new Box(new Account("ann", "a", "b")), new Box(new Account("ben", "a", "b")), new Box(new Annotated(1))];
+
+        foreach (object value in values)
+            World.Run(() => Sender.Mesh.Storage.StoreAsync("account", value));
+
+        Assert.Single(warnings, warning => warning.Contains(expected, StringComparison.Ordinal));
+        Assert.DoesNotContain(warnings, warning => warning.Contains(nameof(Annotated), StringComparison.Ordinal));
+    }
+
+    private sealed record Account(string User, [property: Stj.JsonIgnore] string? Password, [property: JsonIgnore] string? Pin);
+
+    private sealed record Annotated([property: Stj.JsonPropertyName("n"), JsonProperty("n")] int Number);
+
+    private sealed record Box(object AnyValue);
+
+    private sealed record Line(string ItemName, int UnitCount);
+
+    private sealed record Invoice(int InvoiceId, decimal Total, List<Line> Lines, DateTimeOffset IssuedAt);
+
+    private sealed class Listener(List<string> warnings) : UntypedActor
+    {
+        protected override void OnReceive(object message) => warnings.Add($"{((Warning)message).Message}");
+    }
+}
