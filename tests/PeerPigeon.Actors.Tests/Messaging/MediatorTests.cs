@@ -60,6 +60,46 @@ public sealed class MediatorTests : MessagingSpec
     }
 
     [Fact]
+    public void Requests_keep_their_order_while_they_wait_for_room_in_the_mailbox()
+    {
+        var gate = new TaskCompletionSource();
+        IActorRef blocked = World.System.ActorOf(Props.Create(() => new Blocked(gate.Task, _received)));
+        Call<SubscribeAck>(_edge, new Serve<int>("set", blocked));
+        for (var i = 0; i <= SubscriberMailbox.MaxMessages; i++)
+            blocked.Tell(new TopicMessage<int>("set", -1, default, default));
+        for (var i = 0; i < 20; i++)
+        {
+            _office.PubSub.Mediator.Tell(new Request<int>(_edge.Id, "set", i));
+            Pass(i == 0 ? 2 : 0.003);
+        }
+
+        _ = World.Begin(() => Task.FromResult(gate.TrySetResult()));
+        Pass(1);
+
+        Assert.Equal(Enumerable.Range(0, 20), _received.Cast<TopicMessage<int>>().Select(request => request.Value).Where(value => value >= 0));
+    }
+
+    [Fact]
+    public void Actor_and_stream_share_a_group_and_receive_headers()
+    {
+        ReceiveOptions group = new() { Group = "workers" };
+        List<TopicMessage<int>> streamed = [];
+        Call<SubscribeAck>(_edge, new Subscribe<int>("jobs", _actor, group));
+        _ = _edge.PubSub.Source<int>("jobs", group).RunForeach(streamed.Add, World.System);
+        Pass(3);
+        CallOptions tenant = new() { Headers = new Dictionary<string, string> { ["tenant"] = "a" } };
+
+        _ = Source.From(Enumerable.Range(0, 20))
+            .RunWith(_office.PubSub.SinkWithHeaders<int>("jobs", job => new Dictionary<string, string> { ["id"] = $"{job}" }, tenant), World.System);
+        Pass(3);
+
+        Assert.InRange(streamed.Count, 1, 19);
+        Assert.Equal(
+            Enumerable.Range(0, 20).Select(job => $"a{job}"),
+            streamed.Concat(_received.Cast<TopicMessage<int>>()).OrderBy(job => job.Value).Select(job => job.Headers["tenant"] + job.Headers["id"]));
+    }
+
+    [Fact]
     public void Actor_serves_requests_and_durable_messages_until_it_stops()
     {
         Call<SubscribeAck>(_edge, new Serve<int>("double", _actor));

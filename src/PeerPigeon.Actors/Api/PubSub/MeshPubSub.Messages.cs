@@ -22,6 +22,7 @@ public sealed partial class MeshPubSub
     /// Sends the requests and durable messages of a topic to a local actor as <see cref="TopicMessage{T}"/>, until it stops. The actor replies to
     /// <c>Sender</c> with a value or a <c>Status.Failure</c>. The reply to this command is <see cref="SubscribeAck"/>.
     /// </summary>
+    /// <remarks>Requests reach the actor in the order of their arrival, and it may reply in any order.</remarks>
     public sealed record Serve<TRequest>(string Topic, IActorRef Handler, ReceiveOptions? Options = null) : IRegistration
     {
         /// <summary>
@@ -41,7 +42,8 @@ public sealed partial class MeshPubSub
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop)
         {
             IAsyncDisposable handler = mesh.Handle<TRequest, object>(
-                Topic, (_, request, cancel) => mailbox.AskAsync(request, request.MessageId is null ? null : RedeliverAfter, cancel), Options);
+                Topic, (_, request, cancel) => mailbox.AskAsync(request, request.MessageId is null ? null : RedeliverAfter, cancel),
+                (Options ?? ReceiveOptions.Default) with { StartsInline = true });
             stop.UnsafeRegister(state => _ = handler.DisposeAsync().AsTask(), null);
             return Task.CompletedTask;
         }

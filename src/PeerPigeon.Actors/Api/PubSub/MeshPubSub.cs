@@ -44,11 +44,24 @@ public sealed partial class MeshPubSub
     /// <summary>
     /// Publishes each element, in order. It backpressures while the connections to all subscribers are behind, and during a fallback.
     /// </summary>
-    public Sink<T, Task<Done>> Sink<T>(string topic, CallOptions? options = null)
+    public Sink<T, Task<Done>> Sink<T>(string topic, CallOptions? options = null) => CreateSink<T>(topic, _ => options ?? CallOptions.Default);
+
+    /// <summary>Publishes like <see cref="Sink{T}"/>, and adds headers of its own to each element.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="headers">Returns the headers of an element. They replace those of the same names in <paramref name="options"/>.</param>
+    /// <param name="options">The options of every element.</param>
+    public Sink<T, Task<Done>> SinkWithHeaders<T>(string topic, Func<T, IReadOnlyDictionary<string, string>> headers, CallOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(headers);
+        CallOptions common = options ?? CallOptions.Default;
+        return CreateSink<T>(topic, element => common with { Headers = common.SortedHeaders.SetItems(headers(element)) });
+    }
+
+    private Sink<T, Task<Done>> CreateSink<T>(string topic, Func<T, CallOptions> optionsOf)
     {
         Payloads.CheckTopic(topic, allowsWildcards: false);
         return Flow.Create<T>()
-            .SelectAsync(1, element => PublishAtHomeAsync(topic, element, options ?? CallOptions.Default))
+            .SelectAsync(1, element => PublishAtHomeAsync(topic, element, optionsOf(element)))
             .ToMaterialized(Akka.Streams.Dsl.Sink.Ignore<Done>(), Keep.Right);
     }
 
