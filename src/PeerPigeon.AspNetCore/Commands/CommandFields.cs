@@ -108,6 +108,16 @@ internal sealed class CommandFields
             : throw Wrong(name, value, "an array of strings, or one comma-separated string");
     }
 
+    /// <summary>An object whose values are strings; null when the field is absent or null.</summary>
+    public Dictionary<string, string>? OptionalTextMap(string name)
+    {
+        if (!TryGet(name, out JToken? value))
+            return null;
+        return value is JObject map && map.PropertyValues().All(item => item.Type == JTokenType.String)
+            ? map.Properties().ToDictionary(entry => entry.Name, entry => (string)entry.Value!, StringComparer.Ordinal)
+            : throw Wrong(name, value, "an object with a string for each name");
+    }
+
     /// <summary>A required JSON value of any type, including null.</summary>
     public JToken Value(string name) => Parse(name) ?? throw Missing(name, "a JSON value");
 

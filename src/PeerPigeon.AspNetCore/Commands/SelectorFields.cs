@@ -26,11 +26,11 @@ internal static class SelectorFields
             ? throw Bad($"'{Printable.Brief(name)}' is not a field of this call; write '{selector}', or remove it")
             : fields;
 
-    /// <summary>Refuses an addressee in a call that goes to every member.</summary>
+    /// <summary>Refuses an addressee in a broadcast.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
-    public static CommandFields WithoutAddressee(this CommandFields fields, string remedy) =>
+    public static CommandFields WithoutAddressee(this CommandFields fields) =>
         fields.Find("to") is { } name
-            ? throw Bad($"'{Printable.Brief(name)}' does not limit who receives this message; remove it, or {remedy}")
+            ? throw Bad($"'{Printable.Brief(name)}' does not limit who receives this message; remove it, or use dm to address a member")
             : fields;
 
     /// <summary>Refuses every field except the given ones and the envelope of a JSON Lines command.</summary>

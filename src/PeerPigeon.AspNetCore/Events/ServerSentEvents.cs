@@ -78,7 +78,7 @@ internal sealed class ServerSentEvents
             var lines = Channel.CreateBounded<NumberedLine>(capacity);
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
             // Subscribe before the response starts, so that bad input gets an error status and the client misses nothing after the headers.
-            Task reading = ReadAsync(subscribe(ended.Token), format, lines.Writer, ended.Token);
+            Task reading = ReadAsync(subscribe(ended.Token).GetAsyncEnumerator(CancellationToken.None), format, lines.Writer, ended.Token);
             try
             {
                 await WriteAsync(http, [], lines.Reader, static _ => { }, stop);
@@ -134,12 +134,15 @@ internal sealed class ServerSentEvents
     }
 
     private static async Task ReadAsync<T>(
-        IAsyncEnumerable<T> items, Func<T, string> format, ChannelWriter<NumberedLine> lines, CancellationToken stop)
+        IAsyncEnumerator<T> items, Func<T, string> format, ChannelWriter<NumberedLine> lines, CancellationToken stop)
     {
         try
         {
-            await foreach (T item in items)
-                await lines.WriteAsync(new(Id: "", format(item)), stop);
+            await using (items)
+            {
+                while (await items.MoveNextAsync())
+                    await lines.WriteAsync(new(Id: "", format(items.Current)), stop);
+            }
         }
         catch (Exception ended) when (ended is OperationCanceledException or MeshException)
         {

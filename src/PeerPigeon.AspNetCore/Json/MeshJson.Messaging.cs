@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-// Tags, topic messages and replies.
+// Tags, headers, topic messages and replies.
 internal static partial class MeshJson
 {
     public static JObject Of(IReadOnlyDictionary<string, string> tags) =>
@@ -20,12 +20,14 @@ internal static partial class MeshJson
     }
 
     /// <summary>The fields of a <c>message</c> event. They include all those of a broadcast, which existing scripts expect.</summary>
-    public static (string Name, JToken? Value)[] FieldsOf(TopicMessage<JToken> message) =>
+    public static (string Name, JToken? Value)[] FieldsOf(TopicMessage<JToken> message, string? group) =>
     [
         ("topic", message.Topic),
         ("from", message.From.ToString()),
         ("fromName", message.FromName),
         ("content", message.Value),
+        ("headers", Of(message.Headers)),
+        ("group", group),
         ("networkName", message.NetworkName.Value),
         ("missed", message.Missed),
         ("messageId", message.MessageId),

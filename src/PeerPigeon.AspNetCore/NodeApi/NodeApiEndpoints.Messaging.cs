@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -15,15 +16,29 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(202, typeof(PublishedBody), Json)],
             Problems = [400, 409, 413, 503],
         },
-        new("GET", "/api/subscribe", "Subscribe to a topic, as Server-Sent Events", http => SubscribeAsync(http, QueryOf(http).Text("topic")))
+        new("GET", "/api/subscribe", "Subscribe to a topic, as Server-Sent Events", SubscribeAsync)
         {
             IsStreaming = static _ => true,
-            Description = "Each event is a `message` as in `join --json`, with `topic`, `from`, `fromName`, `content` and `missed`, the number of "
-                + "messages skipped before it. The subscription ends with the connection, and counts towards the limit of event streams.",
-            Query = [("topic", "string", "Required. A topic, or a pattern in which * matches one token and a final > matches one or more.")],
+            Description = "Each event is a `message` as in `join --json`, with `topic`, `from`, `fromName`, `content`, `headers`, `group` and `missed`, "
+                + "the number of messages lost before it. The subscription ends with the connection, and counts towards the limit of event streams.",
+            Query =
+            [
+                ("topic", "string", "Required. A topic, or a pattern in which * matches one token and a final > matches one or more."),
+                ("group", "string", "Share the topic with the other subscriptions of this group: each message goes to one of them."),
+                ("monitor", "boolean", "Skip messages instead of slowing publishers down. Default: true only for the pattern >."),
+            ],
             RequiredQuery = "topic",
             Responses = [(200, null, "text/event-stream")],
             Problems = [400, 409, 503],
+        },
+        new("POST", "/api/wait-until-known", "Wait until members know this peer's subscriptions", Command(_commands.Messaging.WaitUntilKnownAsync))
+        {
+            Description = "Call it after opening a subscription, and before you start a publisher by other means than a request. "
+                + "It fails with peer_unreachable if a member does not confirm within 10 s.",
+            Body = typeof(WaitUntilKnownRequest),
+            IsBodyOptional = true,
+            Responses = [(200, typeof(KnownBody), Json)],
+            Problems = [400, 404, 409, 503],
         },
         new("POST", "/api/ask", "Send a request to one member and wait for its reply", Command(_commands.Messaging.AskAsync))
         {
@@ -49,11 +64,19 @@ internal sealed partial class NodeApiEndpoints
     ];
 
     // Messages wait in the subscription, which counts those that a slow client misses.
-    private Task SubscribeAsync(HttpContext http, string topic) => _streams.ServeAsync(
-        http,
-        stop => _commands.Messaging.SubscribeAsync(topic, acceptsDurable: false, stop),
-        message => _eventLines.Of("message", MeshJson.FieldsOf(message)),
-        capacity: 1);
+    private Task SubscribeAsync(HttpContext http)
+    {
+        // Repeated values would be joined into one topic with a comma, which never matches.
+        if (http.Request.Query["topic"].Count > 1)
+            throw new MeshException(MeshErrors.BadTopic, "'topic' is given more than once; use a pattern, or one stream for each topic");
+        CommandFields fields = QueryOf(http);
+        (string topic, ReceiveOptions options) = (fields.Text("topic"), MessagingFields.SubscribeOptions(fields) with { AcceptDurable = false });
+        return _streams.ServeAsync(
+            http,
+            stop => _commands.Messaging.SubscribeAsync(topic, options, stop),
+            message => _eventLines.Of("message", MeshJson.FieldsOf(message, options.Group)),
+            capacity: 1);
+    }
 
     private static RequestDelegate Command(Func<CommandFields, CancellationToken, Task<JObject>> run, int status = StatusCodes.Status200OK) =>
         async http =>

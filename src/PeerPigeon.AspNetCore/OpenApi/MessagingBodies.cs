@@ -5,13 +5,27 @@ namespace PeerPigeon.AspNetCore;
 
 // The bodies of topics and requests, for the OpenAPI document.
 
+file static class MessagingDescriptions
+{
+    public const string Headers = "A string for each name: up to 128 headers, and 16 KiB in total. The receiver needs version 0.4.0.";
+}
+
 [Description("A message for the subscribers of a topic.")]
 internal sealed record PublishRequest(
     [property: Description("Tokens separated by dots, such as telemetry.edge-1.")] string Topic,
-    [property: Description("Any JSON value.")] JsonNode? Content);
+    [property: Description("Any JSON value.")] JsonNode? Content,
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 
 [Description("A message that was accepted for publishing.")]
 internal sealed record PublishedBody([property: Description("Its topic.")] string Topic);
+
+[Description("The members that must know. Without `to` and `tag`, all of them.")]
+internal sealed record WaitUntilKnownRequest(
+    [property: Description("The name or id of one member.")] string? To = null,
+    [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null);
+
+[Description("The selected members know this peer's subscriptions and handlers.")]
+internal sealed record KnownBody([property: Description("Always true.")] bool Known);
 
 [Description("A request. Without `to` and `tag`, every member that handles the topic matches. Without `to`, unknown fields give 400.")]
 internal sealed record AskRequest(
@@ -20,7 +34,8 @@ internal sealed record AskRequest(
     [property: Description("The name or id of one member.")] string? To = null,
     [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("How long to wait for a reply, 1 to 86400.")] int TimeoutSeconds = 10,
-    [property: Description("Whether another member may be tried although the request may have run.")] bool Idempotent = false);
+    [property: Description("Whether another member may be tried although the request may have run.")] bool Idempotent = false,
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 
 [Description("The outcome of a request at one member.")]
 internal sealed record ReplyBody(
@@ -48,7 +63,8 @@ internal sealed record EnqueueRequest(
     [property: Description("Tokens separated by dots.")] string Topic,
     [property: Description("Any JSON value.")] JsonNode? Content,
     [property: Description("How long it may wait, from 1 second to 365 days.")] int ExpiresInSeconds,
-    [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false);
+    [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false,
+    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 
 [Description("A durable message that was stored.")]
 internal sealed record EnqueuedBody(

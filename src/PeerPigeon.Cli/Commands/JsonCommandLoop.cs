@@ -64,6 +64,9 @@ internal sealed class JsonCommandLoop : IDisposable
         }
     }
 
+    /// <inheritdoc cref="TopicCommands.AbandonRequests" />
+    public void AbandonRequests() => _topics.AbandonRequests();
+
     public void Dispose()
     {
         _documents.Dispose();
@@ -141,7 +144,7 @@ internal sealed class JsonCommandLoop : IDisposable
     // Async, so that an invalid field fails the command, not the loop.
     private async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
     {
-        "send" => MeshJson.Of(await _mesh.SendAsync(fields.WithoutAddressee("use dm to address a member"), stop)),
+        "send" => MeshJson.Of(await _mesh.SendAsync(fields.WithoutAddressee(), stop)),
         "dm" => MeshJson.Of(await _mesh.SendDirectAsync(
             fields.Peer("to"), fields.Value("content"), fields.OptionalFlag("requireEncryption"), stop,
             fields.OptionalFlag("allowLegacyEncryption"))),

@@ -16,22 +16,32 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     private readonly CancellationTokenSource _stopping = new();
     private readonly HashSet<string> _subscribed = new(StringComparer.Ordinal), _served = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, TaskCompletionSource<JToken>> _unanswered = new(StringComparer.Ordinal);
+    private volatile bool _isAbandoned;
 
     /// <summary>The command names, in the order in which help lists them.</summary>
-    public static IReadOnlyList<string> Names { get; } = ["subscribe", "publish", "serve", "answer", "ask", "askAll", "enqueue"];
+    public static IReadOnlyList<string> Names { get; } = ["subscribe", "publish", "serve", "waitUntilKnown", "answer", "ask", "askAll", "enqueue"];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
     public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
     {
-        "subscribe" => StartOnce(_subscribed, fields.Text("topic"), Subscribe),
+        "subscribe" => Subscribe(fields.Text("topic"), MessagingFields.SubscribeOptions(fields)),
         "publish" => await messaging.PublishAsync(fields, stop),
-        "serve" => StartOnce(_served, fields.Text("topic"), Serve),
+        "serve" => StartOnce(_served, fields.Text("topic"), group: null, Serve),
+        "waitUntilKnown" => await messaging.WaitUntilKnownAsync(fields, stop),
         "answer" => Answer(fields),
         "ask" => await messaging.AskAsync(fields, stop),
         "askAll" => await messaging.AskAllAsync(fields, stop),
         "enqueue" => await EnqueueAsync(fields, stop),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a topic command"),
     };
+
+    /// <summary>Fails the requests that the script has not answered, so that the peer need not wait for them before it leaves.</summary>
+    public void AbandonRequests()
+    {
+        _isAbandoned = true;
+        foreach (TaskCompletionSource<JToken> answer in _unanswered.Values)
+            answer.TrySetException(Abandoned());
+    }
 
     /// <summary>Stops all subscriptions and handlers.</summary>
     public void Dispose()
@@ -40,22 +50,28 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         _stopping.Dispose();
     }
 
+    private static InvalidOperationException Abandoned() => new("the peer stopped before its script had answered");
+
     // A repeated command changes nothing, so that a script does not get every event twice.
-    private static JObject StartOnce(HashSet<string> started, string topic, Action<string> start)
+    private static JObject StartOnce(HashSet<string> started, string topic, string? group, Action<string> start)
     {
-        if (!started.Contains(topic))
+        // Neither a topic nor a group contains a space.
+        string key = To.NormalizeName($"{Payloads.CheckTopic(topic, allowsWildcards: true)} {group}")!;
+        if (!started.Contains(key))
         {
             if (started.Count >= MaxTopics)
                 throw new MeshException(MeshErrors.Busy, $"the limit of {MaxTopics} topics is reached; use a wildcard, such as 'orders.*'");
             start(topic);
-            started.Add(topic);
+            started.Add(key);
         }
 
-        return new() { ["topic"] = topic };
+        return group is null ? new() { ["topic"] = topic } : new() { ["topic"] = topic, ["group"] = group };
     }
 
-    private void Subscribe(string topic) =>
-        _ = ReportFailureAsync(EmitMessagesAsync(messaging.SubscribeAsync(topic, acceptsDurable: true, _stopping.Token)));
+    // The enumerator registers the subscription, so a refusal fails the command.
+    private JObject Subscribe(string topic, ReceiveOptions options) => StartOnce(
+        _subscribed, topic, options.Group, pattern => _ = ReportFailureAsync(EmitMessagesAsync(
+            messaging.SubscribeAsync(pattern, options, _stopping.Token).GetAsyncEnumerator(CancellationToken.None), options.Group)));
 
     private void Serve(string topic)
     {
@@ -63,14 +79,15 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         _stopping.Token.Register(() => _ = handler.DisposeAsync().AsTask());
     }
 
-    private async Task EmitMessagesAsync(IAsyncEnumerable<TopicMessage<JToken>> messages)
+    private async Task EmitMessagesAsync(IAsyncEnumerator<TopicMessage<JToken>> subscription, string? group)
     {
         CancellationToken stopping = _stopping.Token;
-        await foreach (TopicMessage<JToken> message in messages)
+        await using IAsyncEnumerator<TopicMessage<JToken>> messages = subscription;
+        while (await messages.MoveNextAsync())
         {
-            events.Emit("message", MeshJson.FieldsOf(message));
+            events.Emit("message", MeshJson.FieldsOf(messages.Current, group));
             // Asking for the next message acknowledges a durable one, so its event must have left the process.
-            if (message.MessageId is not null && output is not null)
+            if (messages.Current.MessageId is not null && output is not null)
                 await output.FlushAsync(stopping);
         }
     }
@@ -118,9 +135,9 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         {
             events.Emit(
                 "request", ("requestId", id), ("topic", request.Topic), ("from", request.From.ToString()), ("fromName", request.FromName),
-                ("content", request.Value), ("networkName", request.NetworkName.Value), ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds),
-                ("messageId", request.MessageId));
-            return await answer.Task.WaitAsync(cancel);
+                ("content", request.Value), ("headers", MeshJson.Of(request.Headers)), ("networkName", request.NetworkName.Value),
+                ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId));
+            return _isAbandoned ? throw Abandoned() : await answer.Task.WaitAsync(cancel);
         }
         finally
         {
@@ -134,13 +151,13 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         string id = fields.Text("requestId");
         if (fields.OptionalText("error") is { } error)
         {
-            Take(id).SetException(new InvalidOperationException(error));
+            Take(id).TrySetException(new InvalidOperationException(error));
         }
         else
         {
             JToken content = fields.Value("content");
             _ = Payloads.Serialize(content, PayloadSerializer.NewtonsoftJson);
-            Take(id).SetResult(content);
+            Take(id).TrySetResult(content);
         }
 
         return new() { ["requestId"] = id };

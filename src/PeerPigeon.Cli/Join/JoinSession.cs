@@ -18,6 +18,9 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>The session of <c>pigeon join</c>: connects one peer, displays its events and runs commands from standard input.</summary>
 internal sealed class JoinSession
 {
+    /// <summary>How long a stopping peer waits for running requests. It leaves the rest of <see cref="StopSignals.Deadline"/> for leaving.</summary>
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
+
     // Do not wait longer for neighbours that do not read the leave notice.
     private static readonly TimeSpan DisconnectTimeout = TimeSpan.FromSeconds(2);
 
@@ -74,14 +77,34 @@ internal sealed class JoinSession
 
         TaskCompletionSource quit = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource connecting = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        using IDisposable shown = _arguments.Json
-            ? StartJson(commands, events, output, http, quit, connecting.Task, stopping)
+        using JsonCommandLoop? script =
+            _arguments.Json ? new(new LineReader(_env.In, JsonCommandLoop.MaxLineBytes), commands, events, _env.Time, output) : null;
+        // A script can still answer requests after a signal, so its input is read until the session ends.
+        using CancellationTokenSource reading = new();
+        Task<bool>? input = script is null ? null : AfterAsync(connecting.Task, () => script.RunAsync(reading.Token));
+        using IDisposable shown = input is not null
+            ? StartJson(events, output, http, quit, input)
             : StartText(commands, output, prompt, http, quit, connecting.Task, stopping);
         await _mesh.ConnectAsync(_arguments.Hub, CancellationToken.None);
         connecting.SetResult();
         await VerbLifetime.FirstAsync(output, quit.Task, stopping);
+        await FinishRequestsAsync(commands.Messaging, script, input);
+        await reading.CancelAsync();
         await Task.WhenAny(_mesh.DisconnectAsync(CancellationToken.None), Task.Delay(DisconnectTimeout, _env.Time, CancellationToken.None));
         return quit.Task.IsCompletedSuccessfully;
+    }
+
+    // Withdraws the handlers, and waits for the requests in both directions.
+    private async Task FinishRequestsAsync(MessagingCommands messaging, JsonCommandLoop? script, Task? input)
+    {
+        if (_mesh is not PeerPigeonMesh mesh)
+            return;
+        using CancellationTokenSource giveUp = new(RequestTimeout, _env.Time);
+        Task finished = Task.WhenAll(mesh.DrainAsync(giveUp.Token), messaging.WhenAnsweredAsync().WaitAsync(giveUp.Token));
+        // No answer can come after quit or the end of the input.
+        await Task.WhenAny(finished, input ?? finished);
+        script?.AbandonRequests();
+        await finished.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private NewcomerHub? CreateNewcomerHub()
@@ -106,18 +129,14 @@ internal sealed class JoinSession
         page.PeerPackageDirectory = _arguments.NpmDirectory ?? page.PeerPackageDirectory;
     }
 
-    private CompositeDisposable StartJson(
-        MeshCommands commands, MeshEventLines events, LineWriter output, NodeApiServer? http,
-        TaskCompletionSource quit, Task connecting, CancellationToken stopping)
+    private HubOutageReporter StartJson(MeshEventLines events, LineWriter output, NodeApiServer? http, TaskCompletionSource quit, Task<bool> input)
     {
         events.Add(output.Write);
         if (http is null)
             (_mesh as PeerPigeonMesh)?.PromiseQuickHandlers(() => output.HasRoom);
         events.Emit("ready", ("http", http?.BaseUrl));
-        JsonCommandLoop loop = new(new LineReader(_env.In, JsonCommandLoop.MaxLineBytes), commands, events, _env.Time, output);
-        _ = FollowAsync(AfterAsync(connecting, () => loop.RunAsync(stopping)), quit);
-        return new CompositeDisposable(
-            loop, new HubOutageReporter(_mesh, message => output.Write(events.Of("error", ("code", MeshErrors.HubUnreachable), ("message", message)))));
+        _ = FollowAsync(input, quit);
+        return new(_mesh, message => output.Write(events.Of("error", ("code", MeshErrors.HubUnreachable), ("message", message))));
     }
 
     private CompositeDisposable StartText(

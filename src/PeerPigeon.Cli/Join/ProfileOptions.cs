@@ -28,7 +28,7 @@ internal static class ProfileOptions
         MeshOptions profile = new() { Name = parsed.GetValue(Name) };
         try
         {
-            foreach ((string key, string value) in (parsed.GetValue(Tag) ?? []).Select(MessagingCommands.SplitTag))
+            foreach ((string key, string value) in (parsed.GetValue(Tag) ?? []).Select(MessagingFields.SplitTag))
             {
                 if (!profile.Tags.TryAdd(key, value))
                     throw Usage.Error("join", $"--tag '{CliOptions.Shown(key)}' is given twice; give each key one value");

@@ -24,7 +24,8 @@ internal static class AskCommand
     {
         Verb verb = new("ask", "Send a request through a running peer, and print the reply.")
         {
-            Topic, ValueInput.Text, Member, Tag, All, Timeout, Idempotent, ValueInput.File, ValueInput.AsText, NodeUrl.Option, NodeUrl.Json,
+            Topic, ValueInput.Text, Member, Tag, All, Timeout, Idempotent, HeaderOption.Option, ValueInput.File, ValueInput.AsText, NodeUrl.Option,
+            NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon ask ping '{}' --to edge-1 --node http://127.0.0.1:8080", "pigeon ask ping '{}' --all --tag role=edge"],
@@ -45,12 +46,13 @@ internal static class AskCommand
         if (member is not null && (tag is not null || parsed.GetValue(All)))
             throw Usage.Error("ask", "--to selects one member; omit --tag and --all");
         if (tag is not null)
-            NodeVerb.Validate("ask", () => MessagingCommands.SplitTag(tag));
+            NodeVerb.Validate("ask", () => MessagingFields.SplitTag(tag));
         if (member is not null)
             NodeVerb.Validate("ask", () => To.Parse(member));
         return new()
         {
             ["topic"] = NodeVerb.Validate("ask", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)),
+            ["headers"] = HeaderOption.Read("ask", parsed),
             ["content"] = await ValueInput.ReadAsync("ask", parsed, env, node.Stopping),
             // The peer resolves names itself, and can wait for a member list that is still arriving. It does not know id prefixes.
             ["to"] = member is not null && IdPrefix.IsPossible(member) ? (await node.FindAsync(member)).ToString() : member,

@@ -21,7 +21,7 @@ internal static class PublishCommand
     {
         Verb verb = new("pub", "Publish a message on a topic through a running peer.")
         {
-            Topic, ValueInput.Text, ValueInput.File, ValueInput.AsText, Lines, NodeUrl.Option, NodeUrl.Json,
+            Topic, ValueInput.Text, ValueInput.File, ValueInput.AsText, Lines, HeaderOption.Option, NodeUrl.Option, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [
@@ -36,6 +36,7 @@ internal static class PublishCommand
             JObject message = new()
             {
                 ["topic"] = NodeVerb.Validate("pub", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false)),
+                ["headers"] = HeaderOption.Read("pub", parsed),
             };
             return parsed.GetValue(Lines) ? PublishLinesAsync(node, message, parsed, env) : PublishOneAsync(node, message, parsed, env);
         }));

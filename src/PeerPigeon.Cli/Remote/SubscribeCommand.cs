@@ -15,13 +15,33 @@ internal static class SubscribeCommand
         Description = "A topic, or a pattern in which * matches one token and a final > matches one or more; quote it for the shell",
     };
 
+    private static readonly Option<string?> Group = new("--group")
+    {
+        Description = "Share the topic with the other subscriptions of this group: each message goes to one of them",
+        HelpName = "NAME",
+    };
+
+    private static readonly Option<bool?> Monitor = new("--monitor")
+    {
+        Description = "Skip messages instead of slowing publishers down; --monitor false turns it off [default: for '>', and on a terminal]",
+    };
+
+    private static readonly Option<bool> Wait = new("--wait") { Description = "Report ready only when the other members know the subscription" };
+
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("sub", "Print the messages of a topic through a running peer, until Ctrl+C.") { Topic, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("sub", "Print the messages of a topic through a running peer, until Ctrl+C.")
+        {
+            Topic, Group, Monitor, Wait, NodeUrl.Option, NodeUrl.Json,
+        };
         verb.Sections = NodeVerb.Help(
-            ["pigeon sub 'telemetry.*' --node http://127.0.0.1:8080", "pigeon sub 'telemetry.>' --json | jq .content"],
-            ("Output", ["One line for each message: topic, sender and content as JSON. Skipped messages are counted on standard error."]),
-            ("With --json", ["A ready line, then a message line for each: topic, from, fromName, content, missed (messages skipped before it)."]));
+            [
+                "pigeon sub 'telemetry.*' --node http://127.0.0.1:8080", "pigeon sub 'telemetry.>' --json | jq .content",
+                "pigeon sub orders.new --group billing",
+            ],
+            ("Output", ["One line for each message: topic, sender, content as JSON, and any headers. Missed messages are counted on standard error."]),
+            ("With --json",
+                ["A ready line, then a message line for each: topic, from, fromName, content, headers, group, missed (messages lost before it)."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("sub", parsed, env, node => PrintAsync(node, parsed, env)));
         return verb;
     }
@@ -29,7 +49,15 @@ internal static class SubscribeCommand
     private static async Task PrintAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string topic = NodeVerb.Validate("sub", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: true));
-        IAsyncEnumerable<JObject> messages = await node.OpenAsync($"api/subscribe?topic={Uri.EscapeDataString(topic)}");
+        string? group = parsed.GetValue(Group);
+        // A person who only watches must not slow the publishers down.
+        bool? isMonitor = parsed.GetValue(Monitor) ?? (env.OutIsTerminal && group is null ? true : null);
+        NodeVerb.Validate("sub", () => MessagingFields.SubscribeOptions(group, isMonitor));
+        IAsyncEnumerable<JObject> messages = await node.OpenAsync(
+            $"api/subscribe?topic={Uri.EscapeDataString(topic)}{(group is null ? "" : $"&group={Uri.EscapeDataString(group)}")}"
+            + isMonitor switch { true => "&monitor=true", false => "&monitor=false", null => "" });
+        if (parsed.GetValue(Wait))
+            await node.PostAsync("api/wait-until-known", new JObject(), ("known", JTokenType.Boolean));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
             env.WriteEvent("ready");
@@ -38,13 +66,24 @@ internal static class SubscribeCommand
         await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject message in messages)
         {
-            if (NodeJson.Number(message["missed"]) is > 0 and var missed)
-                env.Error.WriteLine($"pigeon sub: skipped {Counted.Of(missed, "message")} that arrived too fast or could not be read as JSON");
-            if (json)
-                env.Out.Write(JsonText.Of(message) + "\n");
-            else
-                env.Out.WriteLine($"{NodeJson.Text(message["topic"])}  {NodeJson.Sender(message)}  {JsonText.Of(NodeJson.Content(message))}");
+            if (group is not null && !message.ContainsKey("group"))
+                throw new CliException(ExitCodes.Failed, "pigeon sub: the peer ignores --group and would deliver every message; upgrade it to 0.4.0");
+            Print(message, json, env);
             await env.Out.FlushAsync(node.Stopping);
         }
+    }
+
+    private static void Print(JObject message, bool json, CliEnvironment env)
+    {
+        if (NodeJson.Number(message["missed"]) is > 0 and var missed)
+            env.Error.WriteLine($"pigeon sub: skipped {Counted.Of(missed, "message")} that arrived too fast, were lost or could not be read as JSON");
+        if (json)
+        {
+            env.Out.Write(JsonText.Of(message) + "\n");
+            return;
+        }
+
+        string headers = message["headers"] is JObject { Count: > 0 } given ? $"  {JsonText.Of(given)}" : "";
+        env.Out.WriteLine($"{NodeJson.Text(message["topic"])}  {NodeJson.Sender(message)}  {JsonText.Of(NodeJson.Content(message))}{headers}");
     }
 }

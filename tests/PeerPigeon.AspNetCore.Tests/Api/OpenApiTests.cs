@@ -30,6 +30,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/publish", "post", "202 400 409 413 503")]
     [InlineData("/api/subscribe", "get", "200 400 409 503")]
     [InlineData("/api/enqueue", "post", "202 400 404 409 413 503 507")]
+    [InlineData("/api/wait-until-known", "post", "200 400 404 409 413 503")]
     [InlineData("/api/ask", "post", "200 400 404 409 413 502 503 504")]
     [InlineData("/api/ask/all", "post", "200 400 409 413 503")]
     [InlineData("/api/dht/{key}", "put", "200 400 403 409 413 503 507")]

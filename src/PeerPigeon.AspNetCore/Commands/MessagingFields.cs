@@ -1,0 +1,75 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>Parses the optional fields of the topic and request commands into options.</summary>
+internal static class MessagingFields
+{
+    private const int MaxTimeoutSeconds = 86_400, MaxUnansweredPerTopic = 256;
+
+    // The host may have chosen a default serializer that cannot handle a JToken.
+    private static readonly CallOptions Calling = new() { Serializer = PayloadSerializer.NewtonsoftJson };
+
+    public static ReceiveOptions Receiving { get; } = new() { Serializer = PayloadSerializer.NewtonsoftJson, MaxConcurrency = MaxUnansweredPerTopic };
+
+    /// <summary><c>headers</c>.</summary>
+    public static CallOptions SendOptions(CommandFields fields) => fields.OptionalTextMap("headers") is { } headers ? WithHeaders(headers) : Calling;
+
+    /// <summary><c>headers</c>, <c>timeoutSeconds</c>, <c>idempotent</c>.</summary>
+    public static CallOptions AskOptions(CommandFields fields) => SendOptions(fields) with
+    {
+        Timeout = fields.OptionalNumber("timeoutSeconds", 1, MaxTimeoutSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : Calling.Timeout,
+        Idempotent = fields.OptionalFlag("idempotent"),
+    };
+
+    /// <summary><c>group</c>, <c>monitor</c>.</summary>
+    public static ReceiveOptions SubscribeOptions(CommandFields fields) =>
+        SubscribeOptions(fields.WithoutLookalikeOf("group").OptionalText("group"), fields.Has("monitor") ? fields.Flag("monitor") : null);
+
+    /// <exception cref="MeshException">The group's name is invalid, or a group is to be a monitor.</exception>
+    public static ReceiveOptions SubscribeOptions(string? group, bool? isMonitor) => group is not null && isMonitor == true
+        ? throw new MeshException(MeshErrors.BadCommand, "a monitor skips messages, which a member of a group must not; omit group or monitor")
+        : Checked(MeshErrors.BadName, () => Receiving with { Group = group, IsMonitor = isMonitor });
+
+    /// <exception cref="MeshException">A header is invalid, or they exceed a limit.</exception>
+    public static CallOptions WithHeaders(IReadOnlyDictionary<string, string> headers) =>
+        Checked(MeshErrors.BadCommand, () => Calling with { Headers = headers });
+
+    /// <summary><c>to</c> or <c>tag</c>. Without <c>to</c>, a field that is not among the <paramref name="known"/> ones is refused.</summary>
+    public static To Selection(CommandFields fields, params IReadOnlyList<string> known)
+    {
+        if (fields.OptionalText("to") is { } to)
+            return fields.Has("tag") ? throw new MeshException(MeshErrors.BadCommand, "'to' and 'tag' are both given; use only one") : To.Parse(to);
+        if (fields.WithOnly(["to", "tag", .. known]).OptionalText("tag") is not { } tag)
+            return To.Any;
+        (string key, string value) = SplitTag(tag);
+        return To.Tag(key, value);
+    }
+
+    /// <summary>Splits <c>KEY=VALUE</c> at the first equals sign.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
+    public static (string Key, string Value) SplitTag(string tag) => tag.Split('=', 2) switch
+    {
+        // A selector in the syntax of Kubernetes would be one tag that no member has.
+        [[.., '!'], _] or [_, ['=', _, ..]] => throw BadTag(tag, "has an operator; write KEY=VALUE with one '='"),
+        [_, var value] when value.Split('=') is [var first, [_, ..], ..] && first.Contains(',') => throw BadTag(tag, "is a list; give one KEY=VALUE"),
+        [var key, var value] => (key, value),
+        _ => throw BadTag(tag, "has no '='; write KEY=VALUE"),
+    };
+
+    private static MeshException BadTag(string tag, string fault) =>
+        new(MeshErrors.BadName, $"tag '{Printable.Brief(tag)}' {fault}, such as role=edge");
+
+    // The options validate themselves. The name of the parameter, which .NET appends to the message, means nothing to a script.
+    private static T Checked<T>(string code, Func<T> create)
+    {
+        try
+        {
+            return create();
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new MeshException(code, invalid.Message.Replace($" (Parameter '{invalid.ParamName}')", "", StringComparison.Ordinal));
+        }
+    }
+}
