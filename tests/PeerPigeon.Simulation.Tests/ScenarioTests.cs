@@ -28,6 +28,7 @@ public sealed class ScenarioTests
     [InlineData("storage", 6)]
     [InlineData("services", 5)]
     [InlineData("fleet", 6)]
+    [InlineData("deployment", 3)]
     [InlineData("topic-cost", 8)]
     [InlineData("soak", 6)]
     public void All_invariants_hold_with_few_peers(string name, int nodes) => ScenarioAssert.NoViolations(Play(name, nodes, 1), name, nodes, 1);

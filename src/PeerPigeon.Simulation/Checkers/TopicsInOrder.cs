@@ -12,7 +12,7 @@ internal sealed class TopicsInOrder(SimulatedWorld world, Findings findings) : C
     /// <summary>Registers a message that is about to be published, and returns its number.</summary>
     public int Publish(ServiceProcess publisher)
     {
-        _messages.Add(new(publisher, (publisher.Peer.Comings, publisher.Peer.FailedAt)));
+        _messages.Add(new(publisher));
         return _messages.Count - 1;
     }
 
@@ -30,7 +30,7 @@ internal sealed class TopicsInOrder(SimulatedWorld world, Findings findings) : C
         {
             if (number <= last)
                 Report($"order {subscriber} {message.Publisher}", $"{subscriber} received #{number} of {message.Publisher} after #{last}");
-            else if (_messages[last].Connection == message.Connection)
+            else
                 missed -= _messages[(last + 1)..number].Count(skipped => skipped.IsAccepted && skipped.Publisher == message.Publisher);
         }
 
@@ -40,8 +40,7 @@ internal sealed class TopicsInOrder(SimulatedWorld world, Findings findings) : C
         _last[(subscriber, message.Publisher)] = Math.Max(last, number);
     }
 
-    // A publisher that disconnects or fails discards its backlogs, and only logs that. So gaps count within one connection.
-    private sealed record Message(ServiceProcess Publisher, (int Comings, DateTimeOffset? FailedAt) Connection)
+    private sealed record Message(ServiceProcess Publisher)
     {
         public bool IsAccepted { get; set; }
     }

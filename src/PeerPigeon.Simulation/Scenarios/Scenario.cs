@@ -127,6 +127,10 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
         new(
             "fleet", "two servers and their leaves on slow lines, with churn and a restart of each server; leaves are served, and stay quiet", 50,
             FleetScenario.Run),
+        new(
+            "deployment",
+            "every instance of a service restarts in turn, under load and in overload; each error code is true, and each lost message is reported", 3,
+            DeploymentScenario.Run),
         new("topic-cost", "compares the bytes of a topic message with five subscribers to those of a broadcast", 200, TopicCostScenario.Run),
         new("soak", "injects every kind of fault in a run of at least ten minutes, with native and legacy hubs and peers", 30, SoakScenario.Run),
     ];

@@ -10,7 +10,6 @@ internal static class ServicesScenario
 {
     private const int LegacyPeers = 2;
 
-    // Shorter than messaging.backlog-age, after which a publisher forgets an absent subscriber and no longer reports its gaps.
     private static readonly TimeSpan Busy = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
 

@@ -136,6 +136,20 @@ public sealed class SimulatedPeer : Participant
         Host.Begin(() => Mesh.DisconnectAsync());
     }
 
+    /// <summary>Stops the peer as a host does: its handlers finish, and then it leaves.</summary>
+    internal Task StopAsync()
+    {
+        var stopped = new TaskCompletionSource();
+        Host.Begin(async () =>
+        {
+            await Mesh.DrainAsync(CancellationToken.None);
+            IsUp = false;
+            await Mesh.DisconnectAsync();
+            stopped.SetResult();
+        });
+        return stopped.Task;
+    }
+
     /// <summary>Simulates a crash, without a goodbye.</summary>
     /// <param name="noticed">Whether the hub sees the connection close. If not, the hub detects the crash through its keep-alive.</param>
     public void Crash(bool noticed = true)
