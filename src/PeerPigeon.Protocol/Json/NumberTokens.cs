@@ -38,6 +38,10 @@ internal static class NumberTokens
     /// <summary>The digits of a decimal, in a spelling that reads back as the same decimal.</summary>
     public static byte[] Write(decimal value)
     {
+        // A double of -0.0 is read as such a decimal, whose ToString drops the sign.
+        if (value == 0 && decimal.IsNegative(value))
+            return [(byte)'-', .. Write(decimal.Abs(value))];
+
         // 25000000.12345678 would read back as a double, and .NET converts only 15 digits of a double to a decimal.
         byte[] text = Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture));
         return value.Scale > 0 && NumberLiteral.IsStable(text) && (decimal)JsonNumber.ToDouble(text) != value ? [.. text, .. DecimalSuffix] : text;
