@@ -9,7 +9,7 @@ public sealed class SessionCodecTests
     {
         Name = "büro",
         Tags = MemberProfile.NoTags.Add("query", "a=b c"),
-        Subscriptions = [new("a.*", 1)],
+        Subscriptions = [new("a.*", 1), new(">", 1), new("b", 2) { IsMonitor = true }, new("b", 2) { Group = "g" }],
         Handlers = [new("ping", 2)],
     };
 
@@ -20,6 +20,15 @@ public sealed class SessionCodecTests
         (new SessionMessage.Request(7, TimeSpan.FromSeconds(10), Payload), "0307904E01610170017337"),
         (new SessionMessage.Cancel(7), "0407"),
         (new SessionMessage.Reply(7, ReplyStatus.Failed, "E", Payload.Bytes), "050701014537"),
+        (new SessionMessage.Skipped("a", 5) { Scope = (1, 2, TimeSpan.FromMilliseconds(4), TimeSpan.FromMilliseconds(3)) }, "0201610501020403"),
+        (new SessionMessage.Request(7, TimeSpan.Zero, Payload.With(MessageHeaders.None.Add("k", "v"))), "0901016B017603070001610170017337"),
+        (new SessionMessage.Greeting(9, 2), "0A0902"),
+        (new SessionMessage.ProfileUpdate(new(9, 2)), "0B7B2272756E223A392C2276657273696F6E223A327D"),
+        (new SessionMessage.ListSubscriptions(1, 2), "0C0102"),
+        (new SessionMessage.SubscriptionList([("a", 2, TimeSpan.FromMilliseconds(3))]), "0D0101610203"),
+        (new SessionMessage.Positions([(9, 4)]), "0E010904"),
+        (new SessionMessage.GroupMessage(7, "g", 2, TimeSpan.Zero, Payload), "0F070167020001610170017337"),
+        (new SessionMessage.GroupReceipt(7, IsTaken: true), "100701"),
     ];
 
     [Fact]
@@ -31,6 +40,7 @@ public sealed class SessionCodecTests
     {
         Assert.True(MemberProfile.TryRead(Profile.ToJson(), out MemberProfile? read));
         Assert.Equal(Profile.ToJson(), read.ToJson());
+        Assert.Equal(Profile.Subscriptions.AsEnumerable(), read.Subscriptions);
         Assert.False(MemberProfile.TryRead((Profile with { Name = "a\u001b[2J" }).ToJson(), out _));
     }
 

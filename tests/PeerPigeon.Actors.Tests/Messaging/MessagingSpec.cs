@@ -63,6 +63,23 @@ public abstract class MessagingSpec(string settings = "") : IDisposable
     protected Task<string> BeginAsk(TestPeer peer, To to, int request = 1, CallOptions? options = null) =>
         World.Runtime.Begin(() => peer.Mesh.AskAsync<string>(to, "work", request, options ?? CallOptions.Default));
 
+    /// <summary>Makes numbered requests at a steady rate, and returns "ok" or the error code for each.</summary>
+    protected string[] Load(TestPeer peer, double perSecond, double seconds, CallOptions? options = null)
+    {
+        List<Task<string>> calls = [];
+        for (var i = 0; i < perSecond * seconds; i++)
+        {
+            calls.Add(BeginAsk(peer, To.Any, i, options));
+            Pass(1 / perSecond);
+        }
+
+        World.WaitUntil(() => calls.TrueForAll(call => call.IsCompleted), TimeSpan.FromMinutes(1));
+        return [.. calls.Select(OutcomeOf)];
+    }
+
+    protected static string OutcomeOf(Task call) =>
+        call.IsCompletedSuccessfully ? "ok" : call.Exception?.InnerException is MeshException error ? error.Code : $"{call.Status}";
+
     protected List<MemberReply<string>> AskAll(TestPeer peer, To to, string topic = "work") => World.Run(async () =>
     {
         List<MemberReply<string>> replies = [];

@@ -1,0 +1,148 @@
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class SubscriptionGroupTests : MessagingSpec
+{
+    private static readonly ReceiveOptions Workers = new() { Group = "workers" };
+
+    private readonly TestPeer _publisher, _first, _second;
+
+    public SubscriptionGroupTests() => (_publisher, _first, _second) = (Add("publisher"), Add("worker-1"), Add("worker-2"));
+
+    [Fact]
+    public void Each_message_reaches_one_member_of_each_group_and_every_other_subscription()
+    {
+        List<TopicMessage<int>>[] workers =
+            [Subscribe<int>(_first, "jobs.*", Workers), Subscribe<int>(_second, "jobs.new", Workers), Subscribe<int>(_publisher, "jobs.>", Workers)];
+        List<TopicMessage<int>> audit = Subscribe<int>(_first, "jobs.*", new() { Group = "audit" }), plain = Subscribe<int>(_first, "jobs.*");
+        Pass(5);
+
+        Publish(_publisher, "jobs.new", Enumerable.Range(0, 90));
+        Pass(2);
+
+        AssertEachOnce(90, workers);
+        Assert.All(workers, worker => Assert.InRange(worker.Count, 20, 40));
+        Assert.All([audit, plain], received => Assert.Equal(Enumerable.Range(0, 90), received.Select(message => message.Value)));
+    }
+
+    [Fact]
+    public void Slow_member_gets_fewer_messages()
+    {
+        List<TopicMessage<int>> slow = Subscribe<int>(_first, "jobs", Workers, secondsEach: 2), fast = Subscribe<int>(_second, "jobs", Workers);
+        Pass(5);
+
+        for (var i = 0; i < 100; i++, Pass(0.1))
+            Publish(_publisher, "jobs", i);
+        Pass(5);
+
+        AssertEachOnce(100, slow, fast);
+        Assert.InRange(slow.Count, 3, 8);
+    }
+
+    [Fact]
+    public void Member_that_leaves_hands_back_what_it_has_not_read()
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 1);
+        Pass(5);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 400));
+        Pass(3);
+
+        _first.Leave();
+        Pass(20);
+        List<TopicMessage<int>> second = Subscribe<int>(_second, "jobs", Workers);
+        Pass(5);
+
+        Assert.Equal(Enumerable.Range(0, 400), first.Concat(second).Select(message => message.Value));
+    }
+
+    [Fact]
+    public void Messages_that_a_crashed_member_held_are_reported_to_the_group()
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 100), second = Subscribe<int>(_second, "jobs", Workers);
+        Pass(5);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 20));
+        Pass(1);
+
+        _first.Crash();
+        Pass(60);
+        Publish(_publisher, "jobs", 20);
+        Pass(1);
+
+        Assert.Equal(21, first.Count + second.Count + second[^1].Missed);
+        Assert.True(second[^1].Missed > 0);
+    }
+
+    [Fact]
+    public void Slow_group_paces_the_publisher_and_a_stuck_one_does_not()
+    {
+        List<TopicMessage<string>> slow = Subscribe<string>(_first, "slow", Workers, secondsEach: 0.2);
+        Subscribe<string>(_second, "stuck", Workers, secondsEach: 1000);
+        Pass(5);
+        IEnumerable<string> values = Enumerable.Repeat(new string('x', 100_000), 60);
+
+        Assert.InRange(SecondsOf(() => Publish(_publisher, "slow", values)), 8, 12);
+        Assert.InRange(SecondsOf(() => Publish(_publisher, "stuck", values)), 0, 8);
+        Assert.Equal(60, slow.Count);
+    }
+
+    [Fact]
+    public void Member_whose_announced_patterns_are_too_wide_takes_nothing_from_the_others()
+    {
+        for (var i = 0; i < 100; i++)
+            Subscribe<int>(_first, $"jobs.region-{i}", Workers);
+        List<TopicMessage<int>> second = Subscribe<int>(_second, "jobs.other", Workers);
+        Pass(5);
+
+        Publish(_publisher, "jobs.other", Enumerable.Range(0, 20));
+        Pass(2);
+
+        AssertEachOnce(20, second);
+    }
+
+    [Fact]
+    public void New_group_gets_later_messages_once_and_no_earlier_ones()
+    {
+        Pass(5);
+        Publish(_publisher, "jobs", -1);
+        Pass(1);
+
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers), second = Subscribe<int>(_second, "jobs", Workers);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 10));
+        Pass(5);
+
+        AssertEachOnce(10, first, second);
+    }
+
+    [Fact]
+    public void Burst_before_the_group_is_known_is_counted()
+    {
+        Pass(5);
+        List<TopicMessage<string>> first = Subscribe<string>(_first, "jobs", Workers), second = Subscribe<string>(_second, "jobs", Workers);
+
+        Publish(_publisher, "jobs", Enumerable.Repeat(new string('x', 50_000), 60));
+        Pass(5);
+
+        Assert.Equal(60, first.Concat(second).Sum(message => 1 + message.Missed));
+        Assert.InRange(first.Count + second.Count, 1, 59);
+    }
+
+    [Fact]
+    public void Bad_name_and_one_group_too_many_are_refused()
+    {
+        Assert.Contains("'a b'", Assert.Throws<ArgumentException>(() => new ReceiveOptions { Group = "a b" }).Message);
+        List<TopicMessage<int>>[] groups = [.. Enumerable.Range(0, 32).Select(i => Subscribe<int>(_first, "jobs", new() { Group = $"group-{i:D10}" }))];
+        Pass(5);
+
+        Fails(MeshErrors.TooLarge, () => _first.Mesh.SubscribeAsync<int>("jobs", Workers).GetAsyncEnumerator());
+        Publish(_publisher, "jobs", 0);
+        Pass(1);
+        Assert.All(groups, group => Assert.Single(group));
+    }
+
+    private static void AssertEachOnce(int count, params List<TopicMessage<int>>[] members)
+    {
+        Assert.Equal(Enumerable.Range(0, count), members.SelectMany(member => member).Select(message => message.Value).Order());
+        Assert.All(members.SelectMany(member => member), message => Assert.Equal(0, message.Missed));
+    }
+}
