@@ -16,6 +16,8 @@ internal sealed class PublicationJournal(long id)
 
     public long Id => id;
 
+    public GroupLedger Groups { get; } = new();
+
     public int TopicCount => _topics.Count;
 
     public void Add(string topic, TimeSpan now)

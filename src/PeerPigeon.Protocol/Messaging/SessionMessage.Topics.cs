@@ -125,13 +125,16 @@ internal abstract partial record SessionMessage
     }
 
     /// <summary>A subscription has taken a <see cref="GroupMessage"/> from its queue, or none will, so that another member may get it.</summary>
-    public sealed record GroupReceipt(long Id, bool IsTaken) : SessionMessage
+    /// <remarks><paramref name="SubscriptionAge"/> is the age of the matching subscription when the message was sent; null if there is none.</remarks>
+    public sealed record GroupReceipt(long Id, bool IsTaken, TimeSpan? SubscriptionAge) : SessionMessage
     {
         public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(16);
             output.WriteNumber(Id);
             output.WriteNumber(IsTaken ? 1 : 0);
+            if (SubscriptionAge is { } age)
+                output.WriteTime(age);
         }
     }
 }

@@ -12,6 +12,9 @@ public sealed class TestPeer
     // Links and hub connections have a resolution of one millisecond.
     private static readonly TimeSpan DisconnectDelay = TimeSpan.FromMilliseconds(2);
 
+    // The default of a .NET host.
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(30);
+
     private readonly TestWorld _world;
     private readonly MeshOptions _options;
     private readonly IPeerKey? _key;
@@ -79,12 +82,17 @@ public sealed class TestPeer
         _world.Runtime.RunUntilIdle();
     }
 
-    /// <summary>Stops the peer gracefully: it sends a goodbye, and then its process ends.</summary>
+    /// <summary>Stops the peer as a host does: its running handlers finish within 30 s, it sends a goodbye, and its process ends.</summary>
     public void Leave()
     {
         if (!IsRunning)
             return;
-        _world.Run(() => _mesh.DisconnectAsync());
+        _world.Run(async () =>
+        {
+            using var timeout = new CancellationTokenSource(ShutdownTimeout, _world.Time);
+            await _mesh.DrainAsync(timeout.Token);
+            await _mesh.DisconnectAsync();
+        });
         Crash();
     }
 

@@ -172,7 +172,7 @@ internal sealed class MessagingCalls
     }
 
     private TopicPayload Payload(string topic, object? value, CallOptions options) =>
-        Payloads.Create(topic, value, options.Serializer ?? _view.Serializer).With(options.SortedHeaders);
+        Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer)).With(options.SortedHeaders);
 
     private async Task<PeerId> FindAsync(To member, CancellationToken cancellationToken) =>
         (await CallAsync(new Lookup(member, topic: null, CallOptions.Default.Timeout), CallOptions.Default, cancellationToken)).Members[0].Id;
@@ -182,7 +182,7 @@ internal sealed class MessagingCalls
         try
         {
             Answer answer = await WaitAsync(call.Result, call, cancellationToken);
-            return new(answer.From, answer.FromName, Payloads.Deserialize<T>(answer.Body, call.Options.Serializer ?? _view.Serializer));
+            return new(answer.From, answer.FromName, Payloads.Deserialize<T>(answer.Body, _view.Serializer.Or(call.Options.Serializer)));
         }
         catch (OperationCanceledException)
         {

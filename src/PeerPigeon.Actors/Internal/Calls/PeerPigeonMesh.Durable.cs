@@ -16,7 +16,7 @@ public sealed partial class PeerPigeonMesh
         cancellationToken.ThrowIfCancellationRequested();
         using Activity? span = MeshActivities.StartSender("peerpigeon.enqueue", ActivityKind.Producer, topic, _view);
         options ??= CallOptions.Default;
-        TopicPayload payload = Payloads.Create(topic, value, options.Serializer ?? _view.Serializer).With(options.SortedHeaders);
+        TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer)).With(options.SortedHeaders);
         return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options.AcceptChangedId), cancellationToken);
     }
 

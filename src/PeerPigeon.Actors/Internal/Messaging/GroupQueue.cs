@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// The publications that wait for one pattern of a subscription group. Each goes to the member whose readers have the fewest left to take. A member
 /// that has no subscription for a message, or closes it, hands the message back.
 /// </summary>
-internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group)
+internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group, string pattern)
 {
     // Limits what waits at a slow member, while others could take it.
     private const int WindowMessages = 256, WindowBytes = 1024 * 1024;
@@ -15,19 +15,26 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private readonly LinkedList<GroupOffer> _waiting = [];
     private readonly Dictionary<MemberQueue, (int Count, long Bytes)> _outstanding = [];
+    private readonly GroupLedger.Account _account = network.Journal.Groups.Of(group, pattern);
+    private (TimeSpan Since, long Sequence, long Replayed)? _gap;
     private long _bytes;
-    private long _missed;
     private int _held;
     private TimeSpan _progressAt;
 
     public string Group => group;
 
-    /// <summary>Whether every message has been sent and settled, or no member is there to take the rest.</summary>
+    /// <summary>Whether no member holds a message, and so none has room for those that wait.</summary>
     public bool IsFlushed => _outstanding.Count == 0;
 
-    /// <summary>Whether it holds nothing, and no member is left to be told of a loss.</summary>
-    public bool IsSpent => _waiting.Count + _outstanding.Count == 0 && network.IsDue(_progressAt + network.Context.Settings.BacklogAge)
-        && (_missed == 0 || !directory.HasGroup(group));
+    public bool IsSpent => _waiting.Count + _outstanding.Count == 0 && (_gap is null || !directory.HasGroup(group));
+
+    /// <summary>
+    /// Some publications were neither queued for the group nor kept for a replay. The next receipt shows how many of them were published after the
+    /// subscription was opened, so only one message is sent until then.
+    /// </summary>
+    /// <param name="since">From when nothing was queued.</param>
+    /// <param name="replayed">How many of the publications since then are about to be replayed.</param>
+    public void ExpectGap(TimeSpan since, long replayed) => _gap ??= (since, network.Journal.Count(pattern), replayed);
 
     public void Add(GroupOffer offer)
     {
@@ -35,6 +42,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
             _progressAt = network.Now;
         _waiting.AddLast(offer);
         _bytes += offer.Cost;
+        if (!(_account.QueuedUntil > offer.Publication.PublishedAt))
+            _account.QueuedUntil = offer.Publication.PublishedAt;
         if (_outstanding.Count > 0 && network.Now < _progressAt + StallTime && !offer.Publication.IsReleased)
         {
             offer.Publication.Hold();
@@ -68,15 +77,32 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     /// <summary>Takes the number of lost messages, for the next one that is sent.</summary>
     public long TakeMissed()
     {
-        long missed = Math.Min(_missed, int.MaxValue);
-        _missed -= missed;
+        long missed = Math.Min(_account.Missed, int.MaxValue);
+        _account.Missed -= missed;
         return missed;
     }
 
-    public void OnTaken(GroupOffer offer, MemberQueue member)
+    public void OnReceipt(GroupOffer offer, MemberQueue member, SessionMessage.GroupReceipt receipt)
     {
-        _progressAt = network.Now;
-        Settle(offer, member);
+        if (_gap is var (since, sequence, replayed) && receipt.SubscriptionAge is { } age)
+        {
+            TimeSpan from = offer.SentAt - age > since ? offer.SentAt - age : since;
+            long later = network.Journal.Count(pattern) - sequence;
+            (_gap, _account.Missed) = (null, _account.Missed + Math.Max(0, network.Journal.CountSince(pattern, from) - later - replayed));
+        }
+
+        if (receipt.IsTaken)
+        {
+            (_progressAt, offer.Missed) = (network.Now, 0);
+            Settle(offer, member);
+        }
+        else
+        {
+            offer.Refusers = offer.Refusers.Add(member);
+            OnReturned(offer, member);
+        }
+
+        Dispatch();
     }
 
     /// <summary>Queues a message again that the member was never sent, or has refused.</summary>
@@ -105,6 +131,8 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
     {
+        if (_gap is not null && _outstanding.Count > 0 && !network.IsDue(_progressAt + StallTime))
+            return null;
         MemberQueue? best = members.Where(member => member.IsPresent && !offer.Refusers.Contains(member))
             .Where(member => _outstanding.GetValueOrDefault(member) is { Count: < WindowMessages, Bytes: < WindowBytes })
             .MinBy(member => (!member.IsHealthy, _outstanding.GetValueOrDefault(member).Count, member.Offers.LastId, network.TieBreaker(member.Id)));
@@ -120,8 +148,10 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         member.Offer(offer);
     }
 
+    // The count of lost messages is sent again unless the message that carried it was taken.
     private void Settle(GroupOffer offer, MemberQueue member)
     {
+        (_account.Missed, offer.Missed) = (_account.Missed + offer.Missed, 0);
         (int count, long bytes) = _outstanding[member];
         if (count == 1)
             _outstanding.Remove(member);
@@ -140,7 +170,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private void Drop(GroupOffer offer, string reason)
     {
-        _missed += offer.IsReplay ? 0 : 1;
+        _account.Missed += offer.IsReplay ? 0 : 1;
         network.Context.ReportDropped($"group '{group}'", 1, reason);
     }
 
@@ -157,20 +187,4 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         (offer.IsHeld, _held) = (false, _held - 1);
         offer.Publication.Unhold();
     }
-}
-
-/// <summary>A publication on its way to one member of a subscription group.</summary>
-/// <param name="Id">Increases in the order of queueing.</param>
-/// <param name="Queue">The queue that owns it.</param>
-/// <param name="Publication">The publication.</param>
-/// <param name="IsReplay">Whether it was published before the group was known, so that it may be older than the group's subscriptions.</param>
-internal sealed record GroupOffer(long Id, GroupQueue Queue, Publication Publication, bool IsReplay)
-{
-    public int Cost => Publication.Payload.Cost;
-
-    /// <summary>Whether the publisher may be waiting for it.</summary>
-    public bool IsHeld { get; set; }
-
-    /// <summary>The members that have handed it back.</summary>
-    public ImmutableList<MemberQueue> Refusers { get; set; } = [];
 }

@@ -121,9 +121,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private void OnGroupMessage(SessionMessage.GroupMessage message, TimeSpan sentAt)
     {
-        long id = message.Id;
         (_lastWorkAt, _unsettled) = (session.ActiveAt, _unsettled + 1);
-        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, isTaken => Report(new SessionMessage.GroupReceipt(id, isTaken)));
+        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, Report);
     }
 
     private void OnList(SessionMessage.ListSubscriptions query)

@@ -7,7 +7,10 @@ namespace PeerPigeon.Actors;
 /// <param name="Id">The member.</param>
 /// <param name="Name">The name that it claims.</param>
 /// <param name="Journal">The id of its sequence numbers. Version 0.3.0 has none, and knows no groups.</param>
-internal sealed record RemotePublisher(PeerId Id, string? Name, long? Journal);
+internal sealed record RemotePublisher(PeerId Id, string? Name, long? Journal)
+{
+    public string Label => MemberLabel.Of(Id, Name);
+}
 
 /// <summary>Passes publications to the subscriptions that one network can reach, and detects the gaps in each publisher's sequence.</summary>
 internal sealed class LocalSubscriptions
@@ -61,21 +64,22 @@ internal sealed class LocalSubscriptions
     /// <param name="message">The message.</param>
     /// <param name="from">Its publisher.</param>
     /// <param name="sentAt">When it was sent.</param>
-    /// <param name="settle">Receives whether a subscription took it, on any thread.</param>
-    public void Deliver(SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<bool> settle)
+    /// <param name="report">Receives the receipt, on any thread.</param>
+    public void Deliver(SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<SessionMessage> report)
     {
-        Subscription? subscription = _grouped.Match(message.Payload.Topic)
-            .Where(one => Topics.Comparer.Equals(one.Options.Group, message.Group))
-            .Where(one => message.Age == TimeSpan.Zero || one.StartedAt <= sentAt - message.Age)
-            .MinBy(one => one.Load);
-        if (subscription is null)
+        Subscription[] matching = Array.FindAll(_grouped.Match(message.Payload.Topic), one => Topics.Comparer.Equals(one.Options.Group, message.Group));
+        (long id, TimeSpan? age) = (message.Id, sentAt - matching.FirstOrDefault()?.StartedAt);
+        if (matching.Where(one => message.Age == TimeSpan.Zero || one.StartedAt <= sentAt - message.Age).MinBy(one => one.Load) is not { } chosen)
         {
-            settle(false);
+            Settle(isTaken: false);
             return;
         }
 
-        ReportMissed(subscription, message.Missed, from);
-        subscription.Add(new(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = settle });
+        chosen.Add(new(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = Settle }, message.Missed);
+        if (message.Missed > 0)
+            _network.Context.ReportMissed(chosen.Pattern, message.Missed, $"{from.Label} could not pass them to a member of '{message.Group}'");
+
+        void Settle(bool isTaken) => report(new SessionMessage.GroupReceipt(id, isTaken, age));
     }
 
     public void OnSkipped(SessionMessage.Skipped skipped, RemotePublisher from, TimeSpan sentAt)
@@ -134,7 +138,6 @@ internal sealed class LocalSubscriptions
         if (count <= 0)
             return;
         subscription.AddMissed(count);
-        _network.Context.ReportMissed(
-            subscription.Pattern, count, $"the connection from {MemberLabel.Of(from.Id, from.Name)} was too slow, interrupted or not yet open");
+        _network.Context.ReportMissed(subscription.Pattern, count, $"the connection from {from.Label} was too slow, interrupted or not yet open");
     }
 }

@@ -25,25 +25,15 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
         if (!_unsent.TryDequeue(out GroupOffer? offer))
             return null;
         _sent.Add(offer.Id, offer);
-        TimeSpan age = offer.IsReplay ? network.Now - offer.Publication.PublishedAt : TimeSpan.Zero;
-        return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Queue.TakeMissed(), age, offer.Publication.Payload);
+        (offer.SentAt, offer.Missed) = (network.Now, offer.Queue.TakeMissed());
+        TimeSpan age = offer.IsReplay ? offer.SentAt - offer.Publication.PublishedAt : TimeSpan.Zero;
+        return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Missed, age, offer.Publication.Payload);
     }
 
     public void OnReceipt(SessionMessage.GroupReceipt receipt)
     {
-        if (!_sent.Remove(receipt.Id, out GroupOffer? offer))
-            return;
-        if (receipt.IsTaken)
-        {
-            offer.Queue.OnTaken(offer, member);
-        }
-        else
-        {
-            offer.Refusers = offer.Refusers.Add(member);
-            offer.Queue.OnReturned(offer, member);
-        }
-
-        offer.Queue.Dispatch();
+        if (_sent.Remove(receipt.Id, out GroupOffer? offer))
+            offer.Queue.OnReceipt(offer, member, receipt);
     }
 
     /// <summary>Hands the unsent messages back, so that the next dispatch chooses again.</summary>

@@ -48,31 +48,12 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
     public void Replay(MemberQueue member, long knownVersion)
     {
-        TopicInterest[] added = [.. member.Profile.Subscriptions.Where(interest => interest.Version > knownVersion)];
-        var counts = new long[added.Length];
-        long bytes = 0;
-        foreach (Publication publication in added.Length == 0 ? [] : _recent)
-        {
-            var isWanted = false;
-            for (var i = 0; i < added.Length; i++)
-            {
-                if (!Topics.Matches(added[i].Pattern, publication.Payload.Topic))
-                    continue;
-                counts[i]++;
-                if (added[i].Group is null)
-                    isWanted = true;
-                else
-                    Offer(publication, added[i], isReplay: true);
-            }
-
-            if (!isWanted)
-                continue;
-            member.Publish(publication, knownVersion, isReplay: true);
-            bytes += publication.Payload.Cost;
-        }
-
-        if (bytes > BlindReplayBytes || added.Where((interest, i) => interest.Group is null && network.Journal.Count(interest.Pattern) > counts[i]).Any())
-            member.ReportSequences(knownVersion);
+        ILookup<bool, TopicInterest> added =
+            member.Profile.Subscriptions.Where(interest => interest.Version > knownVersion).ToLookup(interest => interest.Group is null);
+        if (added.Contains(true))
+            Replay(member, knownVersion, [.. added[true].Select(interest => interest.Pattern)]);
+        foreach (TopicInterest interest in added[false])
+            ReplayToGroup(interest);
     }
 
     /// <summary>Applies the deadlines and the current members.</summary>
@@ -96,16 +77,44 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             group.Discard("this peer left the network before a member took them");
     }
 
+    private IEnumerable<Publication> Recent(string pattern) => _recent.Where(publication => Topics.Matches(pattern, publication.Payload.Topic));
+
+    private void Replay(MemberQueue member, long knownVersion, string[] patterns)
+    {
+        long bytes = 0;
+        foreach (Publication publication in _recent.Where(one => Array.Exists(patterns, pattern => Topics.Matches(pattern, one.Payload.Topic))))
+        {
+            member.Publish(publication, knownVersion, isReplay: true);
+            bytes += publication.Payload.Cost;
+        }
+
+        if (bytes > BlindReplayBytes || Array.Exists(patterns, pattern => network.Journal.Count(pattern) > Recent(pattern).Count()))
+            member.ReportSequences(knownVersion);
+    }
+
+    private void ReplayToGroup(TopicInterest interest)
+    {
+        string group = Topics.Normalize(interest.Group!);
+        TimeSpan since = network.Journal.Groups.UnservedSince(group, interest.Pattern);
+        int kept = Recent(interest.Pattern).Count(publication => publication.PublishedAt >= since);
+        if (network.Journal.CountSince(interest.Pattern, since) > kept)
+            QueueOf(group, interest.Pattern).ExpectGap(since, kept);
+        foreach (Publication publication in Recent(interest.Pattern))
+            Offer(publication, interest, isReplay: true);
+    }
+
     private void Offer(Publication publication, TopicInterest interest, bool isReplay)
     {
-        string name = Topics.Normalize(interest.Group!);
-        if (publication.Groups.Contains(name))
+        string group = Topics.Normalize(interest.Group!);
+        if (publication.Groups.Contains(group))
             return;
-        publication.Groups = publication.Groups.Push(name);
-        if (!_groups.TryGetValue((name, interest.Pattern), out GroupQueue? group))
-            _groups[(name, interest.Pattern)] = group = new(network, directory, name);
-        group.Add(new(++_lastOffer, group, publication, isReplay));
+        publication.Groups = publication.Groups.Push(group);
+        GroupQueue queue = QueueOf(group, interest.Pattern);
+        queue.Add(new(++_lastOffer, queue, publication, isReplay));
     }
+
+    private GroupQueue QueueOf(string group, string pattern) =>
+        _groups.TryGetValue((group, pattern), out GroupQueue? queue) ? queue : _groups[(group, pattern)] = new(network, directory, group, pattern);
 
     private void Trim(TimeSpan now)
     {

@@ -11,7 +11,7 @@ internal sealed class RequestHandler<TRequest, TReply>(
 {
     protected override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
     {
-        PayloadSerializer serializer = Options.Serializer ?? view.Serializer;
+        PayloadSerializer serializer = view.Serializer.Or(Options.Serializer);
         using Activity? span = MeshActivities.StartConsumer(delivery);
         TopicMessage<TRequest>? request = null;
         try

@@ -35,7 +35,9 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
         }
     }
 
-    public void Add(Delivery delivery)
+    /// <param name="delivery">The message.</param>
+    /// <param name="missedBefore">How many messages of its group were lost before it. The publisher counts them again if it is handed back.</param>
+    public void Add(Delivery delivery, long missedBefore = 0)
     {
         var dropped = 0;
         lock (_gate)
@@ -46,7 +48,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 return;
             }
 
-            _queue.Enqueue((delivery, _missedAtTail));
+            _queue.Enqueue((delivery, _missedAtTail + missedBefore));
             (_bytes, _missedAtTail) = (_bytes + delivery.Payload.Cost, 0);
             for (; _queue.Count > Options.Capacity || _bytes > delivery.Context.Settings.ReceiveBytes; dropped++)
                 Dequeue();
@@ -121,14 +123,14 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
         {
             for (int count = SharesWork ? _queue.Count : 0; count > 0; count--)
             {
-                (Delivery Delivery, long MissedBefore) entry = _queue.Dequeue();
+                (Delivery Delivery, long) entry = _queue.Dequeue();
                 if (entry.Delivery.Settle is not { } settle)
                 {
                     _queue.Enqueue(entry);
                     continue;
                 }
 
-                (_bytes, _missedAtTail) = (_bytes - entry.Delivery.Payload.Cost, _missedAtTail + entry.MissedBefore);
+                _bytes -= entry.Delivery.Payload.Cost;
                 settle(false);
             }
         }

@@ -65,7 +65,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
                     continue;
                 try
                 {
-                    TopicMessage<T> message = delivery.Read<T>(_subscription.Options.Serializer ?? _view.Serializer);
+                    TopicMessage<T> message = delivery.Read<T>(_view.Serializer.Or(_subscription.Options.Serializer));
                     (_current, _delivery) = (missed == 0 ? message : message with { Missed = missed }, delivery);
                     delivery.Context.Count(MessagingEvent.Delivered);
                     return true;

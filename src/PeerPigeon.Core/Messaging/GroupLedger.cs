@@ -1,0 +1,34 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Core;
+
+/// <summary>What a publisher remembers of each subscription group, so that it can report a loss after it has lost sight of the group.</summary>
+internal sealed class GroupLedger
+{
+    private const int MaxAccounts = 4096;
+
+    private readonly Dictionary<(string Group, string Pattern), Account> _accounts = [];
+
+    public Account Of(string group, string pattern)
+    {
+        if (_accounts.TryGetValue((group, pattern), out Account? account))
+            return account;
+        if (_accounts.Count >= MaxAccounts)
+            _accounts.Remove(_accounts.MinBy(entry => entry.Value.QueuedUntil).Key);
+        return _accounts[(group, pattern)] = new();
+    }
+
+    /// <summary>The time from which no publication on a pattern has been queued for a group.</summary>
+    public TimeSpan UnservedSince(string group, string pattern) => _accounts
+        .Where(entry => entry.Key.Group == group && Topics.Overlap(entry.Key.Pattern, pattern))
+        .Max(entry => entry.Value.QueuedUntil + TimeSpan.FromTicks(1)) ?? TimeSpan.MinValue;
+
+    public sealed class Account
+    {
+        /// <summary>When the last message that was queued had been published.</summary>
+        public TimeSpan? QueuedUntil { get; set; }
+
+        /// <summary>The lost messages that the group has not been notified of.</summary>
+        public long Missed { get; set; }
+    }
+}
