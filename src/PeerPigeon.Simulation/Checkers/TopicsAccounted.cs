@@ -16,7 +16,7 @@ internal sealed class TopicsAccounted(SimulatedWorld world, Findings findings) :
 
     public long Received { get; private set; }
 
-    public long Missed { get; private set; }
+    public long MissedTotal { get; private set; }
 
     /// <summary>Registers a message that is about to be published, and returns its number.</summary>
     public int Publish()
@@ -35,7 +35,7 @@ internal sealed class TopicsAccounted(SimulatedWorld world, Findings findings) :
             long number = message.Value.Number, accounted = number - message.Missed;
             if (next is null ? accounted < earliest || accounted > latest : accounted != next)
                 Report(name, $"{name} received #{number} with {message.Missed} missed, but expected #{next ?? latest}");
-            (next, Received, Missed) = (number + 1, Received + 1, Missed + message.Missed);
+            (next, Received, MissedTotal) = (number + 1, Received + 1, MissedTotal + message.Missed);
         };
     }
 }

@@ -70,7 +70,7 @@ internal sealed class DeploymentScenario
         [
             ("requests", _outcomes.Count), ("busy", overloaded.Count(outcome => outcome == MeshErrors.Busy)),
             ("unknownAfterCrashes", crashed.Count(outcome => outcome == MeshErrors.OutcomeUnknown)), ("topicMessages", _topics.Received),
-            ("missed", _topics.Missed),
+            ("missed", _topics.MissedTotal),
         ];
         _scenario.ExpectNonZero(totals);
         return _scenario.Result(

@@ -142,7 +142,7 @@ public sealed class SimulatedPeer : Participant
         var stopped = new TaskCompletionSource();
         Host.Begin(async () =>
         {
-            await Mesh.DrainAsync(CancellationToken.None);
+            await Mesh.DrainHandlersAsync(CancellationToken.None);
             IsUp = false;
             await Mesh.DisconnectAsync();
             stopped.SetResult();

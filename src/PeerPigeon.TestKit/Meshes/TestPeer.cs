@@ -90,7 +90,7 @@ public sealed class TestPeer
         _world.Run(async () =>
         {
             using var timeout = new CancellationTokenSource(ShutdownTimeout, _world.Time);
-            await _mesh.DrainAsync(timeout.Token);
+            await _mesh.DrainHandlersAsync(timeout.Token);
             await _mesh.DisconnectAsync();
         });
         Crash();

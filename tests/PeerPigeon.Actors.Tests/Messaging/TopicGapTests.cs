@@ -131,7 +131,7 @@ public sealed class TopicGapTests : MessagingSpec
         World.Links.LimitBandwidth(_subscriber.Id, null, 50_000);
 
         PublishRows(100, bytes: 10_000);
-        Publish(_publisher, "orders", "urgent");
+        Publish<string>(_publisher, "orders", "urgent");
         Pass(3);
 
         Assert.Equal(0, Assert.Single(orders).Missed);
@@ -143,13 +143,13 @@ public sealed class TopicGapTests : MessagingSpec
         Pass(5);
         PublishRows(90, bytes: 10_000);
         Pass(1);
-        long before = World.Links.Counters.BytesSent;
+        long before = World.Links.Counters.BytesDelivered;
 
         List<TopicMessage<Row>> received = Subscribe<Row>(_subscriber, "rows.*");
         Pass(5);
 
         Assert.Empty(received);
-        Assert.InRange(World.Links.Counters.BytesSent - before, 1, 50_000);
+        Assert.InRange(World.Links.Counters.BytesDelivered - before, 1, 50_000);
     }
 
     private void PublishRows(int count, int topics = 3, int bytes = 0) => World.Run(async () =>

@@ -148,16 +148,19 @@ internal sealed class MessagingCalls
     public async Task DrainAsync(CancellationToken giveUp)
     {
         _view.Endpoints.Drain(isFinal: true);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(giveUp, _view.Ending.Ended);
-        try
+        // Task.WaitAsync would continue on the thread pool, outside a simulation's scheduler.
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CancellationTokenRegistration givenUp = giveUp.UnsafeRegister(_ => done.TrySetResult(), null);
+        await using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(_ => done.TrySetResult(), null);
+        _ = WaitForHandlersAsync();
+        await done.Task;
+
+        async Task WaitForHandlersAsync()
         {
             if (_isUsed && _calls.Actor.IsCompletedSuccessfully)
-                await RunAsync(new Drain()).WaitAsync(stop.Token);
-            await _view.Endpoints.Running.WhenIdle().WaitAsync(stop.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // Leaving the network cancels the handlers that are still running.
+                await RunAsync(new Drain());
+            await _view.Endpoints.Running.WhenIdle();
+            done.TrySetResult();
         }
     }
 

@@ -7,6 +7,9 @@ public sealed partial class PeerPigeonMesh
     /// <summary>Opens a tunnel to a member of the home network that listens for the protocol.</summary>
     internal Task<Tunnel> OpenTunnelAsync(PeerId member, string protocol) => _messaging.OpenTunnelAsync(member, protocol);
 
+    /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
+    internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
+
     IReadOnlyList<MeshMember> IPeerPigeonMesh.FindMembers(To filter) => _view.FindMembers(filter);
 
     Task<PeerId> IPeerPigeonMesh.ResolveAsync(To member, CancellationToken cancellationToken) => _messaging.ResolveAsync(member, cancellationToken);

@@ -38,6 +38,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             network.Context.Count(MessagingEvent.Served);
         else
             return;
+        endpoints.Refresh(mustAnnounce: false);     // the outcome may have overtaken that notification
         Send(outcome);
     }
 
