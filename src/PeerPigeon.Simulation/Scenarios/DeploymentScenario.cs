@@ -130,7 +130,7 @@ internal sealed class DeploymentScenario
         _scenario.Advance(5 * Second);
     }
 
-    // The queues take ten seconds to fill. A request that is cancelled at its deadline does not count as useful.
+    // The queues take some seconds to fill. A request that is cancelled at its deadline does not count as useful.
     private double MeasureGoodput()
     {
         TimeSpan Useful() => _instances.Aggregate(TimeSpan.Zero, (sum, instance) => sum + instance.UsefulTime);

@@ -17,6 +17,8 @@ internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
     /// <summary>The last moment at which a reply would still reach the caller before the deadline.</summary>
     public TimeSpan? ReplyBy { get; init; }
 
+    public TimeSpan? TimeLeft => ReplyBy - delivery.Context.Now;
+
     /// <summary>The time that the caller had left when it sent the request.</summary>
     public TimeSpan Timeout { get; init; }
 

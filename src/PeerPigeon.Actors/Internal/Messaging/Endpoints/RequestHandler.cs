@@ -15,7 +15,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     private readonly Lock _gate = new();
     private readonly LinkedList<HandlerRun> _waiting = [];
     private readonly Queue<HandlerRun> _startingInOrder = [];
-    private readonly ServiceTime _serviceTime = new();
+    private readonly LoadShedder _shedder = new();
     private readonly WorkCounter _pending = new();
     private long _admittedBytes;
     private int _usedSlots;
@@ -101,10 +101,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     protected abstract Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel);
 
     private bool MayWait(HandlerRun run) => _waiting.Count < Options.Capacity && _admittedBytes < run.Delivery.Context.Settings.ReceiveBytes
-        && Fits(run, rounds: (_waiting.Count + 1.0) / Options.MaxConcurrency);
-
-    private bool Fits(HandlerRun run, double rounds) =>
-        run.ReplyBy is not { } replyBy || _serviceTime.Fits(rounds, replyBy - run.Delivery.Context.Now, run.Timeout);
+        && (run.TimeLeft is not { } timeLeft || _shedder.TryQueue((_waiting.Count + 1.0) / Options.MaxConcurrency, timeLeft));
 
     private void Launch(HandlerRun run)
     {
@@ -144,7 +141,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         SessionMessage.Reply? reply = run.IsPending ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token) : null;
         lock (_gate)
         {
-            _serviceTime.Add(context.Now - start, wasCancelled: !run.IsPending);
+            _shedder.OnFinished(context.Now - start, wasCancelled: !run.IsPending);
             _admittedBytes -= run.Delivery.Payload.Cost;
             _usedSlots--;
             if (run.IsPending)
@@ -157,7 +154,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     {
         while (_waiting.First?.Value is { } next)
         {
-            if (Fits(next, rounds: 0))
+            if (next.TimeLeft is not { } timeLeft || _shedder.MayStart(timeLeft, next.Timeout))
             {
                 _waiting.RemoveFirst();
                 Launch(next);
@@ -166,6 +163,8 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
 
             Refuse(next, ReplyStatus.Busy);
         }
+
+        _shedder.OnQueueEmpty();
     }
 
     private void Refuse(HandlerRun run, ReplyStatus status)
