@@ -75,8 +75,8 @@ public sealed class MeshStream
     /// <summary>The number of bytes read so far.</summary>
     public long BytesRead => Interlocked.Read(ref _read);
 
-    /// <summary>Cancelled when the mesh shuts down, which ends pending reads.</summary>
-    internal CancellationToken ShutdownToken { get; set; }
+    /// <summary>Ends pending reads when the mesh shuts down.</summary>
+    internal MeshShutdown? Shutdown { get; set; }
 
     /// <summary>Reads the chunks in order, until the sender has sent the whole stream.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: either side aborted the stream, or the link ended.</exception>
@@ -85,7 +85,7 @@ public sealed class MeshStream
     {
         if (Interlocked.Exchange(ref _reading, 1) != 0)
             throw new InvalidOperationException($"stream {Id} is already being read; a stream can have only one reader");
-        CancellationTokenRegistration ending = InterruptOnShutdown();
+        MeshShutdown.CallScope ending = InterruptOnShutdown();
         try
         {
             _transfer?.Accept();
@@ -112,7 +112,7 @@ public sealed class MeshStream
         }
         finally
         {
-            await ending.DisposeAsync();
+            ending.Dispose();
             _transfer?.Close();
             if (!_isRead && !ConfirmsManually)
                 Abort("the reader stopped");
@@ -138,7 +138,7 @@ public sealed class MeshStream
         ArgumentNullException.ThrowIfNull(partial);
         if (Volatile.Read(ref _reading) != 0)
             throw new InvalidOperationException($"stream {Id} is already being read; resume it before reading");
-        await using CancellationTokenRegistration ending = InterruptOnShutdown();
+        using MeshShutdown.CallScope ending = InterruptOnShutdown();
         await using CancellationTokenRegistration cancelled = cancellationToken.UnsafeRegister(_ => Abort("the reader stopped"), null);
         if ((_transfer is null ? 0 : await _transfer.OfferAsync(partial, cancellationToken)) is not { } kept)
         {
@@ -179,9 +179,13 @@ public sealed class MeshStream
         Abandon(reason);
     }
 
-    // Abort on shutdown even while no data arrives, because the host may be waiting for the reader.
-    private CancellationTokenRegistration InterruptOnShutdown() =>
-        ShutdownToken.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh is shutting down"), this);
+    // A stopping host may be waiting for the reader, so a stream that makes no progress is aborted.
+    private MeshShutdown.CallScope InterruptOnShutdown()
+    {
+        MeshShutdown.CallScope scope = Shutdown?.CreateScope(CallLimits.OfStream(() => BytesRead), CancellationToken.None) ?? default;
+        scope.Token.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh is shutting down"), this);
+        return scope;
+    }
 
     // A sender that can restart is not notified, so that it resumes when this process is back.
     private void Interrupt(string reason)

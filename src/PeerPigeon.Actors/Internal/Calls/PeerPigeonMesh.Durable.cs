@@ -23,7 +23,7 @@ public sealed partial class PeerPigeonMesh
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(messageId);
-        using MeshShutdown.CallScope scope = _view.Ending.CreateScope(waitsForPeer: false, cancellationToken);
+        using MeshShutdown.CallScope scope = _view.Ending.CreateScope(CallLimits.OpenEnded, cancellationToken);
         while (await AskQueuesAsync<ReceiptState>(new GetReceipt(messageId), cancellationToken) is { Changed: { } changed })
         {
             try

@@ -23,22 +23,30 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
             };
             RemotePeerProtocol.OpenStream open = Describe(options) with { Transfer = transfer };
             RemotePeerProtocol.StreamTaken link = await OpenAsync(new(to, open), cancellationToken);
+            var sent = new SentBytes(progress);
             if (link.Status is null)
             {
-                using MeshShutdown.CallScope wait = view.Ending.CreateScope(waitsForPeer: false, cancellationToken);
-                return await new LegacyStreamSender(context, to, link, options, progress).RunAsync(source, wait.Token);
+                using MeshShutdown.CallScope wait = view.Ending.CreateScope(sent.Limits, cancellationToken);
+                return await new LegacyStreamSender(context, to, link, options, sent).RunAsync(source, wait.Token);
             }
 
             var sender = new TransferSender(
-                context, to, transfer, source, progress,
+                context, to, transfer, source, sent,
                 (network, again, stop) => OpenAsync(new(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
-            _ = sender.RunAsync(link, view.Ending.Answers, cancellationToken);
+            _ = RunAsync(sender, link, sent.Limits, cancellationToken);
             return await sender.Result;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && view.Ending.Answers.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && view.Ending.HasBegun)
         {
             throw MeshCalls.HasEnded();
         }
+    }
+
+    // The transfer can outlast its call.
+    private async Task RunAsync(TransferSender sender, RemotePeerProtocol.StreamTaken link, CallLimits limits, CancellationToken cancellationToken)
+    {
+        using MeshShutdown.CallScope ending = view.Ending.CreateScope(limits, CancellationToken.None);
+        await sender.RunAsync(link, ending.Token, cancellationToken);
     }
 
     private async Task<RemotePeerProtocol.StreamTaken> OpenAsync(MeshProtocol.SendStream command, CancellationToken stop)
@@ -64,4 +72,18 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         TotalSize = options.TotalSize,
         ChunkSize = Math.Clamp(options.ChunkSize, StreamFrame.MinChunkBytes, StreamFrame.MaxChunkBytes),
     });
+
+    /// <summary>Passes progress on to the caller, and lets a stopping host see that the stream is still moving.</summary>
+    private sealed class SentBytes(IProgress<StreamProgress>? caller) : IProgress<StreamProgress>
+    {
+        private long _reports;
+
+        public CallLimits Limits => CallLimits.OfStream(() => Interlocked.Read(ref _reports));
+
+        public void Report(StreamProgress value)
+        {
+            Interlocked.Increment(ref _reports);
+            caller?.Report(value);
+        }
+    }
 }

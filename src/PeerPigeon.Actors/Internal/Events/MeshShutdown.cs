@@ -64,9 +64,6 @@ internal sealed class MeshShutdown
         return new(source.Token, source, limits is null ? null : new Watchdog(this, limits, source));
     }
 
-    public CallScope CreateScope(bool waitsForPeer, CancellationToken cancellationToken) =>
-        CreateScope(waitsForPeer ? CallLimits.NeedsLink : CallLimits.OpenEnded, cancellationToken);
-
     private CancellationToken CreateLateToken()
     {
         var late = CancellationTokenSource.CreateLinkedTokenSource(Ended);

@@ -53,7 +53,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     /// <summary>A neighbour began a stream.</summary>
     public void Deliver(MeshStream stream)
     {
-        stream.ShutdownToken = view.Ending.Answers;
+        stream.Shutdown = view.Ending;
         if (!view.HasStreamReader)
             stream.Abort("this peer does not accept streams");
         else
