@@ -57,12 +57,17 @@ internal static class PublishCommand
         if ((parsed.GetValue(ValueInput.Text), parsed.GetValue(ValueInput.File)) is not ((null, _) or ("-", null)))
             throw Usage.Error("pub", "--lines reads standard input or --file; omit VALUE");
         long count = 0, current = 0;
+        bool hasJson = false, hasText = false;
         try
         {
             await using FileStream? file = parsed.GetValue(ValueInput.File) is { } path ? ValueInput.Open(path) : null;
             await foreach ((long line, JToken value) in ValueLines.ReadAsync(file ?? env.In, parsed.GetValue(ValueInput.AsText), node.Stopping))
             {
                 current = line;
+                bool wasMixed = hasJson && hasText;
+                (hasJson, hasText) = (hasJson || value is JContainer, hasText || value.Type == JTokenType.String);
+                if (hasJson && hasText && !wasMixed)
+                    env.Error.WriteLine($"pigeon pub: warning: by line {line}, the input has both JSON and text lines; --text publishes all as text");
                 await PublishAsync(node, message, value);
                 count++;
                 if (!parsed.GetValue(NodeUrl.Json))

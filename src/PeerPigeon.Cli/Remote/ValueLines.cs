@@ -14,8 +14,6 @@ namespace PeerPigeon.Cli.Remote;
 /// <summary>Reads one value from each line of a stream, as soon as the line is complete.</summary>
 internal static class ValueLines
 {
-    private const string Remedy = "write each value on one line, or add --text";
-
     /// <summary>Yields each value with its line number, and skips blank lines.</summary>
     /// <exception cref="MeshException">A line is too long, in an unknown encoding, or broken JSON.</exception>
     public static async IAsyncEnumerable<(long Line, JToken Value)> ReadAsync(
@@ -32,10 +30,15 @@ internal static class ValueLines
                 // Concatenated files have byte-order marks in the middle, and the copy command of Windows appends Ctrl+Z.
                 string text = part.TrimStart('\ufeff').TrimEnd('\u001a');
                 if (!string.IsNullOrWhiteSpace(text))
-                    yield return (number, isText ? new JValue(text) : TypedValue.Read(text, $"line {number}", Remedy));
+                    yield return (number, isText ? new JValue(text) : Parse(text, number));
             }
         }
     }
+
+    // A comment or a code fence around JSON Lines would be published as a text.
+    private static JToken Parse(string text, long number) => text.TrimStart() is ['/', '/' or '*', ..] or ['`', '`', '`', ..]
+        ? throw new MeshException(MeshErrors.BadContent, $"line {number} is a comment or a Markdown code fence; remove it, or add --text")
+        : TypedValue.Read(text, $"line {number}", "write each value on one line, or add --text");
 
     private static string Decode(InputLine line, long number) =>
         line.Kind == LineKind.TooLong ? throw new MeshException(MeshErrors.TooLarge, $"line {number} exceeds {LineReader.MaxLineBytes} bytes; split it")

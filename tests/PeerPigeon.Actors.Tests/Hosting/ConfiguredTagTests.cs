@@ -5,9 +5,10 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class ConfiguredTagTests
 {
     [Fact]
-    public void Later_source_overrides_the_value_of_a_tag_but_not_its_spelling()
+    public void Variable_in_capitals_overrides_the_value_of_a_tag_but_not_its_spelling()
     {
         IConfiguration configuration = new ConfigurationBuilder()
+            .AddInMemoryCollection([new("PEERPIGEON:TAGS:FLOOR", "1")])
             .AddJsonStream(new MemoryStream("""{"PeerPigeon":{"Tags":{"rackId":"a","ssd":false,"floor":3}}}"""u8.ToArray()))
             .AddInMemoryCollection([new("PEERPIGEON:TAGS:RACKID", "B"), new("PEERPIGEON:TAGS:ZONE", "west")])
             .Build();

@@ -74,10 +74,13 @@ public sealed class ValueInputTests : IDisposable
         await pipe.TypeAsync("7");
         Assert.True(await next.WaitAsync(HangGuard));
         Assert.Equal(7, (int)messages.Current.Value);
-        await pipe.TypeAsync("\n{\"n\":");
+        await pipe.TypeAsync("Total\n{}\n{}\n\n{\"n\":");
 
         Assert.Equal(2, await exit.WaitAsync(HangGuard));
-        Assert.Matches("line 3 begins like JSON.*after publishing 1 message", Assert.Single(_error.Lines));
+        Assert.Collection(
+            _error.Lines,
+            warning => Assert.Contains("by line 3, the input has both JSON and text", warning, StringComparison.Ordinal),
+            error => Assert.Matches("line 6 begins like JSON.*after publishing 4 messages", error));
     }
 
     [Theory]
@@ -98,15 +101,19 @@ public sealed class ValueInputTests : IDisposable
         Assert.Equal(["""1 {"city":"Köln"}""", "4 \"[ 12.5] usb 1-1: [new]\"", "5 1.10"], lines.Select(line => $"{line.Line} {JsonText.Of(line.Value)}"));
     }
 
-    [Fact]
-    public async Task Line_in_a_code_page_is_refused()
+    [Theory]
+    [InlineData("Bonn\nKöln\n", "line 2 is not UTF-8")]
+    [InlineData("// exported today\n{}\n", "line 1 is a comment")]
+    [InlineData("\n```jsonl\n{}\n```\n", "line 2 is a comment or a Markdown code fence")]
+    [InlineData("[\n  1\n]\n", "line 1 begins like JSON but is invalid: byte 2 (a bracket is not closed)")]
+    public async Task Unusable_line_is_refused_with_its_number(string latin1, string expected)
     {
-        using MemoryStream input = new(Encoding.Latin1.GetBytes("Bonn\nKöln\n"));
+        using MemoryStream input = new(Encoding.Latin1.GetBytes(latin1));
 
         MeshException refused = await Assert.ThrowsAsync<MeshException>(
-            async () => await ValueLines.ReadAsync(input, isText: true, CancellationToken.None).ToListAsync());
+            async () => await ValueLines.ReadAsync(input, isText: false, CancellationToken.None).ToListAsync());
 
-        Assert.StartsWith("line 2 is not UTF-8", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(expected, refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

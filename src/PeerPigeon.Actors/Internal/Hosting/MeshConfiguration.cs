@@ -64,10 +64,10 @@ internal sealed class MeshConfiguration
     }
 
     // Configuration returns a key in the case of any source that has it, and a JSON boolean as "True". An environment variable in capitals
-    // overrides the value of a tag, but the first source still spells its key.
+    // overrides the value of a tag, but another source still spells its key.
     private void RestoreTags(IConfigurationSection section, IDictionary<string, string> tags)
     {
-        string[] spellings = [.. _sources.SelectMany(source => source.GetChildKeys([], section.Path))];
+        string[] spellings = [.. _sources.SelectMany(source => source.GetChildKeys([], section.Path)).Where(key => key.Any(char.IsLower))];
         foreach (IConfigurationSection tag in section.GetChildren())
         {
             tags.Remove(tag.Key);
