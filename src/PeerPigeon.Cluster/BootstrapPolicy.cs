@@ -28,6 +28,14 @@ internal sealed record Contact(PeerId Id, string? Name, NodeState State)
 /// </summary>
 internal static class BootstrapPolicy
 {
+    /// <summary>
+    /// How long there must be no reason to wait before a cluster is formed. The member list can lag behind a slow link, which is likely if the hub
+    /// counts more peers than this node knows. That alone cannot forbid a cluster, because the hub also counts peers that are not in the list.
+    /// </summary>
+    /// <param name="members">The other members that this node knows.</param>
+    /// <param name="hubCount">The hub's count of the network's peers, including this one; null if unknown.</param>
+    public static TimeSpan StableMargin(int members, int? hubCount) => TimeSpan.FromSeconds(hubCount > members + 1 ? 30 : 2);
+
     /// <param name="self">This node.</param>
     /// <param name="seeds">The configured seeds.</param>
     /// <param name="others">The other allowed nodes that the mesh knows.</param>

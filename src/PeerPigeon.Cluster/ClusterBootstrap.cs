@@ -24,6 +24,7 @@ internal sealed class ClusterBootstrap(ActorSystem system, MeshTransportSetup re
     private readonly string _topic = $"akka.cluster.{system.Name}";
     private volatile bool _isJoining;
     private int _attempts;
+    private long? _mayFormSince;
 
     private bool IsMember => _cluster.SelfMember.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up;
 
@@ -73,6 +74,7 @@ internal sealed class ClusterBootstrap(ActorSystem system, MeshTransportSetup re
         }
         catch (MeshException error)
         {
+            _mayFormSince = null;
             return error.Message;
         }
 
@@ -80,6 +82,10 @@ internal sealed class ClusterBootstrap(ActorSystem system, MeshTransportSetup re
         Contact[] members = [.. others.Where(other => other.State == NodeState.Member)];
         _isJoining = members.Length > 0;
         string? reason = BootstrapPolicy.ReasonToWait(self, seeds, others);
+        _mayFormSince = reason is null ? _mayFormSince ?? TimeProvider.System.GetTimestamp() : null;
+        TimeSpan margin = BootstrapPolicy.StableMargin(_mesh.GetMembers().Members.Length, _mesh.GetStatus().Hub.HomeCount);
+        if (_mayFormSince is { } since && TimeProvider.System.GetElapsedTime(since) < margin)
+            reason = $"it has found no cluster, and forms one if that stays so for {margin.TotalSeconds} s";
         if ((members.Length == 0 && reason is not null) || IsMember || IsStopping)
             return reason ?? "";
 

@@ -1,8 +1,10 @@
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
+using Akka.Configuration;
 using Akka.Hosting;
 using PeerPigeon.Actors;
+using PeerPigeon.Hocon;
 using PeerPigeon.Remote;
 
 namespace PeerPigeon.Cluster;
@@ -10,6 +12,10 @@ namespace PeerPigeon.Cluster;
 /// <summary>Runs Akka.Cluster over a mesh.</summary>
 public static class MeshClusterExtensions
 {
+    // A restarted node and its peers connect to each other at the same moment. Akka.Remote can then reply over a connection that the other side no
+    // longer reads, and the split-brain resolver downs both healthy nodes. It cannot happen if each side writes only to its own connection.
+    private static readonly Config Defaults = HoconConfig.Parse("akka.remote.use-passive-connections = off");
+
     /// <summary>Makes this actor system a node of the cluster that the allowed members with the same system name form.</summary>
     /// <remarks>
     /// Call it after <c>WithPeerPigeonRemoting</c>, in place of <c>WithClustering</c>. A node joins through any node of a running cluster. If there
@@ -31,7 +37,7 @@ public static class MeshClusterExtensions
         if (remoting.Mesh.Preferences.Ids.IsEmpty)
             throw new ValidationException("a cluster node needs an id that survives a restart, because the id is its address; set StatePath");
         To[] members = Validate([.. seeds], remoting);
-        return akka.WithClustering(options).AddStartup((system, _) =>
+        return akka.AddHocon(Defaults, HoconAddMode.Append).WithClustering(options).AddStartup((system, _) =>
         {
             Validate(system);
             ClusterBootstrap.Start(system, remoting, members);

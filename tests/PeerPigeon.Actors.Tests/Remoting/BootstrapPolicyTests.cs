@@ -29,5 +29,12 @@ public sealed class BootstrapPolicyTests
     public void Namesakes_of_the_first_seed_do_not_both_form_a_cluster() =>
         Assert.Contains("more than one", BootstrapPolicy.ReasonToWait(First, Seeds, [Second, Third, Node('4', "first")]), StringComparison.Ordinal);
 
+    [Fact]
+    public void Node_waits_longer_while_the_hub_counts_peers_that_it_does_not_know()
+    {
+        Assert.True(BootstrapPolicy.StableMargin(members: 0, hubCount: 3) > 10 * BootstrapPolicy.StableMargin(members: 2, hubCount: 3));
+        Assert.Equal(BootstrapPolicy.StableMargin(members: 2, hubCount: 3), BootstrapPolicy.StableMargin(members: 2, hubCount: null));
+    }
+
     private static Contact Node(char digit, string? name) => new(PeerId.Parse(new(digit, 40)), name, NodeState.Waiting);
 }

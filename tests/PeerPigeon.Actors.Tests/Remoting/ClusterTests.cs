@@ -61,6 +61,7 @@ public sealed class ClusterTests : RemotingFixture
 
         ClusterSettings settings = AkkaCluster.Get(node.System).Settings;
         Assert.Equal(TimeSpan.FromSeconds(20), settings.FailureDetectorConfig.GetTimeSpan("acceptable-heartbeat-pause"));
+        Assert.False(node.System.Settings.Config.GetBoolean("akka.remote.use-passive-connections"));
         var resolver = Assert.IsType<SplitBrainResolverProvider>(AkkaCluster.Get(node.System).DowningProvider);
         Assert.Equal(TimeSpan.FromSeconds(40), resolver.DownRemovalMargin);
     }

@@ -16,6 +16,9 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
     // Only a hang takes this long.
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(4), Outage = TimeSpan.FromSeconds(20);
 
+    // Until Akka.Cluster's removal margin has passed, the next leave waits 10 s for its shards on either transport, which would hide the difference.
+    private static readonly TimeSpan RemovalMargin = TimeSpan.FromSeconds(45);
+
     private readonly Testbed _testbed = new(stop);
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-cluster-").FullName;
     private readonly Dictionary<string, LabMachine> _machines = new(StringComparer.Ordinal);
@@ -50,7 +53,7 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
         foreach (ChildProcess node in _running.Values)
             await node.DisposeAsync();
         await _testbed.DisposeAsync();
-        Directory.Delete(_directory, recursive: true);
+        output.WriteLine($"The nodes' logs are in {_directory}");
     }
 
     private async Task<double> RunAsync()
@@ -81,10 +84,12 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
         _running.Remove(oldest, out ChildProcess? leaver);
         Task leaving = leaver!.CloseAsync(StepTimeout).AsTask();
         double seconds = await TimeAsync($"{oldest} leaves: singleton handed over", () => FindSingletonAsync(not: oldest));
+        Task settled = Task.Delay(RemovalMargin, stop);
         await leaving;
         await UntilHealthyAsync();
         Start(oldest, seed: _running.Keys.First());
         await TimeAsync($"{oldest} is back", UntilHealthyAsync);
+        await settled;
         return seconds;
     }
 

@@ -28,16 +28,22 @@ internal static class ClusterNode
     /// <param name="name">The node's name.</param>
     /// <param name="seed">The seed's name, or its address for TCP.</param>
     /// <param name="address">The hub's URL, or the node's own IP address for TCP.</param>
-    /// <param name="state">The state directory.</param>
+    /// <param name="state">The state directory. The log is written beside it.</param>
     public static async Task RunAsync(string name, string seed, string address, string state)
     {
+        // Akka.NET logs to the console.
+        TextWriter answers = Console.Out;
+        await using StreamWriter log = new($"{state}.log", append: true) { AutoFlush = true };
+        Console.SetOut(log);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging().AddAkka(SystemName, akka =>
         {
-            akka.AddHocon(HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"), HoconAddMode.Prepend);
             if (Address.TryParse(seed, out _))
             {
-                akka.WithRemoting(address, TcpPort).WithClustering(new() { SeedNodes = [seed] });
+                // As over the mesh. Otherwise a quick restart can cost two nodes.
+                akka.AddHocon(HoconConfig.Parse("akka.remote.use-passive-connections = off"), HoconAddMode.Prepend)
+                    .WithRemoting(address, TcpPort)
+                    .WithClustering(new() { SeedNodes = [seed] });
             }
             else
             {
@@ -56,7 +62,7 @@ internal static class ClusterNode
         await host.StartAsync();
         ActorSystem system = host.Services.GetRequiredService<ActorSystem>();
         while (await Task.Factory.StartNew(Console.ReadLine, default, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } line)
-            Console.WriteLine(await AnswerAsync(system, line));
+            answers.WriteLine(await AnswerAsync(system, line));
         await host.StopAsync();
     }
 
