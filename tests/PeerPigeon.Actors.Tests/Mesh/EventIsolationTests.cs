@@ -9,8 +9,9 @@ public sealed class EventIsolationTests() : MessagingSpec("akka.loglevel = OFF")
     {
         IPeerPigeonMesh mesh = Add("office").Mesh;
         HashSet<string> raised = [];
-        EventHandler<T> After<T>(int failing) => (EventHandler<T>)Delegate.Combine(
-            [.. Enumerable.Repeat<EventHandler<T>>((_, _) => throw new FormatException(), failing), new EventHandler<T>((_, _) => raised.Add(typeof(T).Name))])!;
+        EventHandler<T> After<T>(int failing) => failing == 0
+            ? (_, _) => raised.Add(typeof(T).Name)
+            : ((_, _) => throw new FormatException()) + After<T>(failing - 1);
         mesh.StatusChanged += After<MeshStatusChanged>(1);
         mesh.MessageReceived += After<MeshMessage>(2);
         mesh.BinaryReceived += After<MeshBinary>(1);

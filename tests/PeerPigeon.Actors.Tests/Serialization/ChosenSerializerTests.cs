@@ -29,7 +29,8 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         JToken released = JToken.FromObject(Sample);
         released["RetiredField"] = 1;
 
-        Assert.All([.. ThroughJsonApis<Invoice>(released), .. ThroughJsonApis<Invoice>(Sample)], copy => Assert.Equivalent(Sample, copy, strict: true));
+        Assert.All(
+            [.. ThroughJsonApis<Invoice>(released), .. ThroughJsonApis<Invoice>(Sample)], copy => Assert.Equivalent(Sample, copy, strict: true));
         Assert.All(ThroughJsonApis<string>("49"), copy => Assert.Equal("49", copy));
         Assert.All(ThroughJsonApis<int>(49), copy => Assert.Equal(49, copy));
         Assert.ThrowsAny<JsonException>(() => ThroughJsonApis<Line>(new { ItemName = "tea", UnitCount = 2.6 }));
@@ -48,7 +49,8 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     {
         Start("web");
 
-        Assert.All(ThroughJsonApis<Account>(JToken.FromObject(new Account("ann", "stolen", null))), copy => Assert.Equal(new("ann", null, null), copy));
+        Assert.All(
+            ThroughJsonApis<Account>(JToken.FromObject(new Account("ann", "stolen", null))), copy => Assert.Equal(new("ann", null, null), copy));
     }
 
     [Fact]
@@ -64,7 +66,9 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         {
             JObject hostile = new() { ["any_value"] = new JObject { ["$type"] = "System.Text.StringBuilder, System.Private.CoreLib" } };
 
-            Assert.All(ThroughAllApis<JObject>(new Line("tea", 2)), json => Assert.Equal(["ItemName", "UnitCount"], json!.Properties().Select(field => field.Name)));
+            Assert.All(
+                ThroughAllApis<JObject>(new Line("tea", 2)),
+                json => Assert.Equal(["ItemName", "UnitCount"], json!.Properties().Select(field => field.Name)));
             Assert.All(ThroughJsonApis<Box>(hostile), box => Assert.IsType<JObject>(box!.AnyValue));
             Assert.All(ThroughJsonApis<Invoice>(JToken.FromObject(Sample)), copy => Assert.Equivalent(Sample, copy, strict: true));
         }

@@ -31,7 +31,8 @@ public sealed class GeneratedValueTests : SerializationSpec
         T value = next();
         JsonElement written = JsonElement.Parse(serializer.Serialize(value).Span);
 
-        Assert.All(ThroughAllApis<T>(value), copy => Assert.Equal($"{seed} {GeneratedValues.Describe(value)}", $"{seed} {GeneratedValues.Describe(copy)}"));
+        Assert.All(
+            ThroughAllApis<T>(value), copy => Assert.Equal($"{seed} {GeneratedValues.Describe(value)}", $"{seed} {GeneratedValues.Describe(copy)}"));
         Assert.All(ThroughAllApis<JsonElement>(value), json => Assert.True(JsonElement.DeepEquals(written, json), $"{seed}: {written} and {json}"));
     }
 

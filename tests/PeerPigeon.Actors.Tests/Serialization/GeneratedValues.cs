@@ -16,8 +16,10 @@ internal sealed class GeneratedValues(int seed)
     private static readonly string[] Trees =
         ["""{"$ref":"#/a","n":[1.10,12345678901234567890123,null],"at":"2027-01-04T01:30:00+09:00"}""", "\"A-17\"", "[0.1,true,{}]"];
     private static readonly MethodInfo[] Shapes =
-        [.. typeof(GeneratedValues).GetMethods(BindingFlags.NonPublic | BindingFlags.Instance).Where(method => method.Name.StartsWith("As", StringComparison.Ordinal))
-            .OrderBy(method => method.Name, StringComparer.Ordinal)];
+    [
+        .. typeof(GeneratedValues).GetMethods(MemberSetters.Instance).Where(method => method.Name is ['A', 's', ..])
+            .OrderBy(method => method.Name, StringComparer.Ordinal),
+    ];
 
     private readonly Random _random = new(seed);
 
@@ -55,7 +57,8 @@ internal sealed class GeneratedValues(int seed)
         () => MathF.ScaleB(_random.NextSingle(), _random.Next(-100, 100)),
         () => new decimal(_random.Next(), _random.Next(1 << 22), _random.Next(2) * _random.Next(), _random.Next(2) == 0, (byte)_random.Next(29)),
         () => new DateTime(Ticks(), (DateTimeKind)_random.Next(2)), () => new DateTimeOffset(Ticks(), TimeSpan.FromMinutes(30 * _random.Next(-2, 3))),
-        () => new TimeSpan(_random.NextInt64()), () => DateOnly.FromDayNumber(_random.Next(800_000)), () => new TimeOnly(Ticks() % TimeSpan.TicksPerDay),
+        () => new TimeSpan(_random.NextInt64()), () => DateOnly.FromDayNumber(_random.Next(800_000)),
+        () => new TimeOnly(Ticks() % TimeSpan.TicksPerDay),
         () => new Guid(Bytes(16)), () => new Uri($"https://example.org/a%20b%2F{_random.Next()}"), () => (FileShare)_random.Next(64),
         () => Bytes(_random.Next(9)), () => new ReadOnlyMemory<byte>(Bytes(9))[2..], () => new Memory<byte>(Bytes(5)),
         () => JsonElement.Parse(Pick(Trees)), () => JsonNode.Parse(Pick(Trees)),
@@ -90,7 +93,8 @@ internal sealed class GeneratedValues(int seed)
 
     private byte[] Bytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)_random.Next())];
 
-    private long Ticks() => (DateTime.UnixEpoch.Ticks + _random.NextInt64(TimeSpan.TicksPerDay * 36_500)) / 10_000 * 10_000 + Pick<int>([0, 10, 9999]);
+    private long Ticks() =>
+        (DateTime.UnixEpoch.Ticks + _random.NextInt64(TimeSpan.TicksPerDay * 36_500)) / 10_000 * 10_000 + Pick<int>([0, 10, 9999]);
 
     private sealed record Positional<T>(T FirstValue)
     {

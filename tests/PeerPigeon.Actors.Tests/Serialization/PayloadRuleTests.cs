@@ -46,6 +46,29 @@ public sealed class PayloadRuleTests
         Assert.Equal(sent, Copy(sent, Default));
     }
 
+    [Fact]
+    public void Released_versions_read_the_numbers_and_times_that_are_written()
+    {
+        (decimal, double, double, float, DateTimeOffset, DateTime) sent =
+            (25_000_000.12345678m, 1e20, double.NaN, 0.1f, new(2027, 1, 4, 1, 30, 0, TimeSpan.Zero), new DateTime(2027, 1, 4).AddTicks(1));
+        string json = Encoding.UTF8.GetString(Default.Serialize(sent).Span);
+
+        Assert.Equal(sent, JsonConvert.DeserializeAnonymousType(json, sent, new() { DateParseHandling = DateParseHandling.None }));
+    }
+
+    [Fact]
+    public void Types_that_the_library_converts_itself_are_still_carried()
+    {
+        Assert.Equal("a+", Copy(new System.Text.RegularExpressions.Regex("a+"), Default).ToString());
+        Assert.Equal(new Version(1, 2, 3), Copy(new Version(1, 2, 3), Default));
+        Assert.Equal(KeyValuePair.Create(1, "a"), Copy(KeyValuePair.Create(1, "a"), Default));
+        Assert.Equal(Tuple.Create(1, "a"), Copy(Tuple.Create(1, "a"), Default));
+        Assert.Equal(new[,] { { 1, 2 }, { 3, 4 } }, Copy(new[,] { { 1, 2 }, { 3, 4 } }, Default));
+        Assert.Equal(1L, Read<IDictionary<string, object>>("""{"a":1}""")["a"]);
+        Assert.Equal(2.5, (double)((dynamic)Read<System.Dynamic.ExpandoObject>("""{"a":{"b":2.5}}""")).a.b);
+        Assert.Equal("stop", Copy(new InvalidOperationException("stop"), Default).Message);
+    }
+
     [Theory, InlineData(""), InlineData("{\"a\":1"), InlineData("1 2"), InlineData("{a:1}"), InlineData("[1,]")]
     public void Malformed_json_is_refused(string json) => Assert.Throws<MeshException>(() => Read<object>(json));
 

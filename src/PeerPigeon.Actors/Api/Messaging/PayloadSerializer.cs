@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Converts the application's values to bytes and back. The receiver chooses the type. Implementations must be thread-safe.
 /// </summary>
-/// <remarks>Direct messages, records and documents are JSON, so they use <see cref="NewtonsoftJson"/> if the serializer writes anything else.</remarks>
+/// <remarks>Direct messages, records and documents are JSON, so they use <see cref="NewtonsoftJson"/> in place of another format.</remarks>
 public abstract class PayloadSerializer
 {
     /// <summary>Newtonsoft.Json, the default. It ignores <c>JsonConvert.DefaultSettings</c>.</summary>

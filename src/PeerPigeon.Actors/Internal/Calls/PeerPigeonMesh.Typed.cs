@@ -8,7 +8,8 @@ public sealed partial class PeerPigeonMesh
     async Task<DhtPutResult> IMeshDht.PutAsync<T>(string key, T value, DhtPutOptions? options, CancellationToken cancellationToken) =>
         await PutAsync(key, ApplicationJson.ToToken(value, _view.Serializer), options, cancellationToken);
 
-    async Task<SentDirectMessage> IPeerPigeonMesh.SendDirectMessageAsync<T>(To to, T content, SendOptions? options, CancellationToken cancellationToken)
+    async Task<SentDirectMessage> IPeerPigeonMesh.SendDirectMessageAsync<T>(
+        To to, T content, SendOptions? options, CancellationToken cancellationToken)
     {
         JToken json = ApplicationJson.ToToken(content, _view.Serializer);
         return await SendDirectMessageAsync(await _messaging.ResolveAsync(to, cancellationToken), json, options, cancellationToken);

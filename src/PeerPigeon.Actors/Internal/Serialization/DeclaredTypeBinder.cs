@@ -16,7 +16,8 @@ internal sealed partial class DeclaredTypeBinder : ISerializationBinder
     public DeclaredTypeBinder(List<Type> declared)
     {
         Type[] own = [.. declared.Where(type => !MemberSetters.IsFramework(type))];
-        IEnumerable<Type> derived = own.Select(type => type.Assembly).Distinct().SelectMany(LoadableTypes).Where(type => own.Any(type.IsAssignableTo));
+        IEnumerable<Type> derived = own.Select(type => type.Assembly).Distinct().SelectMany(LoadableTypes)
+            .Where(type => own.Any(type.IsAssignableTo));
         _allowed = derived.SelectMany(TypeGraph.From).Union(declared).ToLookup(type => AssemblyDetails().Replace(type.FullName ?? "", ""));
     }
 
@@ -45,6 +46,6 @@ internal sealed partial class DeclaredTypeBinder : ISerializationBinder
         }
     }
 
-    [GeneratedRegex(@", (Version|Culture|PublicKeyToken)=[^,\]]*")]
+    [GeneratedRegex(@", (Version|Culture|PublicKeyToken)=[^,\]]*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex AssemblyDetails();
 }

@@ -34,5 +34,8 @@ internal static class ForeignAttributes
     }
 
     private static string[] NamesOn(MemberInfo member, JsonLibrary library) =>
-        [.. member.CustomAttributes.Select(data => data.AttributeType).Where(type => type.Namespace == library.AttributeNamespace).Select(type => type.Name)];
+    [
+        .. member.CustomAttributes.Select(data => data.AttributeType).Where(type => type.Namespace == library.AttributeNamespace)
+            .Select(type => type.Name),
+    ];
 }

@@ -41,7 +41,8 @@ internal static class MemberSetters
     public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
 
     /// <summary>Whether a type belongs to .NET, whose private members are left alone.</summary>
-    public static bool IsFramework(Type type) => type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
+    public static bool IsFramework(Type type) =>
+        type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
 
     public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;
 

@@ -87,7 +87,8 @@ internal sealed class InitialTypeConverter : ReadingConverter
 
     // The given serializer has the value on its stack, and would report a loop. The writer's depth limit ends a real one.
     public override void WriteJson(JsonWriter writer, object? value, JsonSerializer serializer) =>
-        new JsonSerializer { ContractResolver = serializer.ContractResolver, ReferenceResolver = serializer.ReferenceResolver }.Serialize(writer, value);
+        new JsonSerializer { ContractResolver = serializer.ContractResolver, ReferenceResolver = serializer.ReferenceResolver }
+            .Serialize(writer, value);
 
     public override object? ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer)
     {
@@ -95,8 +96,9 @@ internal sealed class InitialTypeConverter : ReadingConverter
             || serializer.ContractResolver.ResolveContract(existingValue.GetType()) is not JsonObjectContract { Converter: null } contract)
             return serializer.Deserialize(reader, objectType);
         RawJson json = PayloadReader.ReadJson(reader);
-        if (((JObject)json.ToToken()).Properties().FirstOrDefault(field => contract.Properties.GetClosestMatchProperty(field.Name) is null) is { } other)
-            throw new JsonSerializationException($"'{reader.Path}' has the field '{other.Name}' of an unknown {objectType.Name}; declare the derived type");
+        IEnumerable<string> names = ((JObject)json.ToToken()).Properties().Select(field => field.Name);
+        if (names.FirstOrDefault(name => contract.Properties.GetClosestMatchProperty(name) is null) is { } other)
+            throw new JsonSerializationException($"'{reader.Path}' has the field '{other}' of an unknown {objectType.Name}; declare that type");
         using var fields = new PayloadReader(json);
         return serializer.Deserialize(fields, contract.UnderlyingType);
     }

@@ -31,7 +31,7 @@ internal sealed class NumberConverter : ReadingConverter
         [typeof(BigInteger)] = static text => text.Length > MaxIntegerDigits || text.ContainsAny("eE"u8) ? null : Integer<BigInteger>(text),
         [typeof(float)] = Floating<float>,
         [typeof(double)] = Floating<double>,
-        [typeof(decimal)] = Decimal,
+        [typeof(decimal)] = static text => Decimal(text),
         [typeof(bool)] = static text => bool.TryParse(Encoding.UTF8.GetString(text), out bool value) ? value
             : Integer<byte>(text) is byte number and <= 1 ? number == 1
             : null,
@@ -83,7 +83,7 @@ internal sealed class NumberConverter : ReadingConverter
             ? value
             : null;
 
-    private static object? Decimal(ReadOnlySpan<byte> text)
+    private static decimal? Decimal(ReadOnlySpan<byte> text)
     {
         const int SafeLength = 28;
         return decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal value)

@@ -11,7 +11,9 @@ namespace PeerPigeon.Actors;
 internal sealed class PayloadContracts : DefaultContractResolver
 {
     public PayloadContracts() =>
-        Lossy = new(type => ResolveContract(type) is JsonContainerContract { Converter: null, ItemConverter: null }, "give it a JsonConverter");
+        Lossy = new(
+            type => ResolveContract(type) is JsonContainerContract { Converter: null, InternalConverter: null, ItemConverter: null },
+            "give it a JsonConverter");
 
     public LossyValues Lossy { get; }
 
@@ -28,7 +30,7 @@ internal sealed class PayloadContracts : DefaultContractResolver
             return new JsonStringContract(objectType) { Converter = new RefusingConverter(reason) };
         JsonContract contract = base.CreateContract(objectType);
         contract.Converter ??= Converters.FirstOrDefault(converter => converter.CanConvert(objectType)) ?? ConverterOf(type);
-        if (contract is JsonObjectContract { Converter: null } members)
+        if (contract is JsonObjectContract { Converter: null, InternalConverter: null } members)
             Adjust(members, type);
         return contract;
     }
