@@ -21,6 +21,12 @@ public sealed class HostStopTests : IAsyncLifetime
         { "a message that nobody takes", (mesh, _) => mesh.SendMessageAsync("anybody?") },
         { "a direct message to nobody", (mesh, _) => mesh.SendDirectMessageAsync(Protocol.PeerId.Parse(new('a', 40)), 1) },
         { "reading messages", (mesh, _) => ReadAllAsync(mesh) },
+        {
+            "subscriptions without a token",
+            (mesh, _) => Task.WhenAll(
+                mesh.SubscribeAsync<int>("numbers").CountAsync().AsTask(), mesh.Storage.SubscribeAsync("").CountAsync().AsTask(),
+                mesh.Storage.Counter("visits").SubscribeAsync().CountAsync().AsTask())
+        },
     };
 
     public static TheoryData<string, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task>> Linked => new()

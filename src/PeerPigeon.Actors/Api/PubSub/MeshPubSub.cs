@@ -19,7 +19,8 @@ public sealed partial class MeshPubSub
     internal MeshPubSub(ActorSystem system, PeerPigeonMesh mesh, string? actorName)
     {
         (_mesh, _scheduler) = (mesh, system.Scheduler);
-        Mediator = system.ActorOf(MediatorActor.Props(mesh), actorName);
+        // A system actor, so that the user's actors can publish from PostStop.
+        Mediator = ((ExtendedActorSystem)system).SystemActorOf(MediatorActor.Props(mesh), actorName);
         mesh.View.Ending.Ended.UnsafeRegister(_ => Mediator.Tell(PoisonPill.Instance, ActorRefs.NoSender), null);
     }
 

@@ -69,11 +69,12 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
     private async IAsyncEnumerable<T> ReadAsync(SharedFeed feed, [EnumeratorCancellation] CancellationToken stop)
     {
         storage.Feeds.Hold(feed);
+        using CancellationTokenRegistration ending = storage.OnShutdown(feed.Complete);
         try
         {
             Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> read = Follow();
-            while (true)
-                yield return await read(await feed.WaitAsync(stop), stop);
+            while (await feed.WaitAsync(stop))
+                yield return await read(feed.Take(), stop);
         }
         finally
         {

@@ -131,9 +131,13 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     /// <summary>The subscribers to document changes.</summary>
     internal DocumentFeeds Feeds => view.DocumentFeeds;
 
+    /// <summary>Ends a subscription loop when the host stops, because the host may be waiting for it.</summary>
+    internal CancellationTokenRegistration OnShutdown(Action complete) => view.Ending.Answers.Register(complete);
+
     private async IAsyncEnumerable<DocumentChange> ReadAsync(DocumentFeed feed, [EnumeratorCancellation] CancellationToken stop)
     {
         Feeds.Hold(feed);
+        using CancellationTokenRegistration ending = OnShutdown(feed.Complete);
         try
         {
             await foreach (DocumentChange change in feed.ReadAsync(stop))

@@ -30,6 +30,9 @@ internal sealed class DocumentFeed(string prefix) : IDocumentFeed
         }
     }
 
+    /// <summary>Ends the reader's loop after the changes that are waiting.</summary>
+    public void Complete() => _order.Writer.TryComplete();
+
     /// <summary>The changes, until <paramref name="stop"/>.</summary>
     public async IAsyncEnumerable<DocumentChange> ReadAsync([EnumeratorCancellation] CancellationToken stop)
     {

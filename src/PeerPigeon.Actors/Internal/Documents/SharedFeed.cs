@@ -30,11 +30,16 @@ internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
         }
     }
 
+    /// <summary>Ends the reader's loop after the changes that are waiting.</summary>
+    public void Complete() => _changed.Writer.TryComplete();
+
     /// <summary>Waits for a change.</summary>
+    /// <returns>False if the feed is complete.</returns>
+    public ValueTask<bool> WaitAsync(CancellationToken stop) => _changed.Reader.WaitToReadAsync(stop);
+
     /// <returns>The places of the items that have changed; null: too many.</returns>
-    public async ValueTask<IReadOnlyCollection<ulong>?> WaitAsync(CancellationToken stop)
+    public IReadOnlyCollection<ulong>? Take()
     {
-        await _changed.Reader.ReadAsync(stop);
         lock (_gate)
         {
             _changed.Reader.TryRead(out _);
