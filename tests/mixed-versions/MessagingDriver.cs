@@ -1,4 +1,4 @@
-// A peer that reads one JSON command a line and answers each. messaging.py builds it against two versions, so it uses only the API of 0.3.0.
+// A peer that reads one JSON command a line and answers each. messaging.py builds it against two versions, and defines NEW for the later one.
 using System.Collections.Concurrent;
 using Akka.Hosting;
 using Newtonsoft.Json;
@@ -16,9 +16,16 @@ await host.StartAsync();
 IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
 ConcurrentQueue<string> received = new();
 await using IAsyncDisposable handler = peer.Handle<string, string>("echo", (request, _) => Task.FromResult($"{name}:{request}"));
+#if NEW
+CallOptions options = new() { Headers = new System.Collections.Generic.Dictionary<string, string> { ["from"] = name } };
+ReceiveOptions subscription = new() { Group = name.StartsWith("worker") ? "workers" : null };
+#else
+CallOptions options = new();
+ReceiveOptions subscription = new();
+#endif
 _ = Task.Run(async () =>
 {
-    await foreach (TopicMessage<int> message in peer.SubscribeAsync<int>("numbers"))
+    await foreach (TopicMessage<int> message in peer.SubscribeAsync<int>("numbers", subscription))
         received.Enqueue($"{message.FromName}:{message.Value}");
 });
 while (await Console.In.ReadLineAsync() is { } line)
@@ -44,9 +51,9 @@ async Task<JToken> RunAsync(string verb, string to, JToken value)
     switch (verb)
     {
         case "ask":
-            return await peer.AskAsync<string>(To.Name(to), "echo", (string)value!);
+            return await peer.AskAsync<string>(To.Name(to), "echo", (string)value!, options);
         case "publish":
-            await peer.PublishAsync("numbers", (int)value);
+            await peer.PublishAsync("numbers", (int)value, options);
             return true;
         case "received":
             return new JArray(received);

@@ -49,11 +49,27 @@ def play(versions: dict[str, list[str]], hub: str, left: str, middle: str | None
         peer.process.communicate()
 
 
+def share(versions: dict[str, list[str]], hub: str) -> None:
+    """An old publisher knows no groups, and sends every message to both workers."""
+    publisher, *workers = [Peer(name, versions[version] + [hub, name, "group", "webrtc"])
+                           for name, version in (("publisher", "old"), ("worker-1", "new"), ("worker-2", "new"))]
+    for sender, receiver in itertools.permutations([publisher, *workers], 2):
+        until(lambda: sender("ask", receiver.name, "").startswith(receiver.name), f"{sender.name} gets no answer from {receiver.name}")
+    for number in range(MESSAGES):
+        publisher("publish", "", number)
+    for worker in workers:
+        publisher("ask", worker.name, "")
+    sent = sorted(f"publisher:{number}" for number in range(MESSAGES))
+    until(lambda: sorted(one for worker in workers for one in worker("received")) == sent, "the group does not get each message once")
+    print("ok   group", flush=True)
+
+
 if len(sys.argv) != 3:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
     try:
-        built = {name: build(binaries, f"{directory}/{name}", "MessagingDriver.cs") for name, binaries in zip(("old", "new"), sys.argv[1:])}
+        built = {name: build(binaries, f"{directory}/{name}", "MessagingDriver.cs", name.upper())
+                 for name, binaries in zip(("old", "new"), sys.argv[1:])}
         old_hub, new_hub = map(start_hub, sys.argv[1:])
         play(built, new_hub, "old", None, "new")
         play(built, old_hub, "new", None, "old")
@@ -61,5 +77,6 @@ with tempfile.TemporaryDirectory() as directory:
         play(built, new_hub, "old", "new", "old")
         play(built, new_hub, "old", "old", "new")
         play(built, new_hub, "old", "new", "new")
+        share(built, new_hub)
     finally:
         stop_all()

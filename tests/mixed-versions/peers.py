@@ -27,7 +27,7 @@ def start_hub(binaries: str) -> str:
     return "ws://" + next(found.group() for line in server.stdout or [] if (found := re.search(r"127\.0\.0\.1:\d+", line)))
 
 
-def build(binaries: str, into: str, driver: str) -> list[str]:
+def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER") -> list[str]:
     """Compiles a driver beside a version's libraries, and returns the command that runs it."""
     shutil.copytree(binaries, into)
     root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
@@ -38,7 +38,7 @@ def build(binaries: str, into: str, driver: str) -> list[str]:
             usings.write(f"global using {name};\n")
     subprocess.run(
         ["dotnet", max(glob.glob(f"{root}/sdk/10.*/Roslyn/bincore/csc.dll")), "-nologo", "-nullable", "-warnaserror", "-nowarn:1701,1702",
-         f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), driver)]
+         f"-define:{symbol}", f"-out:{into}/driver.dll", f"{into}/Usings.cs", os.path.join(os.path.dirname(os.path.abspath(__file__)), driver)]
         + [f"-r:{reference}" for reference in references], check=True)
     return ["dotnet", "exec", "--runtimeconfig", f"{into}/pigeon.runtimeconfig.json", "--depsfile", f"{into}/pigeon.deps.json", f"{into}/driver.dll"]
 

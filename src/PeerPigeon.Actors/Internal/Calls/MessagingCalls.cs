@@ -10,6 +10,7 @@ namespace PeerPigeon.Actors;
 internal sealed class MessagingCalls
 {
     private readonly MeshCalls _calls;
+    private readonly CommandQueue _commands;
     private readonly MeshView _view;
     private readonly Func<bool> _isConnecting;
     private readonly PublishWindow _window = new();
@@ -19,7 +20,7 @@ internal sealed class MessagingCalls
 
     public MessagingCalls(MeshCalls calls, MeshView view, Func<bool> isConnecting)
     {
-        (_calls, _view, _isConnecting) = (calls, view, isConnecting);
+        (_calls, _commands, _view, _isConnecting) = (calls, new(calls.Tell), view, isConnecting);
         view.Endpoints.Changed += () => Send(new EndpointsChanged());
     }
 
@@ -254,6 +255,6 @@ internal sealed class MessagingCalls
     private void Send(ICommand command)
     {
         _isUsed = true;
-        _calls.Tell(command);
+        _commands.Add(command);
     }
 }

@@ -1,5 +1,3 @@
-using Akka.Actor;
-using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -135,7 +133,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             _listed.Sum(one => one.Pattern.Length + ReplyOverhead));
     }
 
-    private void Report(SessionMessage outcome) => network.Actor.Tell(new Handled(this, outcome), ActorRefs.NoSender);
+    private void Report(SessionMessage outcome) => network.Outcomes.Add(new Handled(this, outcome));
 
     // The client may react to the reply by using a subscription or handler that was just opened, or must learn that one is gone.
     private void Send(SessionMessage outcome)
@@ -169,7 +167,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     }
 
     /// <summary>To the messaging actor: a handler has finished, or a subscription has settled a message of its group.</summary>
-    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome) : IDeadLetterSuppression;
+    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome);
 
     private sealed class Request(IncomingMessages server, long id, RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
     {

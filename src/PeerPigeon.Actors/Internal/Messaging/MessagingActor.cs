@@ -58,8 +58,16 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        Handle(message);
+        if (_flushes.Count > 0 && _early.Count == 0 && _networks.TrueForAll(network => network.IsFlushed))
+            CompleteFlushes();
+    }
+
+    private void Handle(object message)
+    {
         switch (message)
         {
+            case CommandQueue m: m.Run(Handle); break;
             case INetworkCall m: OnCall(m); break;
             case SessionProtocol.PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
             case IncomingMessages.Handled m: m.Server.OnHandled(m.Outcome); break;
@@ -76,9 +84,6 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case Flush m: OnFlush(m); break;
             default: Unhandled(message); break;
         }
-
-        if (_flushes.Count > 0 && _early.Count == 0 && _networks.TrueForAll(network => network.IsFlushed))
-            CompleteFlushes();
     }
 
     // A call can overtake the start of its network's actors, or arrive while they restart.

@@ -28,7 +28,8 @@ internal sealed class NetworkContext(
     /// <summary>Whether this is the global network, entered as a fallback.</summary>
     public bool IsFallback => network.IsFallback;
 
-    public IActorRef Actor => sessions.Transport.Actor;
+    /// <summary>Carries the outcomes of handlers and subscriptions to the actor.</summary>
+    public CommandQueue Outcomes { get; } = new(queue => sessions.Transport.Actor.Tell(queue, ActorRefs.NoSender));
 
     public PeerId Self => context.Mesh.Self;
 
