@@ -24,6 +24,8 @@ internal sealed class MessagingCalls
         view.Endpoints.Changed += () => Send(new EndpointsChanged());
     }
 
+    private bool HasStarted => _calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted;
+
     public async Task PublishAsync(string topic, object? value, CallOptions options, CancellationToken cancellationToken)
     {
         using Activity? span = MeshActivities.StartSender("peerpigeon.topic.publish", ActivityKind.Producer, topic, _view);
@@ -81,7 +83,8 @@ internal sealed class MessagingCalls
         using Activity? span = MeshActivities.StartSender("peerpigeon.ask", ActivityKind.Client, topic, _view);
         try
         {
-            OutgoingCall call = new(to, Payload(topic, request, options), options);
+            bool resumesOnPool = HasStarted && SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default;
+            OutgoingCall call = new(to, Payload(topic, request, options), options) { Commands = resumesOnPool ? _commands : null };
             await SubmitAsync(call, options, cancellationToken);
             return await ReadReplyAsync<T>(call, cancellationToken);
         }
@@ -186,6 +189,7 @@ internal sealed class MessagingCalls
         try
         {
             Answer answer = await WaitAsync(call.Result, call, cancellationToken);
+            call.Commands?.OnStarted(_view.Endpoints.Context!.Now);
             return new(answer.From, answer.FromName, Payloads.Deserialize<T>(answer.Body, _view.Serializer.Or(call.Options.Serializer)));
         }
         catch (OperationCanceledException)
@@ -214,7 +218,7 @@ internal sealed class MessagingCalls
     private Task SubmitAsync(INetworkCall call, CallOptions options, CancellationToken cancellationToken)
     {
         RequireKey();
-        if (_calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted)
+        if (HasStarted)
         {
             Submit(call, options, cancellationToken);
             return Task.CompletedTask;

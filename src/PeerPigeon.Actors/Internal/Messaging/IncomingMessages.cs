@@ -108,6 +108,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         // The deadline here is late by the time that the request took, and the reply takes as long again.
         Request request = new(this, message.Id, handler, new(message.Payload, session.Peer, session.ClientName, network.Name, network.Context))
         {
+            Outcomes = network.Outcomes,
             Timeout = timeout,
             Deadline = deadline,
             ReplyBy = deadline - session.RoundTrip - (timeout / 20 < MaxReplyMargin ? timeout / 20 : MaxReplyMargin),

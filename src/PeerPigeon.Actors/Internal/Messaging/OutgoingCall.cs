@@ -15,6 +15,16 @@ internal sealed class OutgoingCall(To to, TopicPayload payload, CallOptions opti
 
     public CallOptions Options => options;
 
+    /// <summary>The caller's queue, if the caller resumes on the thread pool. Any other scheduler could keep it waiting indefinitely.</summary>
+    public CommandQueue? Commands { get; init; }
+
+    public void Complete(MessagingProtocol.Answer answer, TimeSpan now)
+    {
+        Commands?.OnScheduled(now);
+        if (!Result.TrySetResult(answer))
+            Commands?.OnStarted(now);
+    }
+
     /// <summary>Records that a copy is about to be sent.</summary>
     /// <returns>False if the caller already has its outcome.</returns>
     public bool TrySend()

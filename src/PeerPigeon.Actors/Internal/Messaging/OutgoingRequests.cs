@@ -49,9 +49,10 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         if (reply.Status == ReplyStatus.Ok)
         {
             _pending.Remove(request.Call);
-            request.Health?.OnSuccess(network.Now - request.AssignedAt, network.Now);
+            TimeSpan now = network.Now;
+            request.Health?.OnSuccess(now - request.AssignedAt, now);
             network.Context.Count(MessagingEvent.Answered);
-            request.Call.Result.TrySetResult(new(member.Id, member.Profile.Name, reply.Body));
+            request.Call.Complete(new(member.Id, member.Profile.Name, reply.Body), now);
             return;
         }
 

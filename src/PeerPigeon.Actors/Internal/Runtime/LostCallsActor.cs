@@ -12,11 +12,11 @@ internal sealed class LostCallsActor : UntypedActor
 
     public static Props Props() => ActorFactory<LostCallsActor>.Props(static () => new LostCallsActor());
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
 
     protected override void OnReceive(object message)
     {
-        if (message is DeadLetter lost && IsBelow(lost.Recipient.Path))
+        if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter { Message: CommandQueue }) && IsBelow(lost.Recipient.Path))
             Calls.Refuse(
                 lost.Message, lost.Sender, MeshErrors.NotConnected,
                 "the network was left, or failed, before this call was processed; try again in the current network");

@@ -22,6 +22,9 @@ internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
     /// <summary>The time that the caller had left when it sent the request.</summary>
     public TimeSpan Timeout { get; init; }
 
+    /// <summary>The queue that will carry its outcome, if it has one.</summary>
+    public CommandQueue? Outcomes { get; init; }
+
     public CancellationTokenSource Cancellation { get; } = new();
 
     /// <summary>Its place in the handler's queue, if it had to wait.</summary>

@@ -106,6 +106,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     private void Launch(HandlerRun run)
     {
         _usedSlots++;
+        run.Outcomes?.OnScheduled(run.Delivery.Context.Now);
         if (!Options.StartsInline)
         {
             _ = ExecuteAsync(run);
@@ -138,6 +139,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         CurrentRun.Value = run;
         MessagingContext context = run.Delivery.Context;
         TimeSpan start = context.Now;
+        run.Outcomes?.OnStarted(start);
         SessionMessage.Reply? reply = run.IsPending ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token) : null;
         lock (_gate)
         {
