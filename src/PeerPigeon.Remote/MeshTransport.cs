@@ -16,7 +16,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     // Akka.Remote requires a port, which has no meaning here.
     public const int Port = 1;
 
-    private static readonly TimeSpan RevocationInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly MeshTransportSetup _setup;
     private readonly MemberAccess _access;
@@ -49,7 +49,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
         _setup.Mesh.View.Endpoints.Listener = new(TunnelProtocol, TryAccept);
         _setup.Mesh.View.Ending.WaitForTransport = WaitForFlushAsync;
         if (_access.IsDynamic)
-            _revocations = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(RevocationInterval, RevocationInterval, () => _access.CloseRevoked());
+            _revocations = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(CheckInterval, CheckInterval, () => _access.CloseRevoked());
         return Task.FromResult((_address, _associations));
     }
 

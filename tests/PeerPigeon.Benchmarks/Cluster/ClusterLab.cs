@@ -16,13 +16,11 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
     // Only a hang takes this long.
     private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(4), Outage = TimeSpan.FromSeconds(20);
 
-    // Until Akka.Cluster's removal margin has passed, the next leave waits 10 s for its shards on either transport, which would hide the difference.
-    private static readonly TimeSpan RemovalMargin = TimeSpan.FromSeconds(45);
-
     private readonly Testbed _testbed = new(stop);
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-cluster-").FullName;
     private readonly Dictionary<string, LabMachine> _machines = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, ChildProcess> _running = new(StringComparer.Ordinal);
+    private bool _hasEntities;
 
     private bool IsTcp => secondNat is null;
 
@@ -66,9 +64,13 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
             Start(name, seed: "a");
         await TimeAsync("formed", UntilHealthyAsync);
 
+        // These leaves have no shards yet. Waiting for a rebalance takes up to 10 s on either transport, which would hide the difference.
         List<double> handOvers = [];
         while (handOvers.Count < Nodes)
             handOvers.Add(await RestartOldestAsync());
+        _hasEntities = true;
+        await TimeAsync("entities started", UntilHealthyAsync);
+        await RestartOldestAsync();
         if (!IsTcp)
         {
             await SurviveOutageAsync();
@@ -84,12 +86,10 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
         _running.Remove(oldest, out ChildProcess? leaver);
         Task leaving = leaver!.CloseAsync(StepTimeout).AsTask();
         double seconds = await TimeAsync($"{oldest} leaves: singleton handed over", () => FindSingletonAsync(not: oldest));
-        Task settled = Task.Delay(RemovalMargin, stop);
         await leaving;
         await UntilHealthyAsync();
         Start(oldest, seed: _running.Keys.First());
         await TimeAsync($"{oldest} is back", UntilHealthyAsync);
-        await settled;
         return seconds;
     }
 
@@ -135,7 +135,7 @@ internal sealed class ClusterLab(RouterKind? secondNat, TextWriter output, Cance
     {
         foreach (string name in _running.Keys)
             await UntilAsync(name, ClusterNode.Members, members => members.Split(' ').SequenceEqual(_running.Select(_ => "Up")));
-        foreach (string name in _running.Keys)
+        foreach (string name in _running.Keys.Where(_ => _hasEntities))
             await UntilAsync(name, ClusterNode.Entities, hosts => hosts.Split(' ').All(_running.ContainsKey));
     }
 

@@ -59,9 +59,9 @@ internal sealed class MeshShutdown
     public CallScope CreateScope(CallLimits? limits, CancellationToken cancellationToken)
     {
         if (limits is null && !cancellationToken.CanBeCanceled)
-            return new(Ended, source: null, watchdog: null);
+            return new(source: null, watchdog: null, Ended);
         var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Ended);
-        return new(source.Token, source, limits is null ? null : new Watchdog(this, limits, source));
+        return new(source, limits is null ? null : new Watchdog(this, limits, source), source.Token);
     }
 
     private CancellationToken CreateLateToken()
@@ -75,7 +75,7 @@ internal sealed class MeshShutdown
         new CancellationTokenSource(delay, _time).Token.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), source);
 
     /// <summary>The cancellation scope of one call. Dispose it when the call completes.</summary>
-    internal readonly struct CallScope(CancellationToken token, CancellationTokenSource? source, IDisposable? watchdog) : IDisposable
+    internal readonly struct CallScope(CancellationTokenSource? source, IDisposable? watchdog, CancellationToken token) : IDisposable
     {
         public CancellationToken Token => token;
 

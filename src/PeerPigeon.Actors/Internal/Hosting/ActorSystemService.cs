@@ -40,7 +40,8 @@ internal sealed class ActorSystemService(IHostedService akka, ShutdownSequence s
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Lifecycle?.StoppingAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) => sequence.StopActorsAsync(() => akka.StopAsync(cancellationToken), cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        sequence.StopActorsAsync(() => akka.StopAsync(cancellationToken), cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Lifecycle?.StoppedAsync(cancellationToken) ?? Task.CompletedTask;
 
