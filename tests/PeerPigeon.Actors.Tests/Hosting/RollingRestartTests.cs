@@ -99,7 +99,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         string program = Path.Combine(AppContext.BaseDirectory, "PeerPigeon.Actors.Worker.dll");
         Process worker = Process.Start(new ProcessStartInfo("dotnet", [program, .. settings.Select(setting => $"--PeerPigeon:{setting}")])
         {
-            RedirectStandardInput = true, RedirectStandardOutput = true,
+            UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
         })!;
         _processes.Add(worker);
         worker.OutputDataReceived += (_, line) =>

@@ -62,7 +62,7 @@ public sealed class StrictSerializationTests : RemotingFixture
         Node node = await StartAsync();
         Serializer json = node.System.Serialization.FindSerializerForType(typeof(Line), defaultSerializerName: "json");
 
-        Assert.IsType<Unbound>(json.FromBinary(json.ToBinary(new Unbound()), typeof(Unbound)));
+        Assert.NotNull(json.FromBinary<Unbound>(json.ToBinary(new Unbound())));
     }
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
