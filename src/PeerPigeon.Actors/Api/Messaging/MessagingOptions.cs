@@ -93,7 +93,7 @@ public sealed record ReceiveOptions
     /// </summary>
     public bool? IsMonitor { get; init; }
 
-    /// <summary>Whether a handler's requests start one after the other, in the order of their arrival. It must then return its task quickly.</summary>
+    /// <summary>Whether a handler's requests start in the order of their arrival. It must then return its task quickly.</summary>
     internal bool StartsInline { get; init; }
 
     private static int Positive(int value, string name) =>

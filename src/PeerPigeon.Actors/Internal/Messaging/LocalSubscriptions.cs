@@ -24,7 +24,8 @@ internal sealed class LocalSubscriptions
     public LocalSubscriptions(NetworkContext network, ServiceDirectory directory, Subscription[] subscriptions)
     {
         (_network, _directory, _all) = (network, directory, subscriptions);
-        _twins = new(subscriptions.Where(one => !one.SharesWork).GroupBy(one => one.Positions, (_, twins) => (twins.First().Pattern, twins.ToArray())));
+        _twins = new(subscriptions.Where(one => !one.SharesWork)
+            .GroupBy(one => one.Positions, (_, twins) => (twins.First().Pattern, twins.ToArray())));
         _grouped = new(subscriptions.Where(one => one.SharesWork).Select(one => (one.Pattern, one)));
     }
 
@@ -67,7 +68,8 @@ internal sealed class LocalSubscriptions
     /// <param name="report">Receives the receipt, on any thread.</param>
     public void Deliver(SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<SessionMessage> report)
     {
-        Subscription[] matching = Array.FindAll(_grouped.Match(message.Payload.Topic), one => Topics.Comparer.Equals(one.Options.Group, message.Group));
+        Subscription[] matching =
+            Array.FindAll(_grouped.Match(message.Payload.Topic), one => Topics.Comparer.Equals(one.Options.Group, message.Group));
         (long id, TimeSpan? age) = (message.Id, sentAt - matching.FirstOrDefault()?.StartedAt);
         if (matching.Where(one => message.Age == TimeSpan.Zero || one.StartedAt <= sentAt - message.Age).MinBy(one => one.Load) is not { } chosen)
         {

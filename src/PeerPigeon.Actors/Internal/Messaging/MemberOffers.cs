@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The messages of subscription groups that were assigned to one member, until it settles them. Each <see cref="GroupQueue"/> bounds its share.</summary>
+/// <summary>The messages that each <see cref="GroupQueue"/> has assigned to one member, until the member settles them.</summary>
 internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
 {
     private readonly Queue<GroupOffer> _unsent = [];

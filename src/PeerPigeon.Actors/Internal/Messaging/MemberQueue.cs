@@ -70,6 +70,11 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public bool IsFlushed => !IsPresent || Backlog.IsEmpty;
 
+    /// <summary>Whether requests went to a later run before it was known. Their replies can arrive after it has displaced this one.</summary>
+    public bool AwaitsLaterRun => HasStaleProfile && _sent.Count > 0;
+
+    bool ISessionClient.IsPresent => IsPresent || AwaitsLaterRun;
+
     private TopicBacklog Backlog => field ??= new(network, this);
 
     // The third retry comes after seven seconds, so a lost packet or a change of route does not end the backpressure.
@@ -145,7 +150,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     }
 
     /// <summary>Whether the reply to a request can still arrive. It cannot once the session that carried the request has closed.</summary>
-    public bool Awaits(PendingRequest request) => IsPresent && (request.Node.List is not null || _sent.ContainsKey(request.Id));
+    public bool Awaits(PendingRequest request) =>
+        request.Node.List is not null ? IsPresent : (IsPresent || AwaitsLaterRun) && _sent.ContainsKey(request.Id);
 
     /// <summary>Takes the next message for the session. Requests, publications and messages for groups take turns, so none can starve.</summary>
     public SessionMessage? TakeNext(long segment)

@@ -34,8 +34,7 @@ internal sealed class SequenceReport(SessionMessage.SubscriptionList list, TimeS
 
     public SessionMessage.Positions ToMessage(PublicationJournal journal) => new(
     [
-        .. list.Entries.Zip(
-            _pending,
-            (entry, pending) => (journal.Count(entry.Pattern) - pending.All, journal.CountSince(entry.Pattern, askedAt - entry.Age) - pending.SinceOpened)),
+        .. list.Entries.Zip(_pending, (entry, pending) =>
+            (journal.Count(entry.Pattern) - pending.All, journal.CountSince(entry.Pattern, askedAt - entry.Age) - pending.SinceOpened)),
     ]);
 }

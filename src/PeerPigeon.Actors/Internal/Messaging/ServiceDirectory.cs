@@ -169,8 +169,10 @@ internal sealed class ServiceDirectory(NetworkContext network)
         HashSet<PeerIdentity> present = [network.Self, .. _introduced.Keys];
         foreach (MemberFact fact in _facts)
         {
-            if (fact.Profile is { } profile && present.Add(fact.Id))
-                Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2)).IsSuspected = fact.IsSuspected;
+            if (fact.Profile is not { } profile || !present.Add(fact.Id))
+                continue;
+            MemberQueue member = Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2));
+            member.IsSuspected = fact.IsSuspected;
         }
 
         foreach (MemberQueue member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())
@@ -255,7 +257,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     private void ExpireDisplaced(MemberQueue member)
     {
-        if (member.Displaced?.AbsentSince is not { } since
+        if (member.Displaced is not { AbsentSince: { } since, AwaitsLaterRun: false }
             || !(member.HasAnsweredSince(since) || network.IsDue(since + network.Context.Settings.BacklogAge)))
             return;
         member.Displaced.Close(Restarted);
