@@ -28,7 +28,7 @@ public sealed class SessionCodecTests
         (new SessionMessage.SubscriptionList([("a", 2, TimeSpan.FromMilliseconds(3))]), "0D0101610203"),
         (new SessionMessage.Positions([(9, 4)]), "0E010904"),
         (new SessionMessage.GroupMessage(7, "g", 2, TimeSpan.Zero, Payload), "0F070167020001610170017337"),
-        (new SessionMessage.GroupReceipt(7, IsTaken: true, TimeSpan.FromMilliseconds(3)), "10070103"),
+        (new SessionMessage.GroupReceipt(7, GroupOutcome.Taken, (TimeSpan.FromMilliseconds(3), 8)), "1007010308"),
     ];
 
     [Fact]

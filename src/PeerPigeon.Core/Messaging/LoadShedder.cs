@@ -11,20 +11,18 @@ internal sealed class LoadShedder
     private const int Window = 32;
     private const double OverloadedWaitShare = 0.25;
 
-    private TimeSpan _mean, _deviation;
-    private int _samples;
+    private readonly Queue<TimeSpan> _runs = [];
     private bool _isOverloaded;
 
     /// <param name="duration">How long the handler ran.</param>
     /// <param name="wasCancelled">Whether it was cut short, so that it would have taken at least as long.</param>
     public void OnFinished(TimeSpan duration, bool wasCancelled)
     {
-        if (wasCancelled && duration < _mean)
+        if (wasCancelled && duration < Estimate(TimeSpan.MaxValue).Mean)
             return;
-        _samples = Math.Min(_samples + 1, Window);
-        if (_samples > 1)
-            _deviation += ((duration - _mean).Duration() - _deviation) / _samples;
-        _mean += (duration - _mean) / _samples;
+        if (_runs.Count == Window)
+            _runs.Dequeue();
+        _runs.Enqueue(duration);
     }
 
     public void OnQueueEmpty() => _isOverloaded = false;
@@ -34,8 +32,9 @@ internal sealed class LoadShedder
     /// <param name="timeLeft">The time until its reply is due.</param>
     public bool TryQueue(double rounds, TimeSpan timeLeft)
     {
-        double wait = rounds * _mean.Ticks;
-        bool fits = wait + Reserve(timeLeft).Ticks <= timeLeft.Ticks;
+        (TimeSpan mean, TimeSpan slowRun) = Estimate(timeLeft);
+        double wait = rounds * mean.Ticks;
+        bool fits = wait + slowRun.Ticks <= timeLeft.Ticks;
         _isOverloaded |= !fits;
         return fits && (!_isOverloaded || rounds <= 1 || wait <= timeLeft.Ticks * OverloadedWaitShare);
     }
@@ -43,11 +42,20 @@ internal sealed class LoadShedder
     /// <summary>Whether a queued request, which had <paramref name="timeout"/> on arrival, can still finish in time.</summary>
     public bool MayStart(TimeSpan timeLeft, TimeSpan timeout)
     {
-        bool fits = Reserve(timeout) <= timeLeft;
+        bool fits = Estimate(timeout).SlowRun <= timeLeft;
         _isOverloaded |= !fits;
         return fits;
     }
 
-    // The time for a slow run, but for the variation at most half of the timeout.
-    private TimeSpan Reserve(TimeSpan timeout) => new(Math.Max(_mean.Ticks, Math.Min((_mean + (4 * _deviation)).Ticks, timeout.Ticks / 2)));
+    // A run counts at most with the request's own timeout, so that one patient caller does not make the handler look slow to all others.
+    private (TimeSpan Mean, TimeSpan SlowRun) Estimate(TimeSpan timeout)
+    {
+        long sum = 0, deviations = 0, count = Math.Max(_runs.Count, 1), limit = Math.Max(timeout.Ticks, 0);
+        foreach (TimeSpan run in _runs)
+            sum += Math.Min(run.Ticks, limit);
+        long mean = sum / count;
+        foreach (TimeSpan run in _runs)
+            deviations += Math.Abs(Math.Min(run.Ticks, limit) - mean);
+        return (new(mean), new(Math.Max(mean, Math.Min(mean + (4 * deviations / count), limit / 2))));
+    }
 }

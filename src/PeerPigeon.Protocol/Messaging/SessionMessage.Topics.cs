@@ -2,6 +2,19 @@ using System.Buffers;
 
 namespace PeerPigeon.Protocol;
 
+/// <summary>What a member did with a message for its subscription group.</summary>
+internal enum GroupOutcome
+{
+    /// <summary>No subscription matches, or none is old enough.</summary>
+    Refused,
+
+    /// <summary>A reader has taken it from its queue.</summary>
+    Taken,
+
+    /// <summary>The subscription was closed or withdrawn before a reader took it.</summary>
+    HandedBack,
+}
+
 internal abstract partial record SessionMessage
 {
     /// <summary>
@@ -124,17 +137,23 @@ internal abstract partial record SessionMessage
         }
     }
 
-    /// <summary>A subscription has taken a <see cref="GroupMessage"/> from its queue, or none will, so that another member may get it.</summary>
-    /// <remarks><paramref name="SubscriptionAge"/> is the age of the matching subscription when the message was sent; null if there is none.</remarks>
-    public sealed record GroupReceipt(long Id, bool IsTaken, TimeSpan? SubscriptionAge) : SessionMessage
+    /// <summary>What became of a <see cref="GroupMessage"/>.</summary>
+    /// <remarks><paramref name="Subscription"/> has the age and capacity of the oldest matching subscription, if there is one.</remarks>
+    public sealed record GroupReceipt(long Id, GroupOutcome Outcome, (TimeSpan Age, long Capacity)? Subscription) : SessionMessage
     {
+        public static GroupReceipt Read(ref BinaryFieldReader fields) => new(
+            fields.ReadNumber(), (GroupOutcome)fields.ReadNumber(byte.MaxValue),
+            fields.Remaining.IsEmpty ? null : (fields.ReadTime(), fields.ReadNumber()));
+
         public override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(16);
             output.WriteNumber(Id);
-            output.WriteNumber(IsTaken ? 1 : 0);
-            if (SubscriptionAge is { } age)
-                output.WriteTime(age);
+            output.WriteNumber((long)Outcome);
+            if (Subscription is not var (age, capacity))
+                return;
+            output.WriteTime(age);
+            output.WriteNumber(capacity);
         }
     }
 }

@@ -65,7 +65,7 @@ internal abstract partial record SessionMessage
             15 => new GroupMessage(
                 fields.ReadNumber(), fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue), fields.ReadTime(),
                 TopicPayload.Read(ref fields).With(headers)),
-            16 => new GroupReceipt(fields.ReadNumber(), IsTaken: fields.ReadNumber(1) == 1, fields.Remaining.IsEmpty ? null : fields.ReadTime()),
+            16 => GroupReceipt.Read(ref fields),
             _ => null,
         };
         TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;

@@ -143,6 +143,7 @@ public sealed class SimulatedPeer : Participant
         Host.Begin(async () =>
         {
             await Mesh.DrainHandlersAsync(CancellationToken.None);
+            await Mesh.FlushFinallyAsync(CancellationToken.None);
             IsUp = false;
             await Mesh.DisconnectAsync();
             stopped.SetResult();

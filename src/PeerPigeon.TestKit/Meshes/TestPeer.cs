@@ -91,6 +91,7 @@ public sealed class TestPeer
         {
             using var timeout = new CancellationTokenSource(ShutdownTimeout, _world.Time);
             await _mesh.DrainHandlersAsync(timeout.Token);
+            await _mesh.FlushFinallyAsync(timeout.Token);
             await _mesh.DisconnectAsync();
         });
         Crash();

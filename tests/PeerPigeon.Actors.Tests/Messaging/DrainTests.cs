@@ -51,6 +51,25 @@ public sealed class DrainTests : MessagingSpec
     }
 
     [Fact]
+    public void Leaving_waits_for_a_slow_line_that_makes_progress_but_not_for_a_monitor()
+    {
+        _first.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult(new string('x', 200_000)));
+        List<TopicMessage<string>> rows = Subscribe<string>(_caller, "rows");
+        Subscribe<string>(_second, ">");
+        Pass(5);
+        World.Links.LimitBandwidth(_caller.Id, null, 60_000);
+        World.Links.LimitBandwidth(_second.Id, null, 60_000);
+        Task<string> call = BeginAsk(_caller, To.Any, options: Patient);
+        Publish(_first, "rows", Enumerable.Repeat(new string('x', 1000), 200));
+        Publish(_first, "noise", Enumerable.Repeat(new string('x', 100_000), 30));
+        Pass(0.5);
+
+        Assert.InRange(SecondsOf(_first.Leave), 5, 16);
+
+        Assert.Equal(("ok", 200), (OutcomeOf(call), rows.Count));
+    }
+
+    [Fact]
     public void Draining_handler_can_still_call_other_members()
     {
         Serve(_second, "bank", seconds: 5);

@@ -36,6 +36,51 @@ public sealed class OverloadTests : MessagingSpec
     }
 
     [Fact]
+    public void One_very_long_request_does_not_make_the_handler_refuse_later_bursts()
+    {
+        Add("api").Mesh.Handle<int, string>("work", async (request, cancel) =>
+        {
+            await Delay(request < 0 ? 600 : 0.1, cancel);
+            return "api";
+        }, new() { MaxConcurrency = 2 });
+        Load(_caller, perSecond: 5, seconds: 5);
+        _ = BeginAsk(_caller, To.Any, -1, new() { Timeout = TimeSpan.FromHours(1) });
+        Pass(601);
+
+        Assert.All(Load(_caller, perSecond: 1000, seconds: 0.016), outcome => Assert.Equal("ok", outcome));
+    }
+
+    [Fact]
+    public void Handler_whose_line_is_the_bottleneck_keeps_answering_at_its_rate()
+    {
+        TestPeer api = Add("api");
+        api.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult(new string('x', 15_000)));
+        Pass(5);
+        World.Links.LimitBandwidth(api.Id, 100_000, null);
+
+        string[] outcomes = Load(_caller, perSecond: 10, seconds: 50)[200..];
+
+        Assert.Equal([MeshErrors.Busy, "ok"], outcomes.Distinct().Order());
+        Assert.InRange(outcomes.Count(outcome => outcome == "ok"), 130, 160);
+    }
+
+    [Fact]
+    public void Caller_whose_line_is_the_bottleneck_keeps_getting_replies_at_its_rate()
+    {
+        Add("api").Mesh.Handle<string, string>("work", (_, _) => Task.FromResult("api"));
+        Pass(5);
+        World.Links.LimitBandwidth(_caller.Id, 100_000, null);
+        List<Task<string>> calls = [];
+
+        for (var i = 0; i < 500; i++, Pass(0.1))
+            calls.Add(World.Runtime.Begin(() => _caller.Mesh.AskAsync<string>(To.Any, "work", new string('x', 15_000))));
+        Pass(10);
+
+        Assert.Equal([MeshErrors.Busy, "ok"], calls.Select(OutcomeOf).Distinct().Order());
+        Assert.InRange(calls[250..400].Count(call => call.IsCompletedSuccessfully), 65, 85);
+    }
+
+    [Fact]
     public void Request_behind_a_stuck_handler_is_refused_before_its_deadline()
     {
         List<int> started = Serve(Add("api"), seconds: 100, options: new() { MaxConcurrency = 1 });

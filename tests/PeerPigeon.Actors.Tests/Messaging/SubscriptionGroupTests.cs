@@ -56,6 +56,98 @@ public sealed class SubscriptionGroupTests : MessagingSpec
         Assert.Equal(Enumerable.Range(0, 400), first.Concat(second).Select(message => message.Value));
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Member_whose_loop_ends_gets_the_unread_messages_in_its_next_loop(bool isCancelled, bool hasDeadMember)
+    {
+        List<int> read = [];
+        using CancellationTokenSource stop = new();
+        if (hasDeadMember)
+            Subscribe<int>(_second, "jobs", Workers);
+        _ = World.Begin(async () =>
+        {
+            await foreach (TopicMessage<int> job in _first.Mesh.SubscribeAsync<int>("jobs", Workers, stop.Token))
+            {
+                read.Add(job.Value);
+                await Delay(read.Count < 10 ? 0.1 : 3);
+                if (read.Count == 10 && !isCancelled)
+                    return;
+            }
+        });
+        Pass(5);
+        _second.Crash();
+        Pass(60);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 100));
+        Pass(2);
+
+        if (isCancelled)
+            stop.Cancel();
+        Pass(3);
+        List<TopicMessage<int>> next = Subscribe<int>(_first, "jobs", Workers);
+        Pass(5);
+
+        Assert.Equal(Enumerable.Range(0, 100), read.Concat(next.Select(message => message.Value)));
+    }
+
+    [Fact]
+    public void Group_that_keeps_reading_loses_nothing_however_long_it_takes()
+    {
+        ReceiveOptions one = Workers with { Capacity = 1 };
+        List<TopicMessage<int>> slow = Subscribe<int>(_first, "jobs", one, secondsEach: 60), fast = Subscribe<int>(_second, "jobs", one, 2);
+        Pass(5);
+
+        Publish(_publisher, "jobs", Enumerable.Range(0, 300));
+        Pass(720);
+
+        AssertEachOnce(300, slow, fast);
+        Assert.InRange(slow.Count, 9, 13);
+    }
+
+    [Fact]
+    public void Member_that_disconnects_for_a_while_learns_what_it_has_missed()
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers);
+        Pass(5);
+        for (var i = 0; i < 20; i++, Pass(10))
+        {
+            Publish(_publisher, "jobs", i);
+            Pass(1);
+            if (i is 3 or 12)
+                World.Run(() => i == 3 ? _first.Mesh.DisconnectAsync() : _first.Mesh.ConnectAsync());
+        }
+
+        Assert.Equal(20, first.Sum(message => 1 + message.Missed));
+        Assert.InRange(first.Count, 11, 19);
+    }
+
+    [Fact]
+    public void New_publisher_spreads_its_first_messages()
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, 0.05), second = Subscribe<int>(_second, "jobs", Workers, 0.05);
+        Pass(5);
+
+        Publish(Add("newcomer"), "jobs", Enumerable.Range(0, 100));
+        Pass(10);
+
+        AssertEachOnce(100, first, second);
+        Assert.InRange(first.Count, 30, 70);
+    }
+
+    [Fact]
+    public void Publisher_that_leaves_sends_a_slow_group_all_that_it_has()
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 0.1);
+        Pass(5);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 1000));
+
+        Assert.InRange(SecondsOf(_publisher.Leave), 0, 1);
+        Pass(110);
+
+        AssertEachOnce(1000, first);
+    }
+
     [Fact]
     public void Messages_that_a_crashed_member_held_are_reported_to_the_group()
     {

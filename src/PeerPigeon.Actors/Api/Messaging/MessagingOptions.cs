@@ -58,7 +58,8 @@ public sealed record ReceiveOptions
 
     /// <summary>
     /// How many messages may wait, in addition to the limit of <c>messaging.receive-bytes</c>. Beyond it, a subscription skips its oldest message,
-    /// and a handler refuses requests with <see cref="MeshErrors.Busy"/>, as it does those that it could not finish in time. The default is 65,536.
+    /// and a handler refuses requests with <see cref="MeshErrors.Busy"/>, as it does those that it could not finish in time.
+    /// In a <see cref="Group"/>, it limits the unread messages from each publisher instead. The default is 65,536.
     /// </summary>
     public int Capacity { get; init => field = Positive(value, nameof(Capacity)); } = 65_536;
 

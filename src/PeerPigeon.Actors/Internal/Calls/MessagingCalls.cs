@@ -16,13 +16,15 @@ internal sealed class MessagingCalls
     private readonly PublishWindow _window = new();
     private readonly Lock _gate = new();
     private volatile Task _lastDeferred = Task.CompletedTask;
-    private volatile bool _isUsed;
+    private volatile bool _isUsed, _hasFlushedFinally;
 
     public MessagingCalls(MeshCalls calls, MeshView view, Func<bool> isConnecting)
     {
         (_calls, _commands, _view, _isConnecting) = (calls, new(calls.Tell), view, isConnecting);
         view.Endpoints.Changed += () => Send(new EndpointsChanged());
     }
+
+    private bool NeedsFlush => (_isUsed || _view.Endpoints.Listener is not null) && !_hasFlushedFinally;
 
     private bool HasStarted => _calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted;
 
@@ -162,18 +164,27 @@ internal sealed class MessagingCalls
         async Task WaitForHandlersAsync()
         {
             if (_isUsed && _calls.Actor.IsCompletedSuccessfully)
-                await RunAsync(new Drain());
+                await RunAsync(new Drain(), giveUp);
             await _view.Endpoints.Running.WhenIdle();
             done.TrySetResult();
         }
     }
 
     /// <summary>The last step before the mesh disconnects. It also drains, and gives queued messages and running handlers a short time.</summary>
-    public Task FlushAsync() => _isUsed || _view.Endpoints.Listener is not null ? RunAsync(new Flush()) : Task.CompletedTask;
+    public Task FlushAsync() => NeedsFlush ? RunAsync(new Flush(isPatient: false), CancellationToken.None) : Task.CompletedTask;
 
-    private async Task RunAsync(ShutdownStep step)
+    /// <summary>Takes the place of <see cref="FlushAsync"/> when a host stops. It continues for as long as a slow line makes progress.</summary>
+    public async Task FlushFinallyAsync(CancellationToken giveUp)
     {
-        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(_ => step.Done.TrySetResult(), null);
+        if (NeedsFlush && _calls.Actor.IsCompletedSuccessfully)
+            await RunAsync(new Flush(isPatient: true), giveUp);
+        _hasFlushedFinally = true;
+    }
+
+    private async Task RunAsync(ShutdownStep step, CancellationToken giveUp)
+    {
+        await using CancellationTokenRegistration givenUp = giveUp.UnsafeRegister(_ => step.Done.TrySetResult(), null);
+        await using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(_ => step.Done.TrySetResult(), null);
         Send(step);
         await step.Done.Task;
     }

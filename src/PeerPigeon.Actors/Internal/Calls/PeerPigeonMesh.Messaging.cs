@@ -10,6 +10,9 @@ public sealed partial class PeerPigeonMesh
     /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
     internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
 
+    /// <inheritdoc cref="MessagingCalls.FlushFinallyAsync" />
+    internal Task FlushFinallyAsync(CancellationToken giveUp) => _messaging.FlushFinallyAsync(giveUp);
+
     IReadOnlyList<MeshMember> IPeerPigeonMesh.FindMembers(To filter) => _view.FindMembers(filter);
 
     Task<PeerId> IPeerPigeonMesh.ResolveAsync(To member, CancellationToken cancellationToken) => _messaging.ResolveAsync(member, cancellationToken);

@@ -91,7 +91,7 @@ internal sealed class DurableQueues
         EndpointRegistry.Snapshot current = view.Endpoints.Current;
         if (!ReferenceEquals(_endpoints?.Source, current))
             _endpoints = (current, new(current.Endpoints.Where(one => one.Options.AcceptDurable).Select(one => (one.Pattern, one))));
-        Endpoint[] matching = current.IsDraining ? [] : _endpoints.Value.Index.Match(topic);
+        Endpoint[] matching = view.Endpoints.IsStopping ? [] : _endpoints.Value.Index.Match(topic);
         return Array.Find(matching, endpoint => endpoint is RequestHandler) ?? matching.FirstOrDefault();
     }
 }

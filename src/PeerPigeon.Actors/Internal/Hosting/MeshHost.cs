@@ -228,7 +228,8 @@ internal sealed class MeshHost
     public Task DrainAsync() => _drained.Value;
 
     /// <summary>Sends what is queued, disconnects and closes the state directory. Call it once. Calls that are still waiting then fail.</summary>
-    public async Task LeaveAsync()
+    /// <param name="timeout">Ends the sending.</param>
+    public async Task LeaveAsync(CancellationToken timeout)
     {
         try
         {
@@ -236,6 +237,7 @@ internal sealed class MeshHost
             await DrainAsync();
             // PostStop cannot await its calls.
             await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+            await Mesh.FlushFinallyAsync(timeout);
             await Mesh.DisconnectAsync().WaitAsync(DisconnectTimeout, TimeProvider.System).ConfigureAwait(SuppressThrowing);
         }
         finally

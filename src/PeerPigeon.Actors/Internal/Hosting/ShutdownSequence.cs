@@ -19,6 +19,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private ActorSystem? _system;
+    private CancellationToken _hostTimeout;
     private Task? _leaving, _stoppingSystem;
     private volatile bool _isHostStopping, _waitsForServices;
 
@@ -62,6 +63,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     // The handlers finish before any service stops, because they may depend on one.
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
+        _hostTimeout = cancellationToken;
         _isHostStopping = true;
         if (_meshes.IsEmpty)
             return;
@@ -124,7 +126,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     private async Task LeaveAllAsync()
     {
         await Task.Yield();      // out of the lock
-        await Task.WhenAll(_meshes.Select(mesh => mesh.LeaveAsync()));
+        await Task.WhenAll(_meshes.Select(mesh => mesh.LeaveAsync(_hostTimeout)));
         await SharedSockets.Of(_system!).CloseAsync();
     }
 }

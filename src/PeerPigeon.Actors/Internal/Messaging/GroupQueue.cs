@@ -9,42 +9,44 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group, string pattern)
 {
-    // Limits what waits at a slow member, while others could take it.
-    private const int WindowMessages = 256, WindowBytes = 1024 * 1024;
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(7);
 
     private readonly LinkedList<GroupOffer> _waiting = [];
-    private readonly Dictionary<MemberQueue, (int Count, long Bytes)> _outstanding = [];
+    private readonly Queue<GroupOffer> _parked = [];        // refused by the members that have room, so they must not block the others
+    private readonly Dictionary<MemberQueue, Window> _windows = [];
     private readonly GroupLedger.Account _account = network.Journal.Groups.Of(group, pattern);
     private (TimeSpan Since, long Sequence, long Replayed)? _gap;
     private long _bytes;
+    private int _outstanding;
     private int _held;
     private TimeSpan _progressAt;
 
     public string Group => group;
 
-    /// <summary>Whether no member holds a message, and so none has room for those that wait.</summary>
-    public bool IsFlushed => _outstanding.Count == 0;
+    public bool IsSpent => IsEmpty && (_gap is null || !directory.HasGroup(group));
 
-    public bool IsSpent => _waiting.Count + _outstanding.Count == 0 && (_gap is null || !directory.HasGroup(group));
+    private bool IsEmpty => _waiting.Count + _parked.Count + _outstanding == 0;
 
     /// <summary>
     /// Some publications were neither queued for the group nor kept for a replay. The next receipt shows how many of them were published after the
-    /// subscription was opened, so only one message is sent until then.
+    /// subscription was opened.
     /// </summary>
     /// <param name="since">From when nothing was queued.</param>
     /// <param name="replayed">How many of the publications since then are about to be replayed.</param>
     public void ExpectGap(TimeSpan since, long replayed) => _gap ??= (since, network.Journal.Count(pattern), replayed);
 
+    /// <summary>Queues a message. A replay waits for <see cref="Review"/>, by when the other members of the same update are known.</summary>
     public void Add(GroupOffer offer)
     {
-        if (_waiting.Count + _outstanding.Count == 0)
+        if (IsEmpty)
             _progressAt = network.Now;
         _waiting.AddLast(offer);
         _bytes += offer.Cost;
         if (!(_account.QueuedUntil > offer.Publication.PublishedAt))
             _account.QueuedUntil = offer.Publication.PublishedAt;
-        if (_outstanding.Count > 0 && network.Now < _progressAt + StallTime && !offer.Publication.IsReleased)
+        if (offer.IsReplay)
+            return;
+        if (_outstanding > 0 && network.Now < _progressAt + StallTime && !offer.Publication.IsReleased)
         {
             offer.Publication.Hold();
             (offer.IsHeld, _held) = (true, _held + 1);
@@ -53,25 +55,15 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         Dispatch();
     }
 
-    /// <summary>Passes waiting messages to the members that have room, and drops those that have waited for too long.</summary>
-    public void Dispatch()
+    /// <summary>Applies the deadlines and the current members.</summary>
+    public void Review()
     {
-        MessagingSettings settings = network.Context.Settings;
-        while (_waiting.First?.Value is { } offer)
-        {
-            MemberQueue[] members = directory.MembersOfGroup(group, offer.Publication.Payload.Topic);
-            if (Choose(offer, members) is { } member)
-                Assign(RemoveFirst(), member);
-            else if (members.Length > 0 && Array.TrueForAll(members, offer.Refusers.Contains))
-                RemoveFirst();      // their announced patterns are wider than their subscriptions, or those are newer than the message
-            else if (network.IsDue(offer.Publication.PublishedAt + settings.BacklogAge) || (_bytes > settings.BacklogBytes && !offer.IsHeld))
-                Drop(RemoveFirst(), "no member has taken them within messaging.backlog-age and messaging.backlog-bytes");
-            else
-                break;
-        }
-
-        if (_held > 0 && (_outstanding.Count == 0 || network.IsDue(_progressAt + StallTime)))
-            StopPacing();
+        foreach (MemberQueue member in _windows.Where(entry => !entry.Key.IsPresent && entry.Value.Count == 0).Select(entry => entry.Key).ToArray())
+            _windows.Remove(member);
+        foreach (GroupOffer offer in _parked.Reverse())
+            _waiting.AddFirst(offer);
+        _parked.Clear();
+        Dispatch();
     }
 
     /// <summary>Takes the number of lost messages, for the next one that is sent.</summary>
@@ -84,28 +76,35 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     public void OnReceipt(GroupOffer offer, MemberQueue member, SessionMessage.GroupReceipt receipt)
     {
-        if (_gap is var (since, sequence, replayed) && receipt.SubscriptionAge is { } age)
+        if (_gap is var (since, sequence, replayed) && receipt.Subscription is var (age, _))
         {
             TimeSpan from = offer.SentAt - age > since ? offer.SentAt - age : since;
             long later = network.Journal.Count(pattern) - sequence;
             (_gap, _account.Missed) = (null, _account.Missed + Math.Max(0, network.Journal.CountSince(pattern, from) - later - replayed));
         }
 
-        if (receipt.IsTaken)
+        _windows[member].Widen(receipt.Subscription?.Capacity);
+        if (receipt.Outcome == GroupOutcome.Taken)
         {
             (_progressAt, offer.Missed) = (network.Now, 0);
             Settle(offer, member);
         }
         else
         {
-            offer.Refusers = offer.Refusers.Add(member);
+            if (receipt.Outcome == GroupOutcome.HandedBack)
+                offer.IsReplay = false;
+            else
+                offer.OnRefused(member);
             OnReturned(offer, member);
         }
 
-        Dispatch();
+        if (_parked.Count > 0 && _windows[member].Count == 0 && receipt.Outcome == GroupOutcome.Taken)
+            Review();
+        else
+            Dispatch();
     }
 
-    /// <summary>Queues a message again that the member was never sent, or has refused.</summary>
+    /// <summary>Queues a message again that the member was never sent, or did not take.</summary>
     public void OnReturned(GroupOffer offer, MemberQueue member)
     {
         Settle(offer, member);
@@ -125,25 +124,49 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     public void Discard(string reason)
     {
-        while (_waiting.Count > 0)
-            Drop(RemoveFirst(), reason);
+        while (_waiting.Count + _parked.Count > 0)
+            Drop(RemoveOldest(), reason);
+    }
+
+    private void Dispatch()
+    {
+        MessagingSettings settings = network.Context.Settings;
+        while (_waiting.First?.Value is { } offer)
+        {
+            MemberQueue[] members = directory.MembersOfGroup(group, offer.Publication.Payload.Topic);
+            if (Choose(offer, members) is { } member)
+                Assign(RemoveFirst(), member);
+            else if (members.Length > 0 && Array.TrueForAll(members, offer.IsRefusedBy))
+                RemoveFirst();      // their announced patterns are wider than their subscriptions, or those are newer than the message
+            else if (network.IsDue(offer.Publication.PublishedAt + settings.BacklogAge) && network.IsDue(_progressAt + settings.BacklogAge))
+                Drop(RemoveFirst(), "no member has taken a message for messaging.backlog-age");
+            else if (Array.Exists(members, offer.IsRefusedBy))
+                Park(offer);
+            else
+                break;
+        }
+
+        while (_bytes > settings.BacklogBytes && (_parked.Count > 0 || !_waiting.First!.Value.IsHeld))
+            Drop(RemoveOldest(), "its backlog exceeds messaging.backlog-bytes");
+        if (_held > 0 && (_outstanding == 0 || network.IsDue(_progressAt + StallTime)))
+            StopPacing();
     }
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
     {
-        if (_gap is not null && _outstanding.Count > 0 && !network.IsDue(_progressAt + StallTime))
-            return null;
-        MemberQueue? best = members.Where(member => member.IsPresent && !offer.Refusers.Contains(member))
-            .Where(member => _outstanding.GetValueOrDefault(member) is { Count: < WindowMessages, Bytes: < WindowBytes })
-            .MinBy(member => (!member.IsHealthy, _outstanding.GetValueOrDefault(member).Count, member.Offers.LastId, network.TieBreaker(member.Id)));
+        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member));
         // A member that does not respond would probably lose the message, so it is used only if all others are the same.
-        return best is { IsHealthy: false } && Array.Exists(members, member => member.IsHealthy && !offer.Refusers.Contains(member)) ? null : best;
+        bool hasHealthy = Array.Exists(willing, member => member.IsHealthy);
+        return willing.Where(member => member.IsHealthy == hasHealthy && (network.IsLeaving || WindowOf(member).HasRoom))
+            .MinBy(member => (WindowOf(member).Count, member.Offers.LastId, network.TieBreaker(member.Id)));
     }
+
+    private Window WindowOf(MemberQueue member) => _windows.TryGetValue(member, out Window? window) ? window : _windows[member] = new();
 
     private void Assign(GroupOffer offer, MemberQueue member)
     {
-        (int count, long bytes) = _outstanding.GetValueOrDefault(member);
-        _outstanding[member] = (count + 1, bytes + offer.Cost);
+        WindowOf(member).Add(1, offer.Cost);
+        _outstanding++;
         offer.Publication.Release();
         member.Offer(offer);
     }
@@ -152,11 +175,21 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     private void Settle(GroupOffer offer, MemberQueue member)
     {
         (_account.Missed, offer.Missed) = (_account.Missed + offer.Missed, 0);
-        (int count, long bytes) = _outstanding[member];
-        if (count == 1)
-            _outstanding.Remove(member);
-        else
-            _outstanding[member] = (count - 1, bytes - offer.Cost);
+        _windows[member].Add(-1, -offer.Cost);
+        _outstanding--;
+    }
+
+    private void Park(GroupOffer offer)
+    {
+        _waiting.RemoveFirst();
+        _parked.Enqueue(offer);
+    }
+
+    private GroupOffer RemoveOldest()
+    {
+        if (_parked.TryDequeue(out GroupOffer? parked))
+            _waiting.AddFirst(parked);
+        return RemoveFirst();
     }
 
     private GroupOffer RemoveFirst()
@@ -170,7 +203,9 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private void Drop(GroupOffer offer, string reason)
     {
-        _account.Missed += offer.IsReplay ? 0 : 1;
+        if (offer is { IsReplay: true, WasRefused: true })
+            return;     // it is older than the subscription
+        _account.Missed++;
         network.Context.ReportDropped($"group '{group}'", 1, reason);
     }
 
@@ -186,5 +221,25 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
             return;
         (offer.IsHeld, _held) = (false, _held - 1);
         offer.Publication.Unhold();
+    }
+
+    /// <summary>
+    /// Limits what waits at one member while others could take it. It starts at one message and grows with each receipt, up to the subscription's
+    /// capacity. A publisher that is leaving ignores it, and sends all it has.
+    /// </summary>
+    private sealed class Window
+    {
+        private const int MaxMessages = 256, MaxBytes = 1024 * 1024;
+
+        private long _size = 1;
+        private long _bytes;
+
+        public int Count { get; private set; }
+
+        public bool HasRoom => Count < _size && _bytes < MaxBytes;
+
+        public void Add(int count, long bytes) => (Count, _bytes) = (Count + count, _bytes + bytes);
+
+        public void Widen(long? capacity) => _size = Math.Clamp(Math.Min(_size + 1, capacity ?? MaxMessages), 1, MaxMessages);
     }
 }

@@ -6,14 +6,12 @@ namespace PeerPigeon.Actors;
 internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints endpoints, ServiceDirectory directory, ServerSession session)
     : ISessionServer
 {
-    private const int ReplyOverhead = 64;
-
     // A client that has been silent for longer is unlikely to send in the moment before it receives the announcement.
     private static readonly TimeSpan RecentWork = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxReplyMargin = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<long, Request> _running = [];
-    private readonly Queue<(SessionMessage Message, int Bytes)> _replies = [];
+    private readonly ReplyQueue _replies = new(() => network.Now);
     private Subscription[] _listed = [];
     private long? _journal;
     private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
@@ -22,7 +20,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     public bool IsIdle => _running.Count + _unsettled == 0;
 
-    public long QueuedBytes { get; private set; }
+    public long QueuedBytes => _replies.Bytes;
 
     // The greeting comes first, and the client's name is set after this object has been created.
     private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
@@ -30,14 +28,17 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     /// <summary>Queues what a handler or subscription has reported from its own thread.</summary>
     public void OnHandled(SessionMessage outcome)
     {
+        Request? request = null;
         if (outcome is not SessionMessage.Reply reply)
             _unsettled--;
-        else if (_running.Remove(reply.Id))
+        else if (_running.Remove(reply.Id, out request))
             network.Context.Count(MessagingEvent.Served);
         else
             return;
+        if (outcome is SessionMessage.GroupReceipt { Outcome: GroupOutcome.HandedBack } && (session.IsClosed || !directory.IsReachable(session.Peer)))
+            network.Context.ReportDropped("a subscription group", 1, $"their publisher {Publisher.Label} has left, and cannot pass them on");
         endpoints.Refresh(mustAnnounce: false);     // the outcome may have overtaken that notification
-        Send(outcome);
+        Send(outcome, request?.Deadline);
     }
 
     /// <summary>
@@ -64,12 +65,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         }
     }
 
-    public SessionMessage? TakeNext(long segment)
-    {
-        if (_replies.TryDequeue(out (SessionMessage Message, int Bytes) reply))
-            QueuedBytes -= reply.Bytes;
-        return reply.Message;
-    }
+    public SessionMessage? TakeNext(long segment) => _replies.Take();
 
     public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
@@ -99,7 +95,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         if (session.IsDue(deadline) || _running.ContainsKey(message.Id))
             return;
         RequestHandler? handler = endpoints.FindHandler(message.Payload.Topic);
-        if (handler is null || QueuedBytes > network.Context.Settings.BacklogBytes)
+        if (handler is null || QueuedBytes > network.Context.Settings.BacklogBytes || _replies.ExpectedWait > timeout / 2)
         {
             Send(new SessionMessage.Reply(message.Id, handler is null ? ReplyStatus.NoHandler : ReplyStatus.Busy));
             return;
@@ -129,19 +125,26 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     {
         TimeSpan now = network.Now;
         _listed = endpoints.Subscriptions.List(query);
-        Enqueue(
+        _replies.AddUrgent(
             new SessionMessage.SubscriptionList([.. _listed.Select(one => (one.Pattern, one.Version, now - (one.StartedAt ?? now)))]),
-            _listed.Sum(one => one.Pattern.Length + ReplyOverhead));
+            _listed.Sum(one => one.Pattern.Length));
+        session.OnReplied();
     }
 
     private void Report(SessionMessage outcome) => network.Outcomes.Add(new Handled(this, outcome));
 
     // The client may react to the reply by using a subscription or handler that was just opened, or must learn that one is gone.
-    private void Send(SessionMessage outcome)
+    private void Send(SessionMessage outcome, TimeSpan? deadline = null)
     {
+        if (session.IsClosed)
+            return;
         if (network.Profile is { } profile && profile.Version > _knownVersion)
             SendProfile(profile);
-        Enqueue(outcome, (outcome as SessionMessage.Reply)?.Body.Length ?? 0);
+        if (outcome is SessionMessage.Reply { Status: not (ReplyStatus.Busy or ReplyStatus.NoHandler) } reply)
+            _replies.Add(reply, deadline ?? TimeSpan.MaxValue);
+        else
+            _replies.AddUrgent(outcome);
+        session.OnReplied();
         if (endpoints.IsDraining && IsIdle)
             session.RequestAcknowledgement();
     }
@@ -149,22 +152,15 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private void SendProfile(MemberProfile profile)
     {
         _knownVersion = _knownVersion is null ? null : profile.Version;
-        Enqueue(new SessionMessage.ProfileUpdate(profile), bytes: 0);
-    }
-
-    private void Enqueue(SessionMessage message, int bytes)
-    {
-        if (session.IsClosed)
-            return;
-        _replies.Enqueue((message, bytes + ReplyOverhead));
-        QueuedBytes += bytes + ReplyOverhead;
-        session.OnReplied();
+        _replies.AddUrgent(new SessionMessage.ProfileUpdate(profile));
     }
 
     private void Cancel(long id)
     {
         if (_running.Remove(id, out Request? request))
             request.Handler.Cancel(request);
+        else
+            _replies.Cancel(id);
     }
 
     /// <summary>To the messaging actor: a handler has finished, or a subscription has settled a message of its group.</summary>

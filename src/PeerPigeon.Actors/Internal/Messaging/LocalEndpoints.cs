@@ -12,10 +12,9 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
     private Endpoint[] _reachable = [];
     private TopicIndex<RequestHandler> _handlers = new([]);
     private bool _hasWarned;
-    private bool _isLeaving;
 
     /// <summary>Null once this peer is leaving. A new caller then fails over before it has sent anything.</summary>
-    public long? Run => _isLeaving ? null : network.Run;
+    public long? Run => network.IsLeaving ? null : network.Run;
 
     public bool IsDraining => _snapshot?.IsDraining == true;
 
@@ -31,7 +30,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
             return;
         bool wasDraining = IsDraining;
         _snapshot = view.Endpoints.Current;
-        _isLeaving &= IsDraining;
+        network.IsLeaving &= IsDraining;
         _reachable = [.. _snapshot.Endpoints.Where(one => (!network.IsFallback || one.Options.InGlobal) && !(IsDraining && one.SharesWork))];
         Subscriptions = new(network, directory, [.. _reachable.OfType<Subscription>()]);
         _handlers = new(_reachable.OfType<RequestHandler>().Select(handler => (handler.Pattern, handler)));
@@ -48,12 +47,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         NotifyClients(network.Sessions.Servers.Where(session => session.IsConfirmed));
     }
 
-    /// <summary>Stops accepting sessions, and notifies the clients that have been welcomed but have not sent anything yet.</summary>
-    public void Leave()
-    {
-        _isLeaving = true;
-        NotifyClients(network.Sessions.Servers.Where(session => !session.IsConfirmed));
-    }
+    /// <summary>Notifies the clients that have been welcomed but have not sent anything yet.</summary>
+    public void OnLeaving() => NotifyClients(network.Sessions.Servers.Where(session => !session.IsConfirmed));
 
     public RequestHandler? FindHandler(string topic) => _handlers.Match(topic) is [var first, ..] ? first : null;
 

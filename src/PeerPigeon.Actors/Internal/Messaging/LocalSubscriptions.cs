@@ -70,10 +70,11 @@ internal sealed class LocalSubscriptions
     {
         Subscription[] matching =
             Array.FindAll(_grouped.Match(message.Payload.Topic), one => Topics.Comparer.Equals(one.Options.Group, message.Group));
-        (long id, TimeSpan? age) = (message.Id, sentAt - matching.FirstOrDefault()?.StartedAt);
+        SessionMessage.GroupReceipt receipt = new(
+            message.Id, GroupOutcome.Refused, matching is [var oldest, ..] ? (sentAt - (oldest.StartedAt ?? sentAt), oldest.Options.Capacity) : null);
         if (matching.Where(one => message.Age == TimeSpan.Zero || one.StartedAt <= sentAt - message.Age).MinBy(one => one.Load) is not { } chosen)
         {
-            Settle(isTaken: false);
+            report(receipt);
             return;
         }
 
@@ -81,7 +82,7 @@ internal sealed class LocalSubscriptions
         if (message.Missed > 0)
             _network.Context.ReportMissed(chosen.Pattern, message.Missed, $"{from.Label} could not pass them to a member of '{message.Group}'");
 
-        void Settle(bool isTaken) => report(new SessionMessage.GroupReceipt(id, isTaken, age));
+        void Settle(bool isTaken) => report(receipt with { Outcome = isTaken ? GroupOutcome.Taken : GroupOutcome.HandedBack });
     }
 
     public void OnSkipped(SessionMessage.Skipped skipped, RemotePublisher from, TimeSpan sentAt)

@@ -25,7 +25,7 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
         if (!_unsent.TryDequeue(out GroupOffer? offer))
             return null;
         _sent.Add(offer.Id, offer);
-        (offer.SentAt, offer.Missed) = (network.Now, offer.Queue.TakeMissed());
+        (offer.SentAt, offer.SentToVersion, offer.Missed) = (network.Now, member.Profile.Version, offer.Queue.TakeMissed());
         TimeSpan age = offer.IsReplay ? offer.SentAt - offer.Publication.PublishedAt : TimeSpan.Zero;
         return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Missed, age, offer.Publication.Payload);
     }
@@ -42,6 +42,9 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
         while (_unsent.TryDequeue(out GroupOffer? offer))
             offer.Queue.OnReturned(offer, member);
     }
+
+    /// <summary>This peer leaves, and the member has received every message that it has not settled yet.</summary>
+    public void Forget() => _sent.Clear();
 
     public void OnLost()
     {

@@ -13,6 +13,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     private readonly Queue<long> _cancellations = [];
     private readonly ProfileDelivery _ownProfile = new(network);
     private Dictionary<string, InstanceHealth>? _health;
+    private TimeSpan? _backloggedSince;
     private bool _hasGreeted;
     private int _turn;
 
@@ -47,9 +48,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>The number of this peer's requests that the member has not answered.</summary>
     public int Load => _unsent.Count + _sent.Count;
 
-    public bool IsIdle => Load == 0 && IsFlushed && !AwaitsReplies;
+    public bool IsIdle => Load == 0 && IsFlushed && !Offers.AwaitsReceipts;
 
-    public bool AwaitsReplies => _sent.Count > 0 || Offers.AwaitsReceipts || Backlog.AwaitsList;
+    public bool AwaitsReplies => _sent.Count > 0 || Backlog.AwaitsList;
 
     /// <summary>
     /// The incarnation of the member's announcements. A new one means that it has rejoined, and may have lost its end of the session.
@@ -68,10 +69,12 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>The id of the last request that was assigned to the member.</summary>
     public long LastRequest { get; private set; }
 
-    public bool IsFlushed => !IsPresent || Backlog.IsEmpty;
+    public bool IsFlushed => !IsPresent || (Backlog.IsEmpty && !Offers.HasUnsent);
 
     /// <summary>Whether requests went to a later run before it was known. Their replies can arrive after it has displaced this one.</summary>
     public bool AwaitsLaterRun => HasStaleProfile && _sent.Count > 0;
+
+    public bool HasOnlyMonitorBacklog => Backlog.IsOnlyForMonitors && !Offers.HasUnsent;
 
     bool ISessionClient.IsPresent => IsPresent || AwaitsLaterRun;
 
@@ -229,6 +232,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         AbsentSince ??= network.Now;
         Displaced?.Close(reason);
         Backlog.Discard(reason);
+        if (network.IsLeaving && Session is { IsDrained: true })
+            Offers.Forget();
         Offers.OnLost();
         Session?.Close();
     }
@@ -264,9 +269,17 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     private SessionMessage.Request? TakeRequest()
     {
+        if (_unsent.Count == 0)
+            _backloggedSince = null;
         while (_unsent.First?.Value is { } request)
         {
             _unsent.RemoveFirst();
+            if (IsTooLate(request))
+            {
+                request.Owner.OnLineBusy(request);
+                continue;
+            }
+
             (PeerId, long?) process = (id, Session?.ServerRun);
             if ((!request.SentTo.IsEmpty && request.SentTo.Contains(process)) || !request.Call.TrySend())
             {
@@ -280,6 +293,19 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         }
 
         return null;
+    }
+
+    // While requests queue for a line that is working, sending each just before its deadline would let none of them succeed.
+    private bool IsTooLate(PendingRequest request)
+    {
+        if (_unsent.Count == 0 || !IsHealthy)
+        {
+            _backloggedSince = null;
+            return false;
+        }
+
+        TimeSpan now = network.Now, margin = request.Call.Options.Timeout / 4;
+        return now - (_backloggedSince ??= now) > margin && request.Deadline - now < margin;
     }
 
     private void Transmit()

@@ -8,6 +8,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Runs the topics and requests of a mesh (docs/algorithms.md, "Topics and requests"). Each network has separate state.</summary>
 internal sealed class MessagingActor : GuardedActor, IWithTimers
 {
+    // A host's timeout ends a patient flush. This bounds it when only the actor system stops.
+    private const int MaxFlushRounds = 150;
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
 
     private readonly MessagingContext _context;
@@ -147,8 +149,18 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         _view.Endpoints.Drain(isFinal: false);
         OnEndpointsChanged();
         _networks.ForEach(network => network.BeginFlush());
-        _clock.Once("flush", FlushTimeout, CompleteFlushes);
+        WatchFlush(round: 1, Progress());
     }
+
+    private void WatchFlush(int round, long progress) => _clock.Once("flush", FlushTimeout, () =>
+    {
+        if (_flushes.Count > 0 && _flushes.TrueForAll(flush => flush.IsPatient) && round < MaxFlushRounds && Progress() is var now && now != progress)
+            WatchFlush(round + 1, now);
+        else
+            CompleteFlushes();
+    });
+
+    private long Progress() => _networks.Sum(network => network.FlushProgress);
 
     private void FailEarlyCalls()
     {

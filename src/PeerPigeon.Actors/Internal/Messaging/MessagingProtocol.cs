@@ -67,8 +67,12 @@ internal static class MessagingProtocol
     /// <summary>Completes when no further handler will start.</summary>
     public sealed class Drain : ShutdownStep;
 
-    /// <summary>Completes when all reachable members have acknowledged their messages, or after a timeout.</summary>
-    public sealed class Flush : ShutdownStep;
+    /// <summary>Completes when all reachable members have acknowledged their messages, or after two seconds.</summary>
+    /// <param name="isPatient">Whether the two seconds start again as long as data is being acknowledged.</param>
+    public sealed class Flush(bool isPatient) : ShutdownStep
+    {
+        public bool IsPatient => isPatient;
+    }
 
     public abstract class ShutdownStep : ICall
     {

@@ -48,6 +48,9 @@ internal sealed class NetworkContext(
 
     public PublicationJournal Journal => field ??= endpoints.JournalOf(Name, sessions.Transport.Random);
 
+    /// <summary>Whether this peer is sending its last messages before it leaves.</summary>
+    public bool IsLeaving { get; set; }
+
     /// <summary>Whether the host is stopping without a link. Calls that could only wait for one fail, so that they do not delay the stop.</summary>
     public bool IsStranded => endpoints.IsStopping && Links.Count == 0 && sessions.Transport.OnDemandLinks.IsEmpty;
 

@@ -37,6 +37,10 @@ internal sealed class NetworkMessaging
 
     public bool IsFlushed => _publisher.IsFlushed && _directory.Members.All(member => member.IsFlushed) && Sessions.IsFlushed;
 
+    /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
+    public long FlushProgress => Sessions.Servers.Sum(session => session.Acknowledged)
+        + _directory.Members.Where(member => !member.HasOnlyMonitorBacklog).Sum(member => member.Session?.Acknowledged ?? 0);
+
     /// <summary>Loads the current state, after the messaging actor or the network's members actor has started.</summary>
     public void Start()
     {
@@ -79,7 +83,9 @@ internal sealed class NetworkMessaging
     /// <summary>The last step before this peer leaves: it accepts no more sessions, and closes its tunnels behind their messages.</summary>
     public void BeginFlush()
     {
-        _endpoints.Leave();
+        _network.IsLeaving = true;
+        _endpoints.OnLeaving();
+        _publisher.Review();
         Sessions.FinishTunnels();
     }
 

@@ -89,6 +89,9 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         }
     }
 
+    public void OnLineBusy(PendingRequest request) => Fail(request, new(
+        MeshErrors.Busy, $"the connection to {request.Member!.Label} carries fewer requests than are made; try again later, or send smaller ones"));
+
     public void FailAll()
     {
         foreach (PendingRequest request in _pending.Values.ToArray())

@@ -185,7 +185,8 @@ internal sealed class ServiceDirectory(NetworkContext network)
     public void OnTick()
     {
         PeerIdentity[] unannounced = [.. _introduced.Where(entry => network.IsDue(entry.Value.Until)).Select(entry => entry.Key)];
-        if (unannounced.Count(_introduced.Remove) > 0)
+        Array.ForEach(unannounced, id => _introduced.Remove(id));
+        if (unannounced.Length > 0)
             ApplyFacts();
         foreach (MemberQueue member in Members.ToArray())
         {

@@ -34,6 +34,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     /// <summary>Whether the member has acknowledged everything that was sent.</summary>
     public bool IsAcknowledged => _unacknowledged.Count == 0 && _writing is null && !AwaitsList;
 
+    public bool IsOnlyForMonitors => _queue.Count > 0 && _queue.All(entry => entry.IsForMonitor);
+
     public bool AwaitsList => _query is not null;
 
     /// <summary>Whether the member has not listed its subscriptions in time, so that publishers should not wait for it.</summary>

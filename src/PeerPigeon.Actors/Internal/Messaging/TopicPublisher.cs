@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -19,7 +20,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private long _recentBytes;
     private long _lastOffer;
 
-    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased) && _groups.Values.All(group => group.IsFlushed);
+    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased);
 
     public void Publish(Publication publication)
     {
@@ -48,12 +49,12 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
     public void Replay(MemberQueue member, long knownVersion)
     {
-        ILookup<bool, TopicInterest> added =
-            member.Profile.Subscriptions.Where(interest => interest.Version > knownVersion).ToLookup(interest => interest.Group is null);
-        if (added.Contains(true))
-            Replay(member, knownVersion, [.. added[true].Select(interest => interest.Pattern)]);
-        foreach (TopicInterest interest in added[false])
-            ReplayToGroup(interest);
+        ImmutableArray<TopicInterest> interests = member.Profile.Subscriptions;
+        if (interests.Where(one => one.Group is null && one.Version > knownVersion).Select(one => one.Pattern).ToArray() is [_, ..] added)
+            Replay(member, knownVersion, added);
+        // A group that was withdrawn for a disconnect returns with its old version.
+        foreach (TopicInterest interest in interests.Where(one => one.Group is not null))
+            ReplayToGroup(interest, knownVersion);
     }
 
     /// <summary>Applies the deadlines and the current members.</summary>
@@ -62,7 +63,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         Trim(network.Now);
         foreach (((string, string) key, GroupQueue group) in _groups.ToArray())
         {
-            group.Dispatch();
+            group.Review();
             if (group.IsSpent)
                 _groups.Remove(key);
         }
@@ -92,12 +93,15 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             member.ReportSequences(knownVersion);
     }
 
-    private void ReplayToGroup(TopicInterest interest)
+    private void ReplayToGroup(TopicInterest interest, long knownVersion)
     {
         string group = Topics.Normalize(interest.Group!);
         TimeSpan since = network.Journal.Groups.UnservedSince(group, interest.Pattern);
+        long unserved = network.Journal.CountSince(interest.Pattern, since);
+        if (unserved == 0 && interest.Version <= knownVersion)
+            return;
         int kept = Recent(interest.Pattern).Count(publication => publication.PublishedAt >= since);
-        if (network.Journal.CountSince(interest.Pattern, since) > kept)
+        if (unserved > kept)
             QueueOf(group, interest.Pattern).ExpectGap(since, kept);
         foreach (Publication publication in Recent(interest.Pattern))
             Offer(publication, interest, isReplay: true);
@@ -110,7 +114,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             return;
         publication.Groups = publication.Groups.Push(group);
         GroupQueue queue = QueueOf(group, interest.Pattern);
-        queue.Add(new(++_lastOffer, queue, publication, isReplay));
+        queue.Add(new(++_lastOffer, queue, publication) { IsReplay = isReplay });
     }
 
     private GroupQueue QueueOf(string group, string pattern) =>

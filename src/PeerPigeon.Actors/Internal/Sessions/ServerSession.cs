@@ -33,7 +33,7 @@ internal sealed class ServerSession : Session
     public long BufferedBytes { get; private set; }
 
     public override bool IsFlushed => base.IsFlushed
-        && (Channel.Sender.Timeouts > 0 || (_server is { IsIdle: true, QueuedBytes: 0 } && Channel.Deadline is null));
+        && (IsSilent || (_server is { IsIdle: true, QueuedBytes: 0 } && Channel.Deadline is null));
 
     protected override ISessionHandler Handler => _server;
 

@@ -37,12 +37,21 @@ internal abstract class Session
 
     public TimeSpan RoundTrip => Channel.Sender.LastRoundTrip;
 
+    /// <summary>Whether the other end has acknowledged every message that was taken.</summary>
+    public bool IsDrained => Channel.IsDrained;
+
+    /// <summary>The number of segments that the other end has acknowledged.</summary>
+    public long Acknowledged => Channel.Sender.Acknowledged;
+
     public bool IsClosed { get; private set; }
 
     public SessionTunnels Tunnels { get; }
 
     /// <summary>Whether no tunnel is left and all data is acknowledged, or waiting for that is pointless.</summary>
-    public virtual bool IsFlushed => Channel.Sender.Timeouts > 0 || (Tunnels.IsEmpty && Channel.IsDrained);
+    public virtual bool IsFlushed => IsSilent || (Tunnels.IsEmpty && Channel.IsDrained);
+
+    /// <summary>Whether a retransmission has gone unanswered too. A single timeout is normal on a lossy path.</summary>
+    protected bool IsSilent => Channel.Sender.Timeouts > 1;
 
     protected SessionTable Table { get; }
 

@@ -90,6 +90,8 @@ internal sealed class EndpointRegistry
         lock (_gate)
         {
             ImmutableList<Endpoint> others = _current.Endpoints.Remove(endpoint);
+            if (others == _current.Endpoints)
+                return;
             bool hasTwin = others.Exists(other => other.Version == endpoint.Version);
             _current = _current with { Endpoints = others, Version = _current.Version + (hasTwin ? 0 : 1) };
         }

@@ -50,7 +50,9 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
 
             _queue.Enqueue((delivery, _missedAtTail + missedBefore));
             (_bytes, _missedAtTail) = (_bytes + delivery.Payload.Cost, 0);
-            for (; _queue.Count > Options.Capacity || _bytes > delivery.Context.Settings.ReceiveBytes; dropped++)
+
+            // The publisher of a group's message observes the capacity itself, unless it is leaving.
+            for (; (_queue.Count > Options.Capacity && delivery.Settle is null) || _bytes > delivery.Context.Settings.ReceiveBytes; dropped++)
                 Dequeue();
             _missedAtHead += dropped;
             WakeReader();

@@ -26,8 +26,8 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
         {
             (_view, _subscription, _callToken, _loopToken) = (view, subscription, callToken, loopToken);
             _ended = CancellationTokenSource.CreateLinkedTokenSource(callToken, loopToken, view.Ending.Answers);
-            _ended.Token.UnsafeRegister(_ => subscription.Close(), null);
             view.Endpoints.Add(subscription);
+            _ended.Token.UnsafeRegister(_ => Close(), null);
         }
 
         public TopicMessage<T> Current
@@ -49,8 +49,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
         public ValueTask DisposeAsync()
         {
             EndMessage(ReplyStatus.NoHandler);
-            _view.Endpoints.Remove(_subscription);
-            _subscription.Close();
+            Close();
             _ended.Dispose();
             return default;
         }
@@ -80,6 +79,13 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
 
             ThrowIfCancelled();
             return false;
+        }
+
+        // The subscription is withdrawn first, so that what it hands back is not sent to it again.
+        private void Close()
+        {
+            _view.Endpoints.Remove(_subscription);
+            _subscription.Close();
         }
 
         private void ThrowIfCancelled()
