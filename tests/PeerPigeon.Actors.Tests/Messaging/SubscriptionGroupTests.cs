@@ -18,7 +18,8 @@ public sealed class SubscriptionGroupTests : MessagingSpec
         List<TopicMessage<int>> audit = Subscribe<int>(_first, "jobs.*", new() { Group = "audit" }), plain = Subscribe<int>(_first, "jobs.*");
         Pass(5);
 
-        Publish(_publisher, "jobs.new", Enumerable.Range(0, 90));
+        for (var i = 0; i < 90; i++, Pass(0.1))
+            Publish(_publisher, "jobs.new", i);
         Pass(2);
 
         AssertEachOnce(90, workers);

@@ -48,7 +48,7 @@ public partial interface IPeerPigeonMesh
     /// <summary>Waits until the members of the home network know the subscriptions and handlers that this peer has now.</summary>
     /// <remarks>It contacts each member, so select the publishers in a large network. A member that gets a request needs no such wait.</remarks>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.PeerUnreachable"/>: a member did not confirm within 10 seconds; <see cref="MeshErrors.UnknownPeer"/>,
+    /// <see cref="MeshErrors.PeerUnreachable"/>: no further member confirmed for 10 seconds; <see cref="MeshErrors.UnknownPeer"/>,
     /// <see cref="MeshErrors.NotConnected"/>, <see cref="MeshErrors.HomeAway"/>.
     /// </exception>
     Task WaitUntilKnownAsync(CancellationToken cancellationToken = default) => WaitUntilKnownAsync(To.All, cancellationToken);

@@ -7,10 +7,10 @@ namespace PeerPigeon.Actors;
 /// <summary>Implements <c>WaitUntilKnownAsync</c>: sends this peer's profile to the selected members, and waits for their acknowledgements.</summary>
 internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirectory directory)
 {
-    // Version 0.3.0 cannot confirm, so the announcement gets this long to reach it.
+    // How long the announcement gets to reach the members that cannot confirm: those of version 0.3.0, and those outside a partial view.
     private static readonly TimeSpan AnnouncementTime = TimeSpan.FromSeconds(2);
 
-    private readonly List<(ConfirmProfile Call, long Version, TimeSpan StartedAt)> _waiting = [];
+    private readonly List<Wait> _waiting = [];
     private readonly SortedDictionary<PeerIdentity, MemberQueue> _unlisted = [];        // members that only publish have no profile
 
     public void Start(ConfirmProfile call)
@@ -25,7 +25,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         }
         else
         {
-            _waiting.Add((call, profile.Version, network.Now));
+            _waiting.Add(new(call, profile.Version, network.Now));
             Review();
         }
     }
@@ -45,7 +45,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         CloseUnlisted();
     }
 
-    private bool TryComplete((ConfirmProfile Call, long Version, TimeSpan StartedAt) waiting)
+    private bool TryComplete(Wait waiting)
     {
         (ConfirmProfile call, long version, TimeSpan startedAt) = waiting;
         bool isComplete = directory.Learn(call.Members, topic: null) == DirectoryState.Complete;
@@ -55,8 +55,12 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
                 && call.Members.Matches(member.Id, member.Profile?.Name, member.Profile?.Tags ?? MemberProfile.NoTags)),
         ];
         MemberFact[] unconfirmed = [.. selected.Where(member => !IsConfirmed(member, version, startedAt))];
-        bool isOverdue = network.IsDue(startedAt + call.Timeout);
-        if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : isComplete))
+        // Many members on slow lines take long, so the timeout starts again with each confirmation.
+        if (selected.Length - unconfirmed.Length > waiting.Confirmed)
+            (waiting.Confirmed, waiting.ProgressAt) = (selected.Length - unconfirmed.Length, network.Now);
+        bool isOverdue = network.IsDue(waiting.ProgressAt + call.Timeout);
+        bool knowsAll = isComplete && (!directory.IsPartial || network.IsDue(startedAt + AnnouncementTime));
+        if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : knowsAll))
             call.Result.TrySetResult(true);
         else if (call.Members.IsSingle && call.Members.Matches(network.Self, network.OwnName, MemberProfile.NoTags))
             call.Result.TrySetResult(true);
@@ -66,7 +70,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
             call.Fail(Unconfirmed(unconfirmed, call.Timeout));
         else if (isOverdue && !isComplete)
             call.Fail(directory.ExplainIncomplete(call.Timeout));
-        else if (selected.Length == 0 && isComplete && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
+        else if (call.Members.IsSingle && selected.Length == 0 && isComplete && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
             call.Fail(directory.Explain(call.Members, topic: null));
         return call.Result.Task.IsCompleted;
     }
@@ -90,5 +94,12 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         foreach (MemberQueue member in _unlisted.Values)
             member.Close("the profile was confirmed");
         _unlisted.Clear();
+    }
+
+    private sealed record Wait(ConfirmProfile Call, long Version, TimeSpan StartedAt)
+    {
+        public int Confirmed { get; set; }
+
+        public TimeSpan ProgressAt { get; set; } = StartedAt;
     }
 }

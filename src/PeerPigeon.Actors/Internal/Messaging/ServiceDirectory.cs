@@ -41,6 +41,9 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public bool IsComplete => _state == DirectoryState.Complete;
 
+    /// <summary>Whether the network has members without a profile that are not among the <see cref="Facts"/>.</summary>
+    public bool IsPartial { get; private set; }
+
     public bool IsLeaf => network.Context.Mesh.Settings.NodeType == NodeType.Leaf;
 
     private IEnumerable<MemberQueue> Runs => Members.Concat(Members.Select(member => member.Displaced).OfType<MemberQueue>());
@@ -159,6 +162,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
     public void Update(MembersProtocol.MembersChanged changed)
     {
         (_facts, _state, _coverage) = (changed.Members, changed.Directory, changed.Coverage);
+        IsPartial = changed.Estimate > _facts.Length + 1;
         ApplyFacts();
     }
 
