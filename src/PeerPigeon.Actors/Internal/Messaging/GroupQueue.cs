@@ -158,7 +158,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
         // A member that does not respond would probably lose the message, so it is used only if all others are the same.
         bool hasHealthy = Array.Exists(willing, member => member.IsHealthy);
         return willing.Where(member => member.IsHealthy == hasHealthy && (network.IsLeaving || WindowOf(member).HasRoom))
-            .MinBy(member => (WindowOf(member).Count, member.Offers.LastId, network.TieBreaker(member.Id)));
+            .MinBy(member => (WindowOf(member).Count, member.Offers.LastIdOf(group), network.TieBreaker(member.Id)));
     }
 
     private Window WindowOf(MemberQueue member) => _windows.TryGetValue(member, out Window? window) ? window : _windows[member] = new();

@@ -7,17 +7,21 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
 {
     private readonly Queue<GroupOffer> _unsent = [];
     private readonly SortedDictionary<long, GroupOffer> _sent = [];
-
-    public long LastId { get; private set; }
+    private readonly Dictionary<string, long> _lastIds = new(StringComparer.Ordinal);
 
     public bool HasUnsent => _unsent.Count > 0;
 
     public bool AwaitsReceipts => _sent.Count > 0;
 
+    /// <summary>The last message of a group that the member was given, so that idle members take turns.</summary>
+    public long LastIdOf(string group) => _lastIds.GetValueOrDefault(group);
+
     public void Add(GroupOffer offer)
     {
         _unsent.Enqueue(offer);
-        LastId = offer.Id;
+        if (_lastIds.Count > 2 * MemberProfile.MaxGroups)
+            _lastIds.Clear();
+        _lastIds[offer.Queue.Group] = offer.Id;
     }
 
     public SessionMessage? Take()
