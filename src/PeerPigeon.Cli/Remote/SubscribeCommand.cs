@@ -21,7 +21,7 @@ internal static class SubscribeCommand
         HelpName = "NAME",
     };
 
-    private static readonly Option<bool?> Monitor = new("--monitor")
+    private static readonly Option<bool> Monitor = new("--monitor")
     {
         Description = "Skip messages instead of slowing publishers down; --monitor false turns it off [default: for '>', and on a terminal]",
     };
@@ -51,7 +51,9 @@ internal static class SubscribeCommand
         string topic = NodeVerb.Validate("sub", () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: true));
         string? group = parsed.GetValue(Group);
         // A person who only watches must not slow the publishers down.
-        bool? isMonitor = parsed.GetValue(Monitor) ?? (env.OutIsTerminal && group is null ? true : null);
+        bool? isMonitor = parsed.GetResult(Monitor) is { Implicit: false } ? parsed.GetValue(Monitor)
+            : env.OutIsTerminal && group is null ? true
+            : null;
         NodeVerb.Validate("sub", () => MessagingFields.SubscribeOptions(group, isMonitor));
         IAsyncEnumerable<JObject> messages = await node.OpenAsync(
             $"api/subscribe?topic={Uri.EscapeDataString(topic)}{(group is null ? "" : $"&group={Uri.EscapeDataString(group)}")}"

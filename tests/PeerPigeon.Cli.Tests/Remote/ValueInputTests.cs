@@ -35,6 +35,9 @@ public sealed class ValueInputTests : IDisposable
     [InlineData("store delete \u2014force", "unknown option")]
     [InlineData("store put --force 1", "unknown option '--force'")]
     [InlineData("pub t 1 --lines", "omit VALUE")]
+    [InlineData("sub t --monitor --group g", "omit group or monitor")]
+    [InlineData("pub t 1 --header a:b", "has no '='")]
+    [InlineData("ask t 1 --header a=1 --header a=2", "given twice")]
     [InlineData("sub home/#", "'*' for one token")]
     public async Task Slip_is_refused_before_anything_is_sent(string arguments, string expected)
     {
