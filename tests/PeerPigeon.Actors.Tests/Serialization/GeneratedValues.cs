@@ -12,12 +12,13 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>Generates types by nesting generic shapes around scalars, and values of those types.</summary>
 internal sealed class GeneratedValues(int seed)
 {
-    private static readonly string[] Texts = ["", "$ref", "$type", "$id", "2027-01-04T01:30:00+09:00", "/Date(1)/", "1.10", "😀\u2028\0\"\\", "Größe"];
+    private static readonly string[] Texts =
+        ["", "$ref", "$type", "$id", "2027-01-04T01:30:00+09:00", "/Date(1)/", "1.10", "😀\u2028\0\"\\", "Größe"];
     private static readonly string[] Trees =
         ["""{"$ref":"#/a","n":[1.10,12345678901234567890123,null],"at":"2027-01-04T01:30:00+09:00"}""", "\"A-17\"", "[0.1,true,{}]"];
     private static readonly MethodInfo[] Shapes =
     [
-        .. typeof(GeneratedValues).GetMethods(MemberSetters.Instance).Where(method => method.Name is ['A', 's', ..])
+        .. typeof(GeneratedValues).GetMethods(MemberSetters.Instance | BindingFlags.Static).Where(method => method.Name is ['A', 's', ..])
             .OrderBy(method => method.Name, StringComparer.Ordinal),
     ];
 
@@ -65,29 +66,30 @@ internal sealed class GeneratedValues(int seed)
         () => PayloadReader.Parse(System.Text.Encoding.UTF8.GetBytes(Pick(Trees))).ToToken(),
     ];
 
-    private Func<T[]> AsArray<T>(Func<T> next) => () => [.. Enumerable.Range(0, _random.Next(4)).Select(_ => next())];
+    internal Func<T[]> AsArray<T>(Func<T> next) => () => [.. Enumerable.Range(0, _random.Next(4)).Select(_ => next())];
 
-    private Func<List<T>> AsList<T>(Func<T> next) => () => [.. AsArray(next)()];
+    internal Func<List<T>> AsList<T>(Func<T> next) => () => [.. AsArray(next)()];
 
-    private Func<ImmutableArray<T>> AsImmutableArray<T>(Func<T> next) => () => [.. AsArray(next)()];
+    internal Func<ImmutableArray<T>> AsImmutableArray<T>(Func<T> next) => () => [.. AsArray(next)()];
 
-    private Func<Stack<T>> AsStack<T>(Func<T> next) => () => new(AsArray(next)());
+    internal Func<Stack<T>> AsStack<T>(Func<T> next) => () => new(AsArray(next)());
 
-    private Func<Queue<T>> AsQueue<T>(Func<T> next) => () => new(AsArray(next)());
+    internal Func<Queue<T>> AsQueue<T>(Func<T> next) => () => new(AsArray(next)());
 
-    private Func<ReadOnlyMemory<T>> AsMemory<T>(Func<T> next) => () => AsArray(next)();
+    internal Func<ReadOnlyMemory<T>> AsMemory<T>(Func<T> next) => () => AsArray(next)();
 
-    private Func<Dictionary<string, T>> AsDictionary<T>(Func<T> next) => () => new() { [Pick(Texts)] = next(), [Pick(Texts)] = next() };
+    internal Func<Dictionary<string, T>> AsDictionary<T>(Func<T> next) => () => new() { [Pick(Texts)] = next(), [Pick(Texts)] = next() };
 
-    private Func<(T, int)> AsTuple<T>(Func<T> next) => () => (next(), _random.Next());
+    internal Func<(T, int)> AsTuple<T>(Func<T> next) => () => (next(), _random.Next());
 
-    private Func<Positional<T>> AsRecord<T>(Func<T> next) => () => new(next()) { SecondValue = next(), Items = { next() } };
+    internal static Func<Positional<T>> AsRecord<T>(Func<T> next) => () => new(next()) { SecondValue = next(), Items = { next() } };
 
-    private Func<Encapsulated<T>> AsEncapsulated<T>(Func<T> next) => () => Encapsulated<T>.Create(next);
+    internal static Func<Encapsulated<T>> AsEncapsulated<T>(Func<T> next) => () => Encapsulated<T>.Create(next);
 
-    private Func<Initialized<T>> AsInitialized<T>(Func<T> next) => () => new() { Replaced = [next()], Extended = { next() }, Needed = next() };
+    internal static Func<Initialized<T>> AsInitialized<T>(Func<T> next) =>
+        () => new() { Replaced = [next()], Extended = { next() }, Needed = next() };
 
-    private Func<Frozen<T>> AsStruct<T>(Func<T> next) => () => new(next(), next());
+    internal static Func<Frozen<T>> AsStruct<T>(Func<T> next) => () => new(next(), next());
 
     private T Pick<T>(T[] choices) => choices[_random.Next(choices.Length)];
 
@@ -96,14 +98,14 @@ internal sealed class GeneratedValues(int seed)
     private long Ticks() =>
         (DateTime.UnixEpoch.Ticks + _random.NextInt64(TimeSpan.TicksPerDay * 36_500)) / 10_000 * 10_000 + Pick<int>([0, 10, 9999]);
 
-    private sealed record Positional<T>(T FirstValue)
+    internal sealed record Positional<T>(T FirstValue)
     {
         public T? SecondValue { get; init; }
 
         public List<T> Items { get; } = [];
     }
 
-    private sealed class Encapsulated<T>
+    internal sealed class Encapsulated<T>
     {
         private readonly List<T> _lines = [];
         private T? _stored;
@@ -119,7 +121,7 @@ internal sealed class GeneratedValues(int seed)
         public static Encapsulated<T> Create(Func<T> next) => new() { Private = next(), _stored = next(), _lines = { next(), next() } };
     }
 
-    private sealed class Initialized<T>
+    internal sealed class Initialized<T>
     {
         public List<string> Defaults { get; } = ["mail"];
 
@@ -130,7 +132,7 @@ internal sealed class GeneratedValues(int seed)
         public required T Needed { get; set; }
     }
 
-    private readonly struct Frozen<T>(T one, T other)
+    internal readonly struct Frozen<T>(T one, T other)
     {
         public readonly T Field = one;
 

@@ -59,7 +59,7 @@ public sealed class PayloadRuleTests
     [Fact]
     public void Types_that_the_library_converts_itself_are_still_carried()
     {
-        Assert.Equal("a+", Copy(new System.Text.RegularExpressions.Regex("a+"), Default).ToString());
+        Assert.Equal("a+", Copy(new System.Text.RegularExpressions.Regex("a+", default, TimeSpan.FromMinutes(1)), Default).ToString());
         Assert.Equal(new Version(1, 2, 3), Copy(new Version(1, 2, 3), Default));
         Assert.Equal(KeyValuePair.Create(1, "a"), Copy(KeyValuePair.Create(1, "a"), Default));
         Assert.Equal(Tuple.Create(1, "a"), Copy(Tuple.Create(1, "a"), Default));
