@@ -79,17 +79,21 @@ public sealed class PayloadRuleTests
         [
             new Zoo { Star = new Cat() }, new Zoo { All = [new Cat()] }, new Dictionary<string, Animal[]> { ["a"] = [new Cat()] }, new Opaque(),
             Task.FromResult(1), new { Body = new MemoryStream() }, new { Make = (Func<int>)(() => 1) }, new Endless(), default(JsonElement),
+            new Page { 1, 2 }, new PriorityQueue<int, int>([(1, 1)]),
         ];
 
         Assert.All(Both, serializer => Assert.All(values, value => Assert.Throws<MeshException>(() => Payloads.Serialize(value, serializer))));
-        Assert.Throws<MeshException>(() => Payloads.Serialize("\ud800", Both[1]));
+        Assert.All<object>(
+            ["\ud800", new StringBuilder("a"), new FormatException()],
+            value => Assert.Throws<MeshException>(() => Payloads.Serialize(value, Both[1])));
     }
 
     [Fact]
     public void Value_that_cannot_be_restored_is_refused_by_the_receiver() => Assert.All(Both, serializer =>
     {
         Assert.Throws<MeshException>(() => Read<Order>("{}", serializer));
-        Assert.Throws<MeshException>(() => Copy(new Rune('x'), serializer));
+        Assert.Throws<MeshException>(() => Read<Rune>("""{"Value":120}""", serializer));
+        Assert.Equal([1], Read<Page>("[1]", serializer));
         Assert.Null(Read<Order>("""{"item":null}""", serializer).Item);
     });
 
@@ -178,6 +182,11 @@ public sealed class PayloadRuleTests
     private sealed class Order
     {
         public required string? Item { get; init; }
+    }
+
+    private sealed class Page : List<int>
+    {
+        public int Total { get; set; }
     }
 
     private sealed class Opaque

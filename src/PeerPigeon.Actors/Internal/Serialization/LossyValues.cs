@@ -22,6 +22,19 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
         : type.IsAssignableTo(typeof(Delegate)) ? "a delegate cannot be sent; send its result"
         : null;
 
+    /// <summary>Why a collection cannot be written as its items; null unless it adds data members to a collection of .NET.</summary>
+    public static string? BeyondItems(Type type)
+    {
+        if (MemberSetters.IsFramework(type) || type.BaseType is not { } parent || !CollectionTypes.IsCollection(parent))
+            return null;
+        MemberInfo? lost = type.GetMembers(BindingFlags.Instance | BindingFlags.Public).FirstOrDefault(member =>
+            member is FieldInfo or PropertyInfo && !MemberSetters.IsFramework(member.DeclaringType!) && MemberSetters.HasField(member)
+            && !member.CustomAttributes.Any(data => data.AttributeType.Name == "JsonIgnoreAttribute"));
+        return lost is null
+            ? null
+            : $"{type.Name} is written as its items, without {lost.Name}; put the items in a property, or mark {lost.Name} with [JsonIgnore]";
+    }
+
     /// <summary>Whether the instances of a type hold data.</summary>
     public static bool HasState(Type? type) =>
         type is not null && (type.GetFields(MemberSetters.Instance | BindingFlags.DeclaredOnly).Length > 0 || HasState(type.BaseType));

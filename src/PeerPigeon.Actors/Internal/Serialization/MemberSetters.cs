@@ -28,6 +28,8 @@ internal static class MemberSetters
             return isCollection && field is not null ? (target, items) => set(target, CollectionTypes.Like(field.GetValue(target), items)) : set;
         if (!isCollection)
             return field?.FieldType == TypeOf(member) ? field.SetValue : null;
+        if (field is null && IsFramework(member.DeclaringType!) && CollectionTypes.ArgumentOf(TypeOf(member), typeof(ICollection<>)) is null)
+            return null;
         if (field is null)
             return (target, items) => CollectionTypes.TryRefill(get(target), items);
         return (target, items) =>
@@ -37,7 +39,7 @@ internal static class MemberSetters
         };
     }
 
-    /// <summary>Whether a collection without a setter is backed by a field, and is not computed.</summary>
+    /// <summary>Whether a member is backed by a field, and is not computed.</summary>
     public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
 
     /// <summary>Whether a type belongs to .NET, whose private members are left alone.</summary>

@@ -32,6 +32,8 @@ internal sealed class PayloadContracts : DefaultContractResolver
         contract.Converter ??= Converters.FirstOrDefault(converter => converter.CanConvert(objectType)) ?? ConverterOf(type);
         if (contract is JsonObjectContract { Converter: null, InternalConverter: null } members)
             Adjust(members, type);
+        if (contract is JsonArrayContract or JsonDictionaryContract && LossyValues.BeyondItems(type) is { } loss)
+            contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(loss));
         return contract;
     }
 
@@ -80,7 +82,11 @@ internal sealed class PayloadContracts : DefaultContractResolver
             contract.MissingMemberHandling ??= MissingMemberHandling.Error;
         if (!type.IsAbstract && LossyValues.HasState(type) && contract.CreatorParameters.Count == 0 && contract.ExtensionDataSetter is null
             && !contract.Properties.Any(property => property.Writable || property.Ignored))
-            contract.Converter = new RefusingConverter(LossyValues.HiddenState(type), refusesWriting: contract.Properties.Count == 0);
+        {
+            contract.Converter = new RefusingConverter(
+                LossyValues.HiddenState(type), refusesWriting: contract.Properties.Count == 0 || MemberSetters.IsFramework(type));
+        }
+
         if (ForeignAttributes.Find(type, JsonLibrary.Newtonsoft) is not null)
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
     }

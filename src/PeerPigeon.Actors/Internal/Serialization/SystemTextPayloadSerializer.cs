@@ -45,6 +45,9 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
 
     private void Adjust(JsonTypeInfo contract)
     {
+        Type type = contract.Type;
+        if (contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && LossyValues.BeyondItems(type) is { } loss)
+            contract.OnSerializing += _ => throw new NotSupportedException(loss);
         if (contract.Kind != JsonTypeInfoKind.Object)
             return;
         foreach (JsonPropertyInfo property in contract.Properties)
@@ -64,13 +67,14 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
             }
         }
 
-        Type type = contract.Type;
-        if (!type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null
-            && contract.Properties.All(property => property is { Get: not null, Set: null, AssociatedParameter: null }))
+        // These have setters, but not for their content.
+        bool isOpaque = type.IsAssignableTo(typeof(Exception)) || type == typeof(System.Text.StringBuilder);
+        if (isOpaque || (!type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null
+            && contract.Properties.All(property => property is { Get: not null, Set: null, AssociatedParameter: null })))
         {
             Action<object> refuse = _ => throw new NotSupportedException(LossyValues.HiddenState(type));
             contract.OnDeserialized += refuse;
-            contract.OnSerializing += contract.Properties.Count == 0 ? refuse : null;
+            contract.OnSerializing += isOpaque || contract.Properties.Count == 0 || MemberSetters.IsFramework(type) ? refuse : null;
         }
 
         if (ForeignAttributes.Find(type, Library) is not null)
