@@ -33,6 +33,9 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
         return segment.Number == 0 || _receiver.Receive(segment, now);
     }
 
+    /// <inheritdoc cref="SegmentReceiver.Hurry" />
+    public void HurryAck(TimeSpan now) => _receiver.Hurry(now);
+
     /// <summary>Queues an empty segment, which the other side acknowledges at once.</summary>
     public void Probe(TimeSpan now) => Sender.Add([], now);
 

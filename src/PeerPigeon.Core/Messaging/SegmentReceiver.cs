@@ -48,6 +48,9 @@ internal sealed class SegmentReceiver(Action<ReadOnlyMemory<byte>, TimeSpan> del
         return true;
     }
 
+    /// <summary>Makes a delayed acknowledgement due.</summary>
+    public void Hurry(TimeSpan now) => AckDeadline = AckDeadline is null ? null : now;
+
     public void OnAckSent() => (_acknowledged, _unacknowledgedBytes, AckDeadline) = (Received, 0, null);
 
     private bool TryReassemble(ReadOnlyMemory<byte> data, TimeSpan sentAt)

@@ -51,6 +51,34 @@ public sealed class DrainTests : MessagingSpec
     }
 
     [Fact]
+    public void Leaving_waits_for_a_request_that_has_to_be_retransmitted()
+    {
+        Serve(_first);
+        Serve(_second);
+        Pass(5);
+        Ask(_caller, _first.Id);
+        Pass(1);
+        World.Links.Options = World.Links.Options with { Loss = 1 };
+        Task<string> call = BeginAsk(_caller, _first.Id);
+        Pass(0.1);
+        World.Links.Options = World.Links.Options with { Loss = 0 };
+
+        _first.Leave();
+        Pass(1);
+
+        Assert.Equal(MeshErrors.NoHandler, OutcomeOf(call));
+    }
+
+    [Fact]
+    public void Idle_instance_leaves_at_once()
+    {
+        Serve(_first);
+        Ask(_caller, To.Any);
+
+        Assert.InRange(SecondsOf(_first.Leave), 0, 0.2);
+    }
+
+    [Fact]
     public void Leaving_waits_for_a_slow_line_that_makes_progress_but_not_for_a_monitor()
     {
         _first.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult(new string('x', 200_000)));

@@ -15,10 +15,11 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private Subscription[] _listed = [];
     private long? _journal;
     private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
+    private long? _awaitedVersion;      // of the profile without handlers, until the client has confirmed it
     private TimeSpan? _lastWorkAt;
     private int _unsettled;
 
-    public bool IsIdle => _running.Count + _unsettled == 0;
+    public bool IsIdle => _running.Count + _unsettled == 0 && (_awaitedVersion is null || (session.IsConfirmed && _journal is null));
 
     public long QueuedBytes => _replies.Bytes;
 
@@ -42,7 +43,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     }
 
     /// <summary>
-    /// Notifies a client that sends work that this peer takes no more, like a GOAWAY frame in HTTP/2. The client's acknowledgement follows
+    /// Notifies a client that sends work that this peer takes no more, like a GOAWAY frame in HTTP/2. The client's confirmation follows
     /// everything that it sent before, so no request is in flight when this peer leaves.
     /// </summary>
     public void OnDraining()
@@ -50,6 +51,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         bool isActive = session.IsConfirmed ? network.Now - _lastWorkAt < RecentWork : network.Now - session.ActiveAt < RecentWork;
         if (!isActive || network.Profile is not { } profile || !directory.IsReachable(session.Peer))
             return;
+        _awaitedVersion = profile.Version;
         SendProfile(profile);
         session.RequestAcknowledgement();
     }
@@ -76,7 +78,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             case SessionMessage.GroupMessage m: OnGroupMessage(m, sentAt); break;
             case SessionMessage.Skipped m: endpoints.Subscriptions.OnSkipped(m, Publisher, sentAt); break;
             case SessionMessage.Cancel m: Cancel(m.Id); break;
-            case SessionMessage.Greeting m: (_journal, _knownVersion) = (m.Publisher, m.KnownVersion); break;
+            case SessionMessage.Greeting m: OnGreeting(m); break;
             case SessionMessage.ProfileUpdate m: network.OnProfile(session.Peer, m.Profile); break;
             case SessionMessage.ListSubscriptions m: OnList(m); break;
             case SessionMessage.Positions m:
@@ -87,6 +89,15 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     }
 
     public void OnClosed() => Array.ForEach([.. _running.Keys], Cancel);
+
+    private void OnGreeting(SessionMessage.Greeting greeting)
+    {
+        (_journal, _knownVersion) = (greeting.Publisher, Math.Max(greeting.KnownVersion, _knownVersion ?? 0));
+        if (!(greeting.KnownVersion >= _awaitedVersion))
+            return;
+        _awaitedVersion = null;
+        session.RequestAcknowledgement();
+    }
 
     private void OnRequest(SessionMessage.Request message, TimeSpan sentAt)
     {

@@ -14,6 +14,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     private readonly ProfileDelivery _ownProfile = new(network);
     private Dictionary<string, InstanceHealth>? _health;
     private TimeSpan? _backloggedSince;
+    private long? _unconfirmedVersion;
     private bool _hasGreeted;
     private int _turn;
 
@@ -185,7 +186,10 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
             case SessionMessage.Reply m when _sent.Remove(m.Id, out PendingRequest? request): request.Owner.OnReply(request, m); break;
             case SessionMessage.GroupReceipt m: Offers.OnReceipt(m); break;
             case SessionMessage.SubscriptionList m: Backlog.OnList(m); break;
-            case SessionMessage.ProfileUpdate m: network.OnProfile(id, m.Profile); break;
+            case SessionMessage.ProfileUpdate m:
+                _unconfirmedVersion = m.Profile.Version;
+                network.OnProfile(id, m.Profile);
+                break;
         }
     }
 
@@ -199,7 +203,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public void OnClosed()
     {
-        (Session, _hasGreeted) = (null, false);
+        (Session, _hasGreeted, _unconfirmedVersion) = (null, false, null);
         _sent.Clear();
         _cancellations.Clear();
         Backlog.OnSessionLost();
@@ -254,10 +258,11 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     private SessionMessage? TakePreamble()
     {
         bool hasMessages = _unsent.Count > 0 || Backlog.HasUnsent || Offers.HasUnsent;
-        if (!_hasGreeted && (hasMessages || _ownProfile.IsWanted))
+        if (_unconfirmedVersion is not null || (!_hasGreeted && (hasMessages || _ownProfile.IsWanted)))
         {
-            _hasGreeted = true;
-            return new SessionMessage.Greeting(network.Journal.Id, KnownVersion: HasStaleProfile ? 0 : Profile.Version);
+            long known = _unconfirmedVersion ?? (HasStaleProfile ? 0 : Profile.Version);
+            (_hasGreeted, _unconfirmedVersion) = (true, null);
+            return new SessionMessage.Greeting(network.Journal.Id, known);
         }
 
         if (id == network.Self || _ownProfile.Take(hasMessages) is not { } update)

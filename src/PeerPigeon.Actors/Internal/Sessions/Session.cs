@@ -95,7 +95,7 @@ internal abstract class Session
         _isScheduled = true;
     }
 
-    /// <summary>Makes the other end acknowledge the next transmission at once, instead of waiting for data that could carry it.</summary>
+    /// <summary>Makes both ends acknowledge at once, instead of waiting for data that could carry the acknowledgement.</summary>
     public void RequestAcknowledgement()
     {
         _wantsAcknowledgement = true;
@@ -113,6 +113,8 @@ internal abstract class Session
         Path.Update(isOverdue: sender.Timeouts > 0);
         if (sender.Deadline <= now && Path.IsQueued(now))
             sender.Postpone(now);
+        if (_wantsAcknowledgement)
+            Channel.HurryAck(now);
         bool maySend = SendSegments(now);
         if (_wantsAcknowledgement && !IsClosed && !Channel.IsDrained)
         {
