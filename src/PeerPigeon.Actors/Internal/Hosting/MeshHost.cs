@@ -236,9 +236,10 @@ internal sealed class MeshHost
             await _leaving.CancelAsync();
             await DrainAsync();
             // PostStop cannot await its calls.
-            await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+            await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
             await Mesh.FlushFinallyAsync(timeout);
-            await Mesh.DisconnectAsync().WaitAsync(DisconnectTimeout, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+            await Mesh.DisconnectAsync(CancellationToken.None).WaitAsync(DisconnectTimeout, TimeProvider.System, CancellationToken.None)
+                .ConfigureAwait(SuppressThrowing);
         }
         finally
         {
