@@ -79,6 +79,9 @@ internal static class ClusterNode
         }
 
         ClusterEvent.CurrentClusterState cluster = AkkaCluster.Get(system).State;
+        // Until every node has seen this state, the previous fault is not over, and the next one would overlap with it.
+        if (cluster.SeenBy.Count < cluster.Members.Count)
+            return "not converged";
         return string.Join(' ', cluster.Members.Select(member => cluster.Unreachable.Contains(member) ? "Unreachable" : $"{member.Status}"));
     }
 
