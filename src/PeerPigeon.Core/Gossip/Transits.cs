@@ -49,6 +49,9 @@ public sealed class Transit
 
     internal DateTimeOffset SentAt { get; set; }
 
+    /// <summary>How many bytes had arrived from the next hop when the timeout last started.</summary>
+    internal long BytesFromHop { get; set; }
+
     internal DateTimeOffset Due { get; set; }
 
     internal long Bytes => Frame.Utf8.Length + (long)Utf8.Length;

@@ -29,6 +29,8 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         }
     }
 
+    public long BytesFrom(Protocol.PeerId neighbour) => neighbours().Find(neighbour)?.Link?.BytesIn ?? 0;
+
     public bool IsQueuedFor(Protocol.PeerId neighbour) => IsQueued(neighbours().Find(neighbour)?.Link);
 
     public bool IsQueued(ILink? link)

@@ -14,6 +14,7 @@ internal sealed class RoutedFrames
 {
     // Beyond this many hops a frame tries only the best next hop, so that it backtracks near its origin instead of exploring the end of every branch.
     private const int MaxBacktrackHops = 16;
+    private const int BulkBytes = 4096;
 
     private readonly MeshContext _mesh;
     private readonly Neighbours _neighbours;
@@ -203,6 +204,7 @@ internal sealed class RoutedFrames
                     EndUnacknowledged(transit, hop);
                 else
                     Arm();
+                transit.BytesFromHop = _queues.BytesFrom(hop);
                 SendToHop(transit.Frame, transit.From, transit.Utf8, hop);
                 break;
         }
@@ -302,7 +304,15 @@ internal sealed class RoutedFrames
     }
 
     private bool IsQueued(Transit transit) => _clock.Now - transit.SentAt < LinkQueues.MaxWait
-        && (_pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop));
+        && (_pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop) || IsAckBehindData(transit));
+
+    // The queue in which the next hop's acknowledgement waits shows only in the data that keeps arriving from it.
+    private bool IsAckBehindData(Transit transit)
+    {
+        long before = transit.BytesFromHop;
+        transit.BytesFromHop = _queues.BytesFrom(transit.Hop);
+        return transit.BytesFromHop - before >= BulkBytes && _clock.Now - transit.SentAt < 4 * _mesh.Settings.Router.HopTimeout;
+    }
 
     private void Count(RoutingEvent what) => _mesh.Counters.Routing.Count(what);
 }
