@@ -9,10 +9,11 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>Requests and one-way messages between two processes, beside a rival. The products take turns in each round.</summary>
 internal static class ServicesBenchmark
 {
+    // On two cores, .NET needs about ten seconds under load to optimize any of the products.
     // Round trips need little warm-up, because the first load has already run their code.
     private static readonly (string Load, string Title, Unit Unit, int WarmUpSeconds)[] Loads =
     [
-        (ServiceClient.Requests, "Requests/s, 64 callers", Unit.PerSecond, 4),
+        (ServiceClient.Requests, "Requests/s, 64 callers", Unit.PerSecond, 12),
         (ServiceClient.Deliveries, "One-way messages/s", Unit.PerSecond, 3),
         (ServiceClient.Latency, "Median round trip, µs", Unit.Microseconds, 1),
     ];
