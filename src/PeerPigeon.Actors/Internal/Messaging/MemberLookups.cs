@@ -42,9 +42,9 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         if (!isFinal && network.IsStranded)
             call.Fail(MeshCalls.HasEnded());
         else if (!isFinal && !isKnown && call.Topic is not null)
-            call.Fail(directory.ExplainIncomplete(waited));
+            call.Fail(directory.Errors.ExplainIncomplete(waited));
         else if (isAmbiguous || (call.Topic is null && found.Length != 1))
-            call.Fail(directory.Explain(call.To, call.Topic));
+            call.Fail(directory.Errors.Explain(call.To, call.Topic));
         else
             call.Result.TrySetResult(new([.. found.Select(member => (member.Id, member.Profile.Name))], waited));
         return true;

@@ -1,4 +1,3 @@
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -6,14 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>One run of a member in the <see cref="ServiceDirectory"/>: its profile, the messages that wait for it, and the session to it.</summary>
 internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfile profile) : ISessionClient
 {
-    private const int MaxHealthRecords = 256;
-
-    private readonly LinkedList<PendingRequest> _unsent = [];
-    private readonly Dictionary<long, PendingRequest> _sent = [];
-    private readonly Queue<long> _cancellations = [];
     private readonly ProfileDelivery _ownProfile = new(network);
-    private Dictionary<string, InstanceHealth>? _health;
-    private TimeSpan? _backloggedSince;
     private long? _unconfirmedVersion;
     private bool _hasGreeted;
     private int _turn;
@@ -26,6 +18,8 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     /// <summary>Whether it has <see cref="Capabilities.Messaging2"/>.</summary>
     public bool HasMessaging2 { get; set; }
+
+    public AssignedRequests Requests => field ??= new(network, this);
 
     public MemberOffers Offers => field ??= new(network, this);
 
@@ -46,12 +40,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>Whether the member is present and not suspected, and no packet to it is overdue.</summary>
     public bool IsHealthy => IsPresent && !IsSuspected && Session is not { Retries: > 0 };
 
-    /// <summary>The number of this peer's requests that the member has not answered.</summary>
-    public int Load => _unsent.Count + _sent.Count;
+    public bool IsIdle => Requests.Load == 0 && IsFlushed && !Offers.AwaitsReceipts;
 
-    public bool IsIdle => Load == 0 && IsFlushed && !Offers.AwaitsReceipts;
-
-    public bool AwaitsReplies => _sent.Count > 0 || Backlog.AwaitsList;
+    public bool AwaitsReplies => Requests.AwaitsReplies || Backlog.AwaitsList;
 
     /// <summary>
     /// The incarnation of the member's announcements. A new one means that it has rejoined, and may have lost its end of the session.
@@ -67,13 +58,10 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         }
     }
 
-    /// <summary>The id of the last request that was assigned to the member.</summary>
-    public long LastRequest { get; private set; }
-
     public bool IsFlushed => !IsPresent || (Backlog.IsEmpty && !Offers.HasUnsent);
 
     /// <summary>Whether requests went to a later run before it was known. Their replies can arrive after it has displaced this one.</summary>
-    public bool AwaitsLaterRun => HasStaleProfile && _sent.Count > 0;
+    public bool AwaitsLaterRun => HasStaleProfile && Requests.AwaitsReplies;
 
     public bool HasOnlyMonitorBacklog => Backlog.IsOnlyForMonitors && !Offers.HasUnsent;
 
@@ -93,18 +81,6 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     /// <summary>The payload without what the member's version cannot read.</summary>
     public TopicPayload Readable(TopicPayload payload) => HasMessaging2 ? payload : payload.With(MessageHeaders.None);
-
-    /// <summary>The record of the handler that serves a topic.</summary>
-    public InstanceHealth HealthOf(string topic)
-    {
-        _health ??= new(StringComparer.Ordinal);
-        if (_health.TryGetValue(topic, out InstanceHealth? health))
-            return health;
-        string pattern = Profile.Handlers.FirstOrDefault(handler => Topics.Matches(handler.Pattern, topic))?.Pattern ?? topic;
-        if (_health.Count >= MaxHealthRecords)
-            _health.Clear();
-        return _health.TryGetValue(pattern, out health) ? health : _health[pattern] = new();
-    }
 
     public void Publish(Publication publication, long after, bool isReplay)
     {
@@ -135,27 +111,12 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public void Open(MessagingProtocol.OpenTunnel call) => (Session ??= network.Sessions.Open(id, this)).Tunnels.Open(call.Protocol, call.Result);
 
-    public void Add(PendingRequest request)
+    /// <summary>Lets the session take what is waiting, and opens one if necessary.</summary>
+    public void Transmit()
     {
-        _unsent.AddLast(request.Node);
-        LastRequest = request.Id;
-        Transmit();
+        if (IsPresent)
+            (Session ??= network.Sessions.Open(id, this)).TransmitSoon();
     }
-
-    /// <summary>Withdraws a request. If it was sent and is unanswered, the member is asked to cancel it.</summary>
-    public void Withdraw(PendingRequest request)
-    {
-        if (request.Node.List is not null)
-            _unsent.Remove(request.Node);
-        if (!_sent.Remove(request.Id))
-            return;
-        _cancellations.Enqueue(request.Id);
-        Transmit();
-    }
-
-    /// <summary>Whether the reply to a request can still arrive. It cannot once the session that carried the request has closed.</summary>
-    public bool Awaits(PendingRequest request) =>
-        request.Node.List is not null ? IsPresent : (IsPresent || AwaitsLaterRun) && _sent.ContainsKey(request.Id);
 
     /// <summary>Takes the next message for the session. Requests, publications and messages for groups take turns, so none can starve.</summary>
     public SessionMessage? TakeNext(long segment)
@@ -164,16 +125,16 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         _ownProfile.OnPreviousWritten(segment);
         if (HasMessaging2 && TakePreamble() is { } preamble)
             return preamble;
-        if (_cancellations.TryDequeue(out long cancelled))
-            return new SessionMessage.Cancel(cancelled);
+        if (Requests.TakeCancellation() is { } cancellation)
+            return cancellation;
         // Publications are replayed when the profile of the new run arrives, so sending them now would deliver them twice.
         if (HasStaleProfile)
-            return TakeRequest();
+            return Requests.Take();
         SessionMessage? next = null;
         for (var i = 0; i < 3 && next is null; i++)
         {
             _turn = (_turn + 1) % 3;
-            next = _turn == 0 ? TakeRequest() : _turn == 1 ? Backlog.Take() : Offers.Take();
+            next = _turn == 0 ? Requests.Take() : _turn == 1 ? Backlog.Take() : Offers.Take();
         }
 
         return next;
@@ -183,7 +144,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     {
         switch (message)
         {
-            case SessionMessage.Reply m when _sent.Remove(m.Id, out PendingRequest? request): request.Owner.OnReply(request, m); break;
+            case SessionMessage.Reply m: Requests.OnReply(m); break;
             case SessionMessage.GroupReceipt m: Offers.OnReceipt(m); break;
             case SessionMessage.SubscriptionList m: Backlog.OnList(m); break;
             case SessionMessage.ProfileUpdate m:
@@ -204,8 +165,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public void OnClosed()
     {
         (Session, _hasGreeted, _unconfirmedVersion) = (null, false, null);
-        _sent.Clear();
-        _cancellations.Clear();
+        Requests.OnSessionLost();
         Backlog.OnSessionLost();
         _ownProfile.OnSessionLost();
         Offers.OnLost();
@@ -227,7 +187,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
             Backlog.StopPacing();
         if (!IsHealthy)
             Offers.ReturnUnsent();
-        if (Session is null && (Load > 0 || !Backlog.IsEmpty || _ownProfile.IsWanted))
+        if (Session is null && (Requests.Load > 0 || !Backlog.IsEmpty || _ownProfile.IsWanted))
             Transmit();
     }
 
@@ -257,7 +217,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     private SessionMessage? TakePreamble()
     {
-        bool hasMessages = _unsent.Count > 0 || Backlog.HasUnsent || Offers.HasUnsent;
+        bool hasMessages = Requests.HasUnsent || Backlog.HasUnsent || Offers.HasUnsent;
         if (_unconfirmedVersion is not null || (!_hasGreeted && (hasMessages || _ownProfile.IsWanted)))
         {
             long known = _unconfirmedVersion ?? (HasStaleProfile ? 0 : Profile.Version);
@@ -270,52 +230,5 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         if (_ownProfile.IsWanted)
             Session?.RequestAcknowledgement();
         return update;
-    }
-
-    private SessionMessage.Request? TakeRequest()
-    {
-        if (_unsent.Count == 0)
-            _backloggedSince = null;
-        while (_unsent.First?.Value is { } request)
-        {
-            _unsent.RemoveFirst();
-            if (IsTooLate(request))
-            {
-                request.Owner.OnLineBusy(request);
-                continue;
-            }
-
-            (PeerId, long?) process = (id, Session?.ServerRun);
-            if ((!request.SentTo.IsEmpty && request.SentTo.Contains(process)) || !request.Call.TrySend())
-            {
-                network.WakeAt(network.Now);        // the next review finds that no member awaits it
-                continue;
-            }
-
-            _sent.Add(request.Id, request);
-            (request.IsSent, request.SentTo) = (true, request.SentTo.Push(process));
-            return new(request.Id, request.Deadline - network.Now, Readable(request.Call.Payload));
-        }
-
-        return null;
-    }
-
-    // While requests queue for a line that is working, sending each just before its deadline would let none of them succeed.
-    private bool IsTooLate(PendingRequest request)
-    {
-        if (_unsent.Count == 0 || !IsHealthy)
-        {
-            _backloggedSince = null;
-            return false;
-        }
-
-        TimeSpan now = network.Now, margin = request.Call.Options.Timeout / 4;
-        return now - (_backloggedSince ??= now) > margin && request.Deadline - now < margin;
-    }
-
-    private void Transmit()
-    {
-        if (IsPresent)
-            (Session ??= network.Sessions.Open(id, this)).TransmitSoon();
     }
 }

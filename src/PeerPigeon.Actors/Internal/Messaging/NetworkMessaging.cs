@@ -74,7 +74,7 @@ internal sealed class NetworkMessaging
             case MessagingProtocol.Lookup m: _lookups.Start(m); break;
             case ConfirmProfile m: _confirmations.Start(m); break;
             case OpenTunnel m when _directory.Find(m.To) is { IsPresent: true } member: member.Open(m); break;
-            case OpenTunnel m: m.Fail(_directory.Explain(m.To, topic: null)); break;
+            case OpenTunnel m: m.Fail(_directory.Errors.Explain(m.To, topic: null)); break;
         }
     }
 

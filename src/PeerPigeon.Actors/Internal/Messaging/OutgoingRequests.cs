@@ -33,7 +33,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
     public void Cancel(OutgoingCall call)
     {
         if (_pending.Remove(call, out PendingRequest? request))
-            request.Member?.Withdraw(request);
+            request.Member?.Requests.Withdraw(request);
     }
 
     /// <summary>Checks every request against its deadline and the current members.</summary>
@@ -115,7 +115,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
             request.Health?.OnFailure(network.Now);
             Fail(request, Unreachable(request, $"the timeout of {request.Call.Options.Timeout.TotalSeconds:0.###} s has passed"));
         }
-        else if (!member.Awaits(request))
+        else if (!member.Requests.Awaits(request))
         {
             FailOver(request, Unreachable(request, "the member has left or restarted"));
         }
@@ -142,9 +142,9 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         else if (network.IsStranded)
             Fail(request, MeshCalls.HasEnded());
         else if (isOverdue && isLearning && directory.IsLeaf)
-            Fail(request, directory.ExplainIncomplete(call.Options.Timeout));
+            Fail(request, directory.Errors.ExplainIncomplete(call.Options.Timeout));
         else if (isOverdue || directory.IsAmbiguous(call.To) || (!isLearning && network.IsDue(directory.GraceUntil(request.StartedAt))))
-            Fail(request, directory.Explain(call.To, call.Payload.Topic));
+            Fail(request, directory.Errors.Explain(call.To, call.Payload.Topic));
     }
 
     private void FailOver(PendingRequest request, MeshException error)
@@ -156,7 +156,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         }
 
         network.Context.Count(MessagingEvent.FailedOver);
-        request.Member!.Withdraw(request);
+        request.Member!.Requests.Withdraw(request);
         request.AssignTo(next, network.Now);
     }
 
@@ -168,9 +168,10 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         if (candidates.Length <= 1)
             return candidates is [var only] && (request.Tried.IsEmpty || !request.Tried.Contains(only)) ? only : null;
         TimeSpan now = network.Now;
-        InstanceHealth.Compare(Array.ConvertAll(candidates, member => member.HealthOf(topic)), now);
-        return candidates.Where(member => !request.Tried.Contains(member)).MinBy(member =>
-            (!member.IsHealthy, member.HealthOf(topic).IsAvoided(now), member.Load, member.LastRequest, network.TieBreaker(member.Id)));
+        InstanceHealth.Compare(Array.ConvertAll(candidates, member => member.Requests.HealthOf(topic)), now);
+        return candidates.Where(member => !request.Tried.Contains(member)).MinBy(member => (
+            !member.IsHealthy, member.Requests.HealthOf(topic).IsAvoided(now), member.Requests.Load, member.Requests.LastRequest,
+            network.TieBreaker(member.Id)));
     }
 
     private void Fail(PendingRequest request, MeshException error)

@@ -31,7 +31,7 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
     public TimeSpan AssignedAt { get; private set; }
 
     /// <summary>The record of the current member's handler, if there was a choice of members.</summary>
-    public InstanceHealth? Health => call.To.IsSingle ? null : Member?.HealthOf(call.Payload.Topic);
+    public InstanceHealth? Health => call.To.IsSingle ? null : Member?.Requests.HealthOf(call.Payload.Topic);
 
     /// <summary>Whether the current member may have accepted it.</summary>
     public bool IsSent { get; set; }
@@ -45,6 +45,6 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
     {
         (Tried, AssignedAt, IsSent) = (Tried.Push(member), now, false);
         Health?.OnChosen(now);
-        member.Add(this);
+        member.Requests.Add(this);
     }
 }

@@ -69,9 +69,9 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         else if (isOverdue && unconfirmed.Length > 0)
             call.Fail(Unconfirmed(unconfirmed, call.Timeout));
         else if (isOverdue && !isComplete)
-            call.Fail(directory.ExplainIncomplete(call.Timeout));
+            call.Fail(directory.Errors.ExplainIncomplete(call.Timeout));
         else if (call.Members.IsSingle && selected.Length == 0 && isComplete && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
-            call.Fail(directory.Explain(call.Members, topic: null));
+            call.Fail(directory.Errors.Explain(call.Members, topic: null));
         return call.Result.Task.IsCompleted;
     }
 

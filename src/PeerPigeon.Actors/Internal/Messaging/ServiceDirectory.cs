@@ -39,6 +39,10 @@ internal sealed class ServiceDirectory(NetworkContext network)
     /// <summary>The members that have announced themselves, with or without a profile.</summary>
     public ImmutableArray<MemberFact> Facts => _facts;
 
+    public DirectoryErrors Errors => field ??= new(network, this);
+
+    public bool IsDisconnected => _state == DirectoryState.Disconnected;
+
     public bool IsComplete => _state == DirectoryState.Complete;
 
     /// <summary>Whether the network has members without a profile that are not among the <see cref="Facts"/>.</summary>
@@ -94,35 +98,6 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public bool IsAmbiguous(To to) => to.MemberName is { } name
         && (_names ??= Members.Where(member => member.IsPresent).ToLookup(member => member.Profile.Name, Labels.NameComparer))[name].Skip(1).Any();
-
-    /// <summary>Explains why <see cref="Select"/> found no member, or several where one is needed.</summary>
-    public MeshException Explain(To to, string? topic)
-    {
-        PeerId[] matching = [.. Members.Where(member => member.IsPresent && member.Matches(to)).Select(member => member.Id)];
-        if (matching.Length > 1 && (to.IsSingle || topic is null))
-        {
-            return new(
-                MeshErrors.AmbiguousName,
-                $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; use an id, or give each member its own name");
-        }
-
-        bool isMember = matching.Length > 0 || (to.MemberId is { } id && (id.SameBytes(network.Self) || _facts.Any(fact => fact.Id.SameBytes(id))));
-        if (topic is not null && (isMember || !to.IsSingle))
-            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it");
-        if (isMember)
-            return new(MeshErrors.NoHandler, $"the {to} announces no services; enable remoting there");
-        return new(MeshErrors.UnknownPeer, Members.Any(member => member.Matches(to))
-            ? $"the {to} has left '{network.Name}'; try again when it is back, or enqueue the message"
-            : $"'{network.Name}' has no {to}; check the spelling, and that the member is running");
-    }
-
-    /// <summary>Explains why a call cannot wait any longer for the directory.</summary>
-    public MeshException ExplainIncomplete(TimeSpan waited) => new(
-        MeshErrors.NotConnected,
-        _state == DirectoryState.Disconnected
-            ? $"this peer has no link in '{network.Name}', so it cannot know all members; try again when the status shows a link"
-            : $"this peer has received only {_facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s; "
-                + "try again, or raise the timeout");
 
     public void OnLinkOpened() => _exchangingUntil = network.Now + ExchangeTime;
 

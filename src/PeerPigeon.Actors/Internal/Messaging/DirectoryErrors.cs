@@ -1,0 +1,37 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The errors of calls for which the <see cref="ServiceDirectory"/> has no suitable member.</summary>
+internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory directory)
+{
+    /// <summary>Explains why <see cref="ServiceDirectory.Select"/> found no member, or several where one is needed.</summary>
+    public MeshException Explain(To to, string? topic)
+    {
+        PeerId[] matching = [.. directory.Members.Where(member => member.IsPresent && member.Matches(to)).Select(member => member.Id)];
+        if (matching.Length > 1 && (to.IsSingle || topic is null))
+        {
+            return new(
+                MeshErrors.AmbiguousName,
+                $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; use an id, or give each member its own name");
+        }
+
+        bool isMember = matching.Length > 0
+            || (to.MemberId is { } id && (id.SameBytes(network.Self) || directory.Facts.Any(fact => fact.Id.SameBytes(id))));
+        if (topic is not null && (isMember || !to.IsSingle))
+            return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it");
+        if (isMember)
+            return new(MeshErrors.NoHandler, $"the {to} announces no services; enable remoting there");
+        return new(MeshErrors.UnknownPeer, directory.Members.Any(member => member.Matches(to))
+            ? $"the {to} has left '{network.Name}'; try again when it is back, or enqueue the message"
+            : $"'{network.Name}' has no {to}; check the spelling, and that the member is running");
+    }
+
+    /// <summary>Explains why a call cannot wait any longer for the directory.</summary>
+    public MeshException ExplainIncomplete(TimeSpan waited) => new(
+        MeshErrors.NotConnected,
+        directory.IsDisconnected
+            ? $"this peer has no link in '{network.Name}', so it cannot know all members; try again when the status shows a link"
+            : $"this peer has received only {directory.Facts.Length} of the members of '{network.Name}' after {waited.TotalSeconds:0.#} s; "
+                + "try again, or raise the timeout");
+}
