@@ -58,7 +58,7 @@ internal static partial class TypedValue
         {
             string position = $"{(text.Contains('\n') ? $"line {error.LineNumber + 1}, " : "")}byte {error.BytePositionInLine + 1}";
             return IsJsonLines(text) ? "it has several values, one on each line"
-                : text.TrimStart().StartsWith("```", StringComparison.Ordinal) ? "it is inside a Markdown code fence"
+                : text.TrimStart().StartsWith("```", StringComparison.Ordinal) ? $"{position} (it is inside a Markdown code fence)"
                 : text.Count(letter => letter is '{' or '[') > text.Count(letter => letter is '}' or ']') ? $"{position} (a bracket is not closed)"
                 : !text.Contains('"') && text.Any(char.IsLetter) ? $"{position} (JSON needs double quotes, which a shell may have removed)"
                 : $"{position} (JSON has no comments, trailing commas or NaN)";

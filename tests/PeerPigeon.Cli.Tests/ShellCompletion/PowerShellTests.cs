@@ -13,7 +13,7 @@ public sealed class PowerShellTests(PowerShellTests.Engine engine) : IClassFixtu
     [Theory]
     [InlineData("pigeon jo", "join")]
     [InlineData("pigeon dht ", "put get delete --help")]
-    [InlineData("pigeon dht put ", "--readers --node --json --help")]
+    [InlineData("pigeon dht put ", "--readers --file --text --node --json --help")]
     [InlineData("pigeon dht put get", "")]
     [InlineData("pigeon dm ", "abcdef01")]
     [InlineData("pigeon dm ab", "abcdef01")]
