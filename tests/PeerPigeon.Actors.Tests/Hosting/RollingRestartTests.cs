@@ -41,6 +41,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         IPeerPigeonMesh caller = Of(await _network.HostAsync(options => options.Name = "caller"));
         caller.Handle<int, bool>("lookup", async (_, cancel) =>
         {
+            // Keeps calls in progress, so that every stop finds some. No assertion depends on the duration.
             await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, cancel);
             return true;
         });

@@ -88,6 +88,7 @@ public sealed class ShutdownSequenceTests : IAsyncLifetime
         {
             running.SetResult();
             await stopping.Task;
+            // Outlasts the grace period, which a real host measures in real time.
             await Task.Delay(CallLimits.GracePeriod * 1.5, TimeProvider.System, CancellationToken.None);
             return amount;
         });
@@ -175,6 +176,7 @@ public sealed class ShutdownSequenceTests : IAsyncLifetime
             }
             catch (MeshException error) when (error.Code == MeshErrors.NoHandler)
             {
+                // Polls until the handler's announcement has arrived.
                 await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System);
             }
         }

@@ -30,6 +30,7 @@ public abstract class RemotingFixture : IAsyncLifetime
         await _hub.DisposeAsync();
     }
 
+    // Polls, because real hosts raise no event for these conditions. The guard only ends a hang.
     private protected static async Task UntilAsync(Func<bool> isSo)
     {
         using var guard = new CancellationTokenSource(HangGuard, TimeProvider.System);
