@@ -61,6 +61,15 @@ public interface IMeshStorage
     async Task<Document> StoreAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
         await StoreAsync(name, ApplicationJson.ToToken(value), options, cancellationToken);
 
+    /// <summary>Supplies the default of a document, and returns the document: the existing one, or else the default.</summary>
+    /// <remarks>
+    /// A default loses to every other write, whenever and wherever that is made, so every member can call this at startup, even offline. Of two
+    /// defaults the earlier wins. Unless the options name another space, the default is <see cref="DocumentSpace.Shared"/>.
+    /// </remarks>
+    /// <exception cref="MeshException">The error codes of writing and of reading a document.</exception>
+    Task<Document> StoreDefaultAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Reads a document.</summary>
     /// <returns>The document, or null if it does not exist or was deleted.</returns>
     /// <exception cref="MeshException">
@@ -143,6 +152,12 @@ public interface IMeshStorage
 
     /// <summary>Accepts the documents of a blocked owner again. They are restored if other members still have them.</summary>
     Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Declares for the whole network that no member of version 0.2.0 will return, so that deletions stop leaving tombstones.</summary>
+    /// <remarks>This happens by itself when each such member has been upgraded. If one does return, the mode starts again.</remarks>
+    /// <returns>Whether compatibility mode was on.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Conflict"/>: such a member is in the network now.</exception>
+    Task<bool> EndCompatibilityAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
     /// Re-encrypts all entries that this peer may write with the newest network key, and lists the entries that still use an older key.

@@ -15,8 +15,8 @@ public interface ISharedValue<T>
 
     /// <summary>Gets the current value. It is empty if it was never written.</summary>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.BadKey"/>: the name is invalid; <see cref="MeshErrors.NotReadable"/>: an entry is encrypted with a network key that this
-    /// peer does not have.
+    /// <see cref="MeshErrors.BadKey"/>: the name is invalid; <see cref="MeshErrors.NotReadable"/>: all entries are encrypted with a network key that
+    /// this peer does not have. If only some are, they are left out, and <see cref="IMeshStorage.GetUsageAsync"/> counts them.
     /// </exception>
     Task<T> GetAsync(CancellationToken cancellationToken = default);
 
@@ -41,6 +41,11 @@ public interface ISharedMap : ISharedValue<ImmutableSortedDictionary<string, JTo
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="MeshException">See <see cref="IMeshStorage.StoreAsync"/> for the error codes.</exception>
     Task SetAsync(string field, JToken value, CancellationToken cancellationToken = default);
+
+    /// <summary>Supplies the default of a field, and returns the field's value: the existing one, or else the default.</summary>
+    /// <remarks>A default loses to every other write, whenever and wherever that is made. Of two defaults the earlier wins.</remarks>
+    /// <inheritdoc cref="SetAsync" />
+    Task<JToken> SetDefaultAsync(string field, JToken value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Removes a field. A concurrent write on another peer does not restore it.</summary>
     /// <returns>True if the field existed.</returns>

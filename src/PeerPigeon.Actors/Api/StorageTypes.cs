@@ -34,9 +34,7 @@ public sealed record StoreOptions
     /// Makes the write conditional on the current <see cref="Document.Version"/>. An empty string requires that the document does not exist. If null,
     /// the write is unconditional.
     /// </summary>
-    /// <remarks>
-    /// The condition is checked against the local replica. See <see cref="Document.IsProvisional"/> for a peer that has not caught up.
-    /// </remarks>
+    /// <remarks>The condition is checked against the local replica. A create-only write stays <see cref="Document.IsProvisional"/>.</remarks>
     public string? IfVersion { get; init; }
 
     /// <summary>
@@ -98,8 +96,8 @@ public sealed record Document(
     public long? Expires { get; init; }
 
     /// <summary>
-    /// Whether the document was created with a must-not-exist condition before its writer had synchronized with any member. A provisional document
-    /// loses to an existing document of the same name on another member.
+    /// Whether this version is a default, or was written on condition that the document did not exist. It loses to every ordinary write that another
+    /// member has made.
     /// </summary>
     public bool IsProvisional { get; init; }
 

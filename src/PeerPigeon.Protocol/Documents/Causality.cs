@@ -14,6 +14,9 @@ internal sealed record Causality(Dot Dot, long Clock)
 
     public const long MaxClock = JsonNumber.MaxSafeInteger;
 
+    /// <summary>Reserved replicas in <see cref="Seen"/>. Version 0.3.0 signs and forwards that list, and would drop a new field.</summary>
+    public const ulong FloorReplica = ulong.MaxValue, OutlivedReplica = 0;
+
     private static readonly JsonFieldNames Names = new("dot", "clock", "seen", "origins", "since", "provisional", "expires", "sig");
 
     /// <summary>A version vector of the writes that this one replaces.</summary>
@@ -27,7 +30,7 @@ internal sealed record Causality(Dot Dot, long Clock)
     /// </summary>
     public long Since { get; init; } = 1;
 
-    /// <summary>Whether it was a create-if-absent write, made before its writer had synchronized with any member.</summary>
+    /// <summary>Whether it was a create-only write or a default. Both lose to every other write.</summary>
     public bool IsProvisional { get; init; }
 
     /// <summary>When it expires, in milliseconds since 1970; 0: never.</summary>
@@ -36,7 +39,16 @@ internal sealed record Causality(Dot Dot, long Clock)
     /// <summary>By the key of <see cref="DocumentEntry.Signature"/>, over <see cref="DocumentEntry.CausalSignedBytes"/>. Unchecked.</summary>
     public string? Signature { get; init; }
 
-    /// <summary>Whether it replaces that write.</summary>
+    /// <summary>Whether it is a default, which also loses to create-only writes.</summary>
+    public bool IsDefault => IsProvisional && Dot.Number == 0;
+
+    /// <summary>The clock up to which it stands for all versions of its entry, because it could not list them; 0 if its lists are complete.</summary>
+    public long Floor => NumberOf(FloorReplica);
+
+    /// <summary>Whether it expires before a version that it has replaced.</summary>
+    public bool IsOutlived => Expires > 0 && NumberOf(OutlivedReplica) > 0;
+
+    /// <summary>Whether it lists that write as replaced.</summary>
     public bool HasSeen(Dot write) => Seen.Any(seen => seen.Replica == write.Replica && seen.Number >= write.Number);
 
     /// <summary>Everything but the signature, as the signature covers it.</summary>
@@ -80,6 +92,8 @@ internal sealed record Causality(Dot Dot, long Clock)
         };
         return fields.Done(out _) ? read : null;
     }
+
+    private long NumberOf(ulong replica) => Seen.FirstOrDefault(seen => seen.Replica == replica).Number;
 
     private static ImmutableArray<Dot> ReadDots(ref JsonFieldReader fields, string name, int most)
     {

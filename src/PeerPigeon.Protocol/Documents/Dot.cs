@@ -3,9 +3,11 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>An event of one replica. A replica is one run of a peer, so a restored state directory never reuses a dot.</summary>
-/// <param name="Replica">Chosen at random for each run.</param>
-/// <param name="Number">Counts the replica's events.</param>
+/// <summary>
+/// Identifies a write or a creation. Each run of a peer chooses its dots at random, so a restored state directory does not reuse any.
+/// </summary>
+/// <param name="Replica">For a write, the run. For a creation, one of a few ids that all runs share.</param>
+/// <param name="Number">Increases with each event of the run.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct Dot(ulong Replica, long Number)
 {

@@ -94,6 +94,14 @@ internal sealed class SharedMap(StorageCalls storage, string name)
         return SetAsync(field, ApplicationJson.Write(value), cancellationToken);
     }
 
+    public async Task<JToken> SetDefaultAsync(string field, JToken value, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(field);
+        ArgumentNullException.ThrowIfNull(value);
+        StorageProtocol.SetItem command = new(DocumentKind.Map, Name, field, ApplicationJson.Write(value)) { IsDefault = true };
+        return (await AskAsync<StorageProtocol.Items>(command, cancellationToken)).All[0].Value.ToToken();
+    }
+
     public Task<bool> RemoveAsync(string field, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(field);

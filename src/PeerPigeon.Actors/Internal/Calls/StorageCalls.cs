@@ -65,6 +65,17 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     async Task<Document> IMeshStorage.StoreAsync<T>(string name, T value, StoreOptions? options, CancellationToken cancellationToken) =>
         await StoreAsync(name, ApplicationJson.ToToken(value, view.Serializer), options, cancellationToken);
 
+    public async Task<Document> StoreDefaultAsync<T>(
+        string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        RawJson json = ApplicationJson.Write(ApplicationJson.ToToken(value, view.Serializer));
+        return (await FindAsync(new StorageProtocol.Store(name, json, options ?? StoreOptions.Default) { IsDefault = true }, cancellationToken))!;
+    }
+
+    public async Task<bool> EndCompatibilityAsync(CancellationToken cancellationToken = default) =>
+        (await AskAsync<StorageProtocol.Changed>(new StorageProtocol.EndCompatibility(), cancellationToken)).Existed;
+
     public async Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);

@@ -54,7 +54,10 @@ internal sealed class DocumentCatalogue(DocumentTable table)
     private Document WithConflicts(Document document, EntryHead head)
     {
         Document[] conflicts =
-            [.. table.Replica.Visible(head.Place).Skip(1).Where(other => !HaveSameValue(other, head)).Select(VersionOf).OfType<Document>()];
+        [
+            .. table.Replica.Visible(head.Place).Where(other => other != head && other.Causality?.IsDefault != true && !HaveSameValue(other, head))
+                .Select(VersionOf).OfType<Document>(),
+        ];
         return conflicts.Length == 0 ? document : document with { Conflicts = [.. conflicts] };
     }
 

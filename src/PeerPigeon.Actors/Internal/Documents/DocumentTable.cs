@@ -64,7 +64,7 @@ internal sealed class DocumentTable
             head.Description = Encryption.Describe(found.Entry, Join);
     }
 
-    /// <summary>The visible version of a document, or else its latest incomplete version, or null.</summary>
+    /// <summary>The visible version of a document or item, or else its latest incomplete version, or null.</summary>
     public EntryHead? Shown(ulong place) => ShownOf(Entries.At(place), _arriving.At(place));
 
     /// <summary>The versions of a document whose parts are still arriving, latest first.</summary>
@@ -172,8 +172,13 @@ internal sealed class DocumentTable
         }
     }
 
-    private static EntryHead? ShownOf(IReadOnlyList<EntryHead> held, IReadOnlyList<EntryHead> arriving) =>
-        VersionRules.Visible(held) is [var winner, ..] ? winner : arriving is [var last, ..] ? last : null;
+    // A version under a network key that this peer lacks does not hide a concurrent one that it can read.
+    private static EntryHead? ShownOf(IReadOnlyList<EntryHead> held, IReadOnlyList<EntryHead> arriving) => VersionRules.Visible(held) switch
+    {
+        [{ Description.Label: null } winner, _, ..] visible => visible.FirstOrDefault(head => head.Description.Label is not null) ?? winner,
+        [var winner, ..] => winner,
+        _ => arriving is [var last, ..] ? last : null,
+    };
 
     private bool Await(EntryHead head, DateTimeOffset now)
     {

@@ -23,6 +23,7 @@ internal sealed class HomeDocuments
     private readonly DocumentWrites _writes;
     private readonly SharedWrites _shared;
     private readonly CounterWrites _counters;
+    private readonly CounterUpkeep _counterUpkeep;
     private readonly BlockedOwners _blocked;
     private readonly DocumentExpiry _expiry;
     private readonly LegacyDocumentFeed _legacyFeed;
@@ -48,6 +49,9 @@ internal sealed class HomeDocuments
         (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
         Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
 
+        _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
+        Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
+        Sync.ClockReported += _expiry.OnClock;
         Queues = new(context, _table, writers, _writes, Sync);
         _legacyFeed = new(
             label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
@@ -60,6 +64,7 @@ internal sealed class HomeDocuments
         _table.Replica.Added += _commits.OnAdded;
         _table.Replica.Dropped += _commits.OnDropped;
         _table.Replica.Changed += _pending.OnChanged;
+        _table.Replica.Changed += _counterUpkeep.OnChanged;
         _table.Replica.Changed += NotifyItemChanged;
         _table.DocumentChanged += NotifyDocumentChanged;
         _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
@@ -120,6 +125,7 @@ internal sealed class HomeDocuments
     {
         _expiry.PurgeQueues();
         _expiry.PurgeTombstones(_pending);
+        _counterUpkeep.RunMaintenance();
         Sync.OnMembers(isAnyNew: false);
         CheckRows();
     }
@@ -140,6 +146,7 @@ internal sealed class HomeDocuments
         _context.View.DocumentFeeds.Remove(_legacyFeed);
         _writeQueue.Refuse(refused);
         _expiry.End();
+        _counterUpkeep.End();
         Queues.End();
         Sync.End(refused);
         _commits.End($"{reason}, but the change may have been applied; read it again");
@@ -155,11 +162,14 @@ internal sealed class HomeDocuments
                 case Enqueue m: Queues.Outbox.Enqueue(m, End); break;
                 case Delete m: _writes.Delete(m, End); break;
                 case SetReader m: _writes.SetReader(m, End); break;
+                case SetItem { IsDefault: true } m: _shared.SetDefault(m, End); break;
                 case SetItem m: _shared.Set(m, End); break;
                 case Count m: _counters.Count(m, End); break;
                 case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
                 case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
+                case EndCompatibility: Sync.EndCompatibility(End); break;
+                case DeferredWrite m: m.Run(End); break;
                 case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
                 default: throw new InvalidOperationException($"{call.GetType().Name} is not a document write");
             }
@@ -190,7 +200,7 @@ internal sealed class HomeDocuments
     private void Publish(IReadOnlyList<EntryHead> heads) => Sync.OnWritten(heads);
 
     private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || (_commits.IsBehind && !head.IsDeletion)
-        || (head.Kind == DocumentKind.Note && !LegacyMembers.IsNote(head));
+        || (head.Kind == DocumentKind.Note && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
 
     // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>

@@ -18,7 +18,11 @@ internal static class StorageProtocol
     }
 
     /// <summary>Write a document; answered with <see cref="Found"/>.</summary>
-    public sealed record Store(string Name, RawJson Value, StoreOptions Options) : IWrite;
+    public sealed record Store(string Name, RawJson Value, StoreOptions Options) : IWrite
+    {
+        /// <summary>Whether it is a default, which leaves an existing document as it is.</summary>
+        public bool IsDefault { get; init; }
+    }
 
     /// <summary>Read a document; answered with <see cref="Found"/>.</summary>
     public sealed record Get(string Name, DocumentOptions Options) : ICommand;
@@ -56,6 +60,12 @@ internal static class StorageProtocol
         public string Name => Owner.ToLowerCase().ToString();
     }
 
+    /// <summary>Declare that no member of version 0.2.0 is left; answered with <see cref="Changed"/>.</summary>
+    public sealed record EndCompatibility : IWrite
+    {
+        public string Name => nameof(EndCompatibility);
+    }
+
     /// <summary>Answered with <see cref="CaughtUp"/>.</summary>
     public sealed record AwaitCatchUp(TimeSpan Within) : ICommand;
 
@@ -71,6 +81,9 @@ internal static class StorageProtocol
     {
         /// <summary>The number of this run's last write when the call came.</summary>
         public long After { get; init; }
+
+        /// <summary>Whether it is a default, which leaves an existing field as it is. The reply is then <see cref="Items"/>.</summary>
+        public bool IsDefault { get; init; }
     }
 
     /// <summary>Add to a counter; answered with <see cref="Total"/>.</summary>

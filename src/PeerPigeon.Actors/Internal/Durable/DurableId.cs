@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The id of a durable message. It holds all that is needed to reason about a message that is not stored here.</summary>
 /// <param name="Sequence">Orders the messages from one sender to one addressee. A restored sender may repeat it.</param>
-/// <param name="Origin">The origin of the message's document. It is unique, because each run has a random replica id.</param>
+/// <param name="Origin">The origin of the message's document. It is unique, because each run numbers its origins from a random start.</param>
 /// <param name="Expires">Milliseconds since 1970 on the sender's clock.</param>
 internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 {

@@ -19,7 +19,7 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
     public long Now => writers.Run.Now;
 
     /// <summary>The origin that the next new document of this peer will have.</summary>
-    public Dot NextOrigin => new(writers.Run.Replica, writers.Run.Creations.Owned + 1);
+    public Dot NextOrigin => writers.Origins.Peek(Self);
 
     /// <summary>Whether other members may still bring news, such as receipts, from the time when this peer was not running.</summary>
     public bool IsCatchingUp => context.View.DocumentCatchUp == CatchUpState.Pending;

@@ -13,6 +13,8 @@ internal sealed class ActorClock(IWithTimers actor, ITimeProvider time) : IActor
 
     public DateTimeOffset Now => time.Now;
 
+    public TimeSpan Monotonic => time.MonotonicClock;
+
     public void Once(object key, TimeSpan delay, Action then) =>
         actor.Timers.StartSingleTimer(key, new Due(then), delay > TimeSpan.Zero ? delay : TimeSpan.Zero);
 

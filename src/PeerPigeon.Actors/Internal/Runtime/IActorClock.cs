@@ -5,6 +5,9 @@ internal interface IActorClock
 {
     DateTimeOffset Now { get; }
 
+    /// <summary>A time that does not follow when the machine's clock is set.</summary>
+    TimeSpan Monotonic => TimeSpan.FromTicks(Now.UtcTicks);
+
     /// <summary>
     /// Calls <paramref name="then"/> after <paramref name="delay"/>, at once if that is not positive. A key has one timer: a new one takes its place.
     /// </summary>

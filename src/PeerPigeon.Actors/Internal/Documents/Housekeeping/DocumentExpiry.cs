@@ -4,18 +4,21 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Expires documents whose time to live has passed, and purges old tombstones.</summary>
 /// <remarks>
-/// Every member hides an expired document by its own clock and drops it a day later. Only the writer deletes it network-wide, so a member whose clock
-/// is far ahead affects no other member.
+/// Every member hides an expired document by its own clock, and its writer deletes it. If the writer is gone, members drop it a day later. A version
+/// that has replaced a longer-lived one must be deleted instead, or that one could return. Any member does so, if the clocks of others agree.
 /// </remarks>
 internal sealed class DocumentExpiry
 {
-    private const long KeptMilliseconds = 24 * 60 * 60 * 1000, MaxDelay = 60_000;
+    private const long KeptMilliseconds = 24 * 60 * 60 * 1000, RetryMilliseconds = 60 * 60 * 1000, MaxDelay = 60_000;
+    private const int MaxWitnesses = 3;
 
     private readonly MeshContext _mesh;
     private readonly DocumentTable _table;
     private readonly Writers _writers;
     private readonly IActorClock _clock;
     private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];
+    private readonly Dictionary<EntryHead, long> _dueAt = [];
+    private readonly List<(PeerId Member, long Ahead)> _witnesses = [];      // the members that have most recently reported their clocks
     private bool _isStopped;
 
     public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, IActorClock clock)
@@ -26,8 +29,8 @@ internal sealed class DocumentExpiry
     }
 
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
-    public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires }
-        ? _writers.Run.Now >= expires + KeptMilliseconds
+    public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires, IsOutlived: var isOutlived }
+        ? !isOutlived && _writers.Run.Now >= expires + KeptMilliseconds
         : IsOutdatedQueueEntry(head) || (IsPurgeable(head) && _table.Entries.At(head.Place).Count == 0);
 
     /// <summary>Drops old durable messages and receipts that lost their time to live on the way through a member of version 0.2.0.</summary>
@@ -49,6 +52,15 @@ internal sealed class DocumentExpiry
             _table.Replica.Drop(old);
     }
 
+    /// <summary>A member has reported its wall clock.</summary>
+    public void OnClock(PeerId member, long time)
+    {
+        _witnesses.RemoveAll(witness => witness.Member == member);
+        _witnesses.Add((member, Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - _writers.Run.Now));
+        if (_witnesses.Count > MaxWitnesses)
+            _witnesses.RemoveAt(0);
+    }
+
     public void End() => _isStopped = true;
 
     private bool IsOutdatedQueueEntry(EntryHead head) => QueueKey.Of(head) is { } key && _writers.Run.Now >= key.Id.RetainedUntil + KeptMilliseconds;
@@ -62,18 +74,18 @@ internal sealed class DocumentExpiry
         if (head is not { Kind: DocumentKind.Document, Causality.Expires: > 0 and var expires })
             return;
         head.IsExpired = _writers.Run.Now >= expires;
-        _due.Add((expires, head.Place, head.Id));
+        SetDue(head, expires);
         if (_due.Min.Id == head.Id)
             Schedule();
     }
 
     private void OnDropped(EntryHead head)
     {
-        if (head.Causality is not { Expires: > 0 and var expires })
-            return;
-        _due.Remove((expires, head.Place, head.Id));
-        _due.Remove((expires + KeptMilliseconds, head.Place, head.Id));
+        if (_dueAt.Remove(head, out long due))
+            _due.Remove((due, head.Place, head.Id));
     }
+
+    private void SetDue(EntryHead head, long due) => _due.Add((_dueAt[head] = due, head.Place, head.Id));
 
     // The delay is capped, because the wall clock may be adjusted meanwhile.
     private void Schedule() => _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(_due.Min.Due - _writers.Run.Now, 0, MaxDelay)), ExpireAll);
@@ -84,32 +96,51 @@ internal sealed class DocumentExpiry
         {
             _due.Remove(next);
             EntryHead head = _table.Entries.At(next.Place).First(held => held.Id == next.Id);
-            if (next.Due > head.Causality!.Expires)
-            {
+            if (next.Due <= head.Causality!.Expires)
+                Expire(head);
+            else if (!head.Causality.IsOutlived)
                 _table.Replica.Drop(head);
-                continue;
-            }
-
-            _due.Add(next with { Due = next.Due + KeptMilliseconds });
-            _table.Expire(head);
-            // Deleting a durable message would record it as handled.
-            if (head.Writer.SameBytes(_mesh.Self) && _table.Replica.Visible(head.Place).Count == 0 && QueueKey.Of(head) is not { IsReceipt: false })
-                TryDelete(head);
+            else if (head.Owner is null || head.Writer.SameBytes(_mesh.Self))
+                DeleteIfAgreed(head);
         }
 
         if (!_isStopped && _due.Count > 0)
             Schedule();
     }
 
-    private void TryDelete(EntryHead head)
+    private void Expire(EntryHead head)
     {
+        // Members delete at different times, so that usually only one has to.
+        long spread = head.Causality!.IsOutlived ? (long)((head.Id ^ _writers.Run.Replica) % KeptMilliseconds) : 0;
+        SetDue(head, head.Causality.Expires + KeptMilliseconds + spread);
+        _table.Expire(head);
+        // Deleting a durable message would record it as handled.
+        if (head.Writer.SameBytes(_mesh.Self) && QueueKey.Of(head) is not { IsReceipt: false })
+            TryDelete(head, _writers.Run.Now);
+    }
+
+    private void DeleteIfAgreed(EntryHead head)
+    {
+        SetDue(head, _writers.Run.Now + RetryMilliseconds);
+        if (_witnesses.Count > 0)
+            TryDelete(head, _writers.Run.Now + Math.Min(0, _witnesses.Min(witness => witness.Ahead)) - KeptMilliseconds);
+    }
+
+    // Deletes what had expired by the given time, unless a concurrent version that is still valid descends from the same creation.
+    private void TryDelete(EntryHead head, long time)
+    {
+        IReadOnlyList<EntryHead> versions = _table.Entries.At(head.Place);
+        EntryHead[] valid = [.. VersionRules.Visible(versions).Union(versions.Where(other => other.Causality?.Expires > time))];
+        if (valid.Contains(head) || valid.Any(other => other.Causality?.Origins.Intersect(head.Causality!.Origins).Any() != false
+            || other.Clock <= head.Causality!.Floor))
+            return;
         try
         {
-            _writers.Removals.Delete(head.Name, _table.Cache.Load(head).Entry.Key, _table.Entries.At(head.Place), with: [], static _ => { });
+            _writers.Removals.Delete(head.Name, _table.Cache.Load(head).Entry.Key, valid.Length == 0 ? versions : [head], with: [], static _ => { });
         }
         catch (MeshException)
         {
-            // It is already hidden, and every member drops it within a day.
+            // It is hidden already, and is dropped or deleted later.
         }
     }
 }

@@ -79,6 +79,9 @@ internal sealed class EntryHead
     /// <summary>Whether it belongs to durable messages, which are hidden from the application's documents and have their own limit.</summary>
     public bool IsQueued => !IsDeleted && QueueKey.IsReserved(Name.AsSpan(Traits.HasFlag(EntryTraits.Owned) ? PeerId.TextLength + 2 : 0));
 
+    /// <summary>Whether it is a document, field or element that can have conflicting versions.</summary>
+    public bool IsRegister => Kind is DocumentKind.Document or DocumentKind.Map or DocumentKind.Set && !IsFrozen;
+
     /// <summary>Whether version 0.2.0 knows its kind.</summary>
     public bool IsLegacyKind => Kind <= DocumentKind.Part;
 
@@ -133,7 +136,7 @@ internal sealed class EntryHead
     }
 
     /// <summary>Whether an id in a version vector is a <see cref="Lineage"/> rather than a replica id.</summary>
-    public static bool IsLineage(ulong replica) => replica >> 63 == 1;
+    public static bool IsLineage(ulong replica) => replica >> 63 == 1 && replica != Causality.FloorReplica;
 
     /// <summary>Its row in the storage.</summary>
     public DocumentSlot SlotIn(NetworkName network) =>

@@ -6,18 +6,22 @@ namespace PeerPigeon.Actors;
 /// Tracks origins (the dots of the writes that created entries): which ones removals have deleted, and the places of the live ones.
 /// </summary>
 /// <remarks>
-/// A replica numbers its origins without gaps, so the deleted ones form few ranges: at most one more than there are live ones. Origins of shared
+/// A run numbers its origins without gaps, so its deleted ones form few ranges: at most one more than it has live ones. Origins of shared
 /// entries and of each owner are tracked separately, because only an owner may delete its own.
 /// </remarks>
 internal sealed class Origins
 {
-    private readonly Dictionary<(PeerIdentity? Owner, ulong Replica), Run> _runs = [];
+    private readonly Dictionary<(PeerIdentity? Owner, ulong Replica), Replica> _replicas = [];
     private readonly Dictionary<PeerIdentity, long> _lastRemovals = [];
 
     /// <summary>The deleted origins of a replica. The caller must not modify the result.</summary>
-    public RangeSet EndedOf(PeerId? owner, ulong replica) => _runs.GetValueOrDefault(KeyOf(owner, replica))?.Ended ?? new();
+    public RangeSet EndedOf(PeerId? owner, ulong replica) => _replicas.GetValueOrDefault(KeyOf(owner, replica))?.Ended ?? new();
 
-    public bool HasEnded(PeerId? owner, Dot origin) => _runs.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Ended.Contains(origin.Number) == true;
+    public bool HasEnded(PeerId? owner, Dot origin) => _replicas.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Ended.Contains(origin.Number) == true;
+
+    /// <summary>The places that have a version with this origin.</summary>
+    public IEnumerable<ulong> PlacesOf(PeerId? owner, Dot origin) => _replicas.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Live
+        .GetViewBetween((origin.Number, 0), (origin.Number, ulong.MaxValue)).Select(live => live.Place) ?? [];
 
     /// <summary>Whether a version is deleted: all of its origins have ended.</summary>
     public bool IsDead(EntryHead head)
@@ -37,16 +41,16 @@ internal sealed class Origins
             foreach (Dot origin in head.Causality?.Origins ?? [])
             {
                 (PeerIdentity?, ulong) key = KeyOf(head.Owner, origin.Replica);
-                if (_runs.TryGetValue(key, out Run? run) && run.Live.Remove((origin.Number, head.Place))
-                    && run is { Live.Count: 0, Ended.Ranges.Count: 0 })
-                    _runs.Remove(key);
+                if (_replicas.TryGetValue(key, out Replica? known) && known.Live.Remove((origin.Number, head.Place))
+                    && known is { Live.Count: 0, Ended.Ranges.Count: 0 })
+                    _replicas.Remove(key);
             }
         }
 
         foreach (EntryHead head in after)
         {
             foreach (Dot origin in head.Causality?.Origins ?? [])
-                RunOf(head.Owner, origin.Replica).Live.Add((origin.Number, head.Place));
+                ReplicaOf(head.Owner, origin.Replica).Live.Add((origin.Number, head.Place));
         }
     }
 
@@ -56,12 +60,12 @@ internal sealed class Origins
     {
         if (removal.Owner is { } owner)
             _lastRemovals[owner] = Math.Max(removal.Time, _lastRemovals.GetValueOrDefault(owner));
-        Run run = RunOf(removal.Owner, replica);
+        Replica known = ReplicaOf(removal.Owner, replica);
         List<ulong> places = [];
-        foreach (NumberRange range in removal.Ended!.Ranges.Where(range => !run.Ended.Covers(range)))
+        foreach (NumberRange range in removal.Ended!.Ranges.Where(range => !known.Ended.Covers(range)))
         {
-            run.Ended.Add(range);
-            places.AddRange(run.Live.GetViewBetween((range.From, 0), (range.To, ulong.MaxValue)).Select(live => live.Place));
+            known.Ended.Add(range);
+            places.AddRange(known.Live.GetViewBetween((range.From, 0), (range.To, ulong.MaxValue)).Select(live => live.Place));
         }
 
         return places;
@@ -69,14 +73,14 @@ internal sealed class Origins
 
     private static (PeerIdentity?, ulong) KeyOf(PeerId? owner, ulong replica) => (owner is { } id ? id : default(PeerIdentity?), replica);
 
-    private Run RunOf(PeerId? owner, ulong replica)
+    private Replica ReplicaOf(PeerId? owner, ulong replica)
     {
-        if (!_runs.TryGetValue(KeyOf(owner, replica), out Run? run))
-            _runs[KeyOf(owner, replica)] = run = new();
-        return run;
+        if (!_replicas.TryGetValue(KeyOf(owner, replica), out Replica? known))
+            _replicas[KeyOf(owner, replica)] = known = new();
+        return known;
     }
 
-    private sealed class Run
+    private sealed class Replica
     {
         public RangeSet Ended { get; } = new();
 

@@ -55,6 +55,9 @@ internal sealed class RangeSet
     public bool Covers(NumberRange range) =>
         FirstReaching(range.From) is var at && at < _ranges.Count && _ranges[at].From <= range.From && _ranges[at].To >= range.To;
 
+    /// <summary>The range of this set that covers the given one, or else the given one.</summary>
+    public NumberRange Widen(NumberRange range) => Covers(range) ? _ranges[FirstReaching(range.From)] : range;
+
     public bool Overlaps(RangeSet other) => other._ranges.Count > _ranges.Count
         ? other.Overlaps(this)
         : other._ranges.Exists(range => FirstReaching(range.From) is var at && at < _ranges.Count && _ranges[at].From <= range.To);

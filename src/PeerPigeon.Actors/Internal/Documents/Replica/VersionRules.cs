@@ -10,6 +10,9 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal static class VersionRules
 {
+    /// <summary>The maximum number of concurrent versions in a place.</summary>
+    public const int MaxVersions = 16;
+
     private static readonly Comparer<EntryHead> ByLegacyOrder = Comparer<EntryHead>.Create(CompareAsLegacy);
     private static readonly Comparer<EntryHead> ByRank = Comparer<EntryHead>.Create(CompareConcurrent);
 
@@ -21,12 +24,16 @@ internal static class VersionRules
         if (versions is [{ Kind: DocumentKind.Removal }, ..])
             return KeepRemovals(versions);
         List<EntryHead> alive = [.. versions.Where(version => !origins.IsDead(version))];
-        if (alive.Count == 0 || !HasSiblings(alive[0]))
-            return alive.Count <= 1 ? alive : [alive.Max(ByLegacyOrder)!];
+        if (alive is [] or [{ IsRegister: false }])
+            return alive;
+        if (!alive[0].IsRegister)
+            return alive.Max(ByLegacyOrder)! is var last && CounterRuns.AreListed(last) ? KeepForks(alive) : [last];
 
         EntryHead? legacy = LegacyWinner(alive.Where(version => version.Causality is null));
         List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !(legacy is not null && Deletes(legacy, version))
             && !(version == alive[^1] ? alive.Exists(other => Replaces(other, version)) : Replaces(alive[^1], version)))];
+        if (kept.Count > MaxVersions)
+            kept = Limit(kept);
         if (legacy is not null && IsNeeded(legacy, kept, origins))
             kept.Add(legacy);
         return kept;
@@ -45,6 +52,12 @@ internal static class VersionRules
             : legacy is { IsDeleted: false } && legacy.Lineage == version.Lineage && !Covers(version, legacy);
     }
 
+    /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if versions may have been dropped.</summary>
+    public static long FloorOver(IReadOnlyCollection<EntryHead> versions) =>
+        versions.Count(version => version.Causality is not null) >= MaxVersions
+            ? versions.Max(version => version.Clock)
+            : versions.Select(version => version.Causality?.Floor ?? 0).DefaultIfEmpty().Max();
+
     /// <summary>The one version that a peer of version 0.2.0 keeps of these.</summary>
     public static EntryHead? LegacyWinner(IEnumerable<EntryHead> versions) => versions.Max(ByLegacyOrder);
 
@@ -55,16 +68,33 @@ internal static class VersionRules
     /// <summary>Positive if <paramref name="left"/> wins over a concurrent version.</summary>
     public static int CompareConcurrent(EntryHead? left, EntryHead? right)
     {
-        (bool isLeftProvisional, bool isRightProvisional) = (left!.Causality?.IsProvisional == true, right!.Causality?.IsProvisional == true);
-        if (isLeftProvisional != isRightProvisional)
-            return isLeftProvisional ? -1 : 1;
-        // Both were conditional creates, so the earlier one wins.
-        int order = isLeftProvisional ? right.Clock.CompareTo(left.Clock) : left.Clock.CompareTo(right.Clock);
+        int order = PriorityOf(left!).CompareTo(PriorityOf(right!));
+        // Of two writes that required the entry to be absent, the earlier one wins.
+        if (order == 0)
+            order = left!.Causality?.IsProvisional == true ? right!.Clock.CompareTo(left.Clock) : left.Clock.CompareTo(right!.Clock);
         return order != 0 ? order : CompareAsLegacy(left, right);
     }
 
-    private static bool HasSiblings(EntryHead version) =>
-        version is { Kind: DocumentKind.Document or DocumentKind.Map or DocumentKind.Set, IsFrozen: false };
+    private static int PriorityOf(EntryHead version) => version.Causality switch { { IsDefault: true } => 0, { IsProvisional: true } => 1, _ => 2 };
+
+    // The latest version stays whatever its rank, so that a floor at its clock covers all that were dropped.
+    private static List<EntryHead> Limit(List<EntryHead> versions)
+    {
+        EntryHead latest = versions.MaxBy(version => (version.Clock, version.Id))!;
+        return [latest, .. versions.Where(version => version != latest).OrderDescending(ByRank).Take(MaxVersions - 1)];
+    }
+
+    // A sum forks when its writer's disk is restored. Each branch stays until a version includes its additions.
+    private static List<EntryHead> KeepForks(List<EntryHead> versions)
+    {
+        (EntryHead Head, CounterRuns Runs)[] all =
+            [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByLegacyOrder).Select(version => (version, CounterRuns.Of(version)))];
+        return
+        [
+            .. all.Where((one, i) => !all.Where((other, j) => j != i && other.Runs.Includes(one.Runs) && (j < i || !one.Runs.Includes(other.Runs))).Any())
+                .Take(MaxVersions).Select(one => one.Head),
+        ];
+    }
 
     private static int CompareAsLegacy(EntryHead? left, EntryHead? right)
     {
@@ -77,17 +107,21 @@ internal static class VersionRules
 
     // The clock rules out cycles, which a malicious peer could build from version vectors alone.
     private static bool Replaces(EntryHead later, EntryHead earlier) =>
-        later.Causality is { } causality && later.Clock > earlier.Clock && causality.HasSeen(earlier.Causality!.Dot);
+        later.Causality is { } causality && later.Clock > earlier.Clock
+        && (causality.HasSeen(earlier.Causality!.Dot) || (!causality.IsProvisional && earlier.Clock <= causality.Floor));
 
-    // Version 0.2.0 names no history in the tombstones by which it clears a map or a set.
+    // A tombstone without a history stands for a floor, or version 0.2.0 has cleared a map or a set with it.
     private static bool Deletes(EntryHead tombstone, EntryHead version) => tombstone.IsDeleted && tombstone.Life >= version.Causality!.Since
-        && (tombstone.Parent == 0 ? tombstone.Time > version.Time : tombstone.Lineage == version.Lineage);
+        && (tombstone.Parent == 0
+            ? tombstone.Time > Math.Min(version.Time, version.Clock >> Causality.LogicalBits)
+            : tombstone.Lineage == version.Lineage);
 
-    // Whether a causal version builds on a legacy one, or is the original of that copy.
+    // Whether a causal version builds on a legacy one, or is the original of that copy. A copy has a higher life than the descendants of its
+    // original, so their times decide.
     private static bool Covers(EntryHead causal, EntryHead legacy) =>
         causal.Causality!.HasSeen(new(legacy.Lineage, legacy.Time))
         || (causal.Lineage == legacy.Lineage
-            && (CompareAsLegacy(causal, legacy) > 0 || IsSameWrite(causal, legacy)
+            && (CompareAsLegacy(causal, legacy) > 0 || causal.Time > legacy.Time || IsSameWrite(causal, legacy)
                 || causal.Parent == EntryHead.IdOf(new(legacy.Writer, legacy.Time))));
 
     private static bool IsNeeded(EntryHead legacy, List<EntryHead> causal, Origins origins)

@@ -60,6 +60,8 @@ internal sealed class DocumentSync : IComparisonHost
     /// <inheritdoc cref="LegacyMembers.AreAny" />
     public bool HasLegacyMembers => _legacy.AreAny;
 
+    public LegacyMembers Legacy => _legacy;
+
     ImmutableArray<ulong> IComparisonHost.Blocked => _blocked.Prefixes;
 
     bool IComparisonHost.HasCompared => CatchUp.HasCompared;
@@ -90,6 +92,9 @@ internal sealed class DocumentSync : IComparisonHost
         if (isAnyNew)
             Scheduler.Schedule();
     }
+
+    /// <inheritdoc cref="LegacyMembers.EndCompatibility" />
+    public void EndCompatibility(Action<object> end) => _legacy.EndCompatibility(_writers, end);
 
     /// <summary>An entry was lost from the disk.</summary>
     public void OnLost()

@@ -5,7 +5,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Keeps members of version 0.2.0 consistent with newer ones. They store one version per entry, chosen by life and time.</summary>
 /// <remarks>
 /// If they would choose a different version than the causal winner, they get a copy of the winner with a higher life. Every member creates the same
-/// copy. A replicated note records when such a member was last seen, so that members that never meet it also write tombstones.
+/// copy. A replicated note for each such member records when it was last seen, so that members that never meet it also write tombstones. The note
+/// is cancelled when the member is upgraded or retired. Version 0.3.0 writes one note without an id, which only an operator can cancel.
 /// </remarks>
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
@@ -17,26 +18,41 @@ internal sealed class LegacyMembers(
     MeshContext mesh, DocumentTable table, StorageMemory memory, Func<EntryHead, bool> isOffered, Action<DocumentEntry> publish, IActorClock clock)
 {
     private const string Label = "legacy-members";
+    private const int MaxNotes = 256;
 
     private static readonly TimeSpan NoteEvery = TimeSpan.FromDays(30);
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
-    private readonly ulong _place = EntryHead.PlaceOf(DhtKey.Plain(table.Network, Label), DocumentKind.Note);
     private readonly SortedSet<ulong> _changed = [];
+    private SortedDictionary<string, (EntryHead Head, bool IsActive)>? _notes;      // by item; null after a change
     private bool _wereAny, _isNoting;
 
-    /// <summary>Whether such a member is here, or was within <c>storage.deletions-kept</c>.</summary>
-    public bool AreAny => memory.HasLegacyHolder || NoteAge < mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+    /// <summary>Whether such a member is here, or was within <c>storage.deletions-kept</c> and has been neither upgraded nor retired.</summary>
+    public bool AreAny => memory.HasLegacyHolder || Noted.Any();
 
-    private double NoteAge => table.Entries.At(_place) is [var note] ? (double)mesh.Stamp(clock.Now) - note.Time : double.MaxValue;
+    /// <summary>The members that keep compatibility mode on. Null stands for members that version 0.3.0 has seen.</summary>
+    public IEnumerable<PeerId?> Members => Noted.Union(Present, StringComparer.Ordinal)
+        .Select(item => PeerId.TryParse(item, out PeerId id) ? id : default(PeerId?));
 
-    public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label, Item: "" };
+    private IEnumerable<string> Present => memory.Holders.Where(holder => !holder.Value).Select(holder => ItemOf(holder.Key));
 
-    /// <summary>Refreshes the note and repairs changed places. Called when members change, and periodically.</summary>
+    private IEnumerable<string> Noted => Notes.Where(note => note.Value.IsActive && !IsOutdated(note.Value.Head)).Select(note => note.Key);
+
+    private SortedDictionary<string, (EntryHead Head, bool IsActive)> Notes => _notes ??= new(
+        table.Entries.PlacesOf(Label, DocumentKind.Note).SelectMany(table.Entries.At)
+            .ToDictionary(note => note.Item, note => (note, table.Cache.Find(note)?.Entry.Value.ToString() != "0"), StringComparer.Ordinal),
+        StringComparer.Ordinal);
+
+    public static bool IsNote(EntryHead head) =>
+        head is { Kind: DocumentKind.Note, Name: Label } && (head.Item.Length == 0 || PeerId.TryParse(head.Item, out _));
+
+    /// <summary>Whether it is a note that is too old to matter.</summary>
+    public bool IsOutdated(EntryHead head) => IsNote(head) && AgeOf(head) >= mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+
+    /// <summary>Updates the notes and repairs changed places. Called when members change, and periodically.</summary>
     public void Review(Writers writers)
     {
-        if (memory.HasLegacyHolder && !_isNoting && NoteAge >= NoteEvery.TotalMilliseconds)
-            WriteNote(writers);
+        UpdateNotes(writers);
         bool wereAny = _wereAny;
         _wereAny = AreAny;
         if (_wereAny && !wereAny)
@@ -45,20 +61,49 @@ internal sealed class LegacyMembers(
             Repair(_changed.Min, writers);
     }
 
+    /// <summary>Declares that all such members have been upgraded or retired, and replies with whether any was noted.</summary>
+    /// <exception cref="MeshException">One of them is present, or the notes cannot be written.</exception>
+    public void EndCompatibility(Writers writers, Action<object> end)
+    {
+        if (memory.HasLegacyHolder)
+            throw new MeshException(
+                MeshErrors.Conflict, $"members of version 0.2.0 are in the network ({string.Join(", ", Present.Take(8))}); upgrade or stop them first");
+        if (Noted.ToArray() is { Length: > 0 } noted)
+            Write(writers, noted.Select(item => (item, false)), refused => end(refused ?? (object)new StorageProtocol.Changed(Existed: true)));
+        else
+            end(new StorageProtocol.Changed(Existed: false));
+    }
+
     /// <inheritdoc cref="DocumentReplica.Changed" />
     /// <returns>Whether <see cref="Review"/> is due, and was not before.</returns>
-    public bool OnChanged(IReadOnlyList<EntryHead> after) =>
-        (after is [_, _, ..] or [{ Kind: DocumentKind.Cleared or DocumentKind.Note }]) && after[0].Kind != DocumentKind.Removal && AreAny
-        && _changed.Add(after[0].Place) && _changed.Count == 1;
-
-    private void WriteNote(Writers writers)
+    public bool OnChanged(IReadOnlyList<EntryHead> after)
     {
+        if (after is [] or [{ Kind: DocumentKind.Note }] && _notes is not null && (after.Any(IsNote) || _notes.Values.Any(note => !note.Head.IsHeld)))
+            _notes = null;
+        return after is [{ IsRegister: true }, _, ..] or [{ Kind: DocumentKind.Cleared or DocumentKind.Note }] && AreAny
+            && _changed.Add(after[0].Place) && _changed.Count == 1;
+    }
+
+    private static string ItemOf(PeerId member) => member.ToLowerCase().ToString();
+
+    private double AgeOf(EntryHead note) => (double)mesh.Stamp(clock.Now) - note.Time;
+
+    private void UpdateNotes(Writers writers)
+    {
+        foreach (EntryHead old in Notes.Values.Select(note => note.Head).Where(IsOutdated).ToArray())
+            table.Replica.Drop(old);
+        // A member without a state directory has a new id at each start. Beyond the limit, the note without an id stands for such members.
+        IEnumerable<string> seen = Present.Select(item => Notes.Count < MaxNotes || Notes.ContainsKey(item) ? item : "").Distinct(StringComparer.Ordinal)
+            .Where(item => Notes.GetValueOrDefault(item) is not { IsActive: true } note || AgeOf(note.Head) >= NoteEvery.TotalMilliseconds);
+        IEnumerable<string> upgraded = Noted.Where(
+            item => item == ItemOf(mesh.Self) || (PeerId.TryParse(item, out PeerId id) && memory.Holders.GetValueOrDefault(id)));
+        (string, bool)[] changes = [.. seen.Select(item => (item, true)), .. upgraded.Select(item => (item, false))];
+        if (_isNoting || changes.Length == 0)
+            return;
         try
         {
-            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, RawJson.From(1), mesh.Self, Math.Max(writers.Run.Now, 0), kind: DocumentKind.Note));
             _isNoting = true;
-            writers.Entries.Write(Label, [note], deleted: [], _ => _isNoting = false);
+            Write(writers, changes, _ => _isNoting = false);
         }
         catch (MeshException)
         {
@@ -66,12 +111,21 @@ internal sealed class LegacyMembers(
         }
     }
 
+    private void Write(Writers writers, IEnumerable<(string Item, bool IsActive)> notes, Action<MeshProtocol.Refused?> then) => writers.Entries.Write(
+        Label,
+        [
+            .. notes.Select(note => writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+                _key, RawJson.From(note.IsActive ? 1 : 0), mesh.Self, Math.Max(writers.Run.Now, Notes.GetValueOrDefault(note.Item).Head?.Time + 1 ?? 0),
+                kind: DocumentKind.Note, item: note.Item))),
+        ],
+        deleted: [], then);
+
     private void Repair(ulong place, Writers writers)
     {
         EntryHead[] held = [.. table.Entries.At(place).Where(isOffered)];
         if (held is [{ Kind: DocumentKind.Cleared } marker])
             DeleteSum(marker);
-        else if (held.Length > 1 && held[0].IsLegacyKind && VersionRules.Visible(held) is [var winner, ..]
+        else if (held is [{ IsRegister: true }, _, ..] && VersionRules.Visible(held) is [var winner, ..]
             && VersionRules.LegacyWinner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
             Copy(winner, top.Life + 1, writers);
     }
@@ -93,8 +147,7 @@ internal sealed class LegacyMembers(
     private void DeleteSum(EntryHead marker)
     {
         DhtKey key = DhtKey.Plain(table.Network, marker.Name);
-        if (table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Counter, marker.Item)) is [{ IsDeleted: false } sum]
-            && CounterWrites.IsCleared(sum, marker))
+        if (CounterShare.Of(table, marker) is { IsCleared: true, Latest: var sum })
             Add(EntryHead.Of(new(
                 DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item),
                 RecordProof.Unsigned)));

@@ -4,10 +4,8 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>
-/// Reads and writes replicated counters. Each run of a writer has its own sum; clearing a counter writes a marker with the amount seen of each sum.
-/// </summary>
-/// <remarks>A run never continues an earlier sum: its state directory may be a backup that lacks the last additions.</remarks>
+/// <summary>Reads and writes replicated counters. Each writer has its own sum; clearing a counter writes a marker with the amount seen of each.</summary>
+/// <remarks>A peer with a state directory continues its sum after a restart (<see cref="CounterRuns"/>).</remarks>
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
@@ -18,41 +16,17 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     // An addition advances a sum's time by two and a re-encryption by one, so re-encrypting a stale copy cannot outrank an addition.
     private const int AdditionStep = 2;
 
-    /// <summary>Whether a cleared marker covers the current version of the sum.</summary>
-    public static bool IsCleared(EntryHead sum, EntryHead? marker) => marker?.Time >= sum.Time;
-
-    /// <summary>Returns the counter's value.</summary>
-    /// <exception cref="MeshException">The name is invalid, or a sum cannot be read.</exception>
-    public Total Get(string name)
-    {
-        DhtKey key = names.CollectionKey(name);
-        decimal total = SumsOf(key).Where(one => !IsCleared(one.Sum, one.Marker))
-            .Sum(one => (decimal)AmountOf(one.Sum, name) - (one.Marker is null ? 0 : AmountOf(one.Marker, name)));
-        return new((long)Math.Clamp(total, long.MinValue / 2, long.MaxValue / 2));
-    }
+    /// <summary>Returns the value of the shares that this peer can read.</summary>
+    /// <exception cref="MeshException">The name is invalid, or the counter has only unreadable shares.</exception>
+    public Total Get(string name) => TotalOf(names.CollectionKey(name)) ?? throw SharedWrites.Unreadable(name);
 
     /// <summary>Adds to a counter, and replies with <see cref="Total"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Count(Count count, Action<object> end)
     {
-        if (mesh.Ports.Key is not { } own)
-            throw new MeshException(
-                MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot add to a counter; omit the id, or use a map");
         long total = Get(count.Name).Value;      // before the write, so that a counter that cannot be read is not changed
         DhtKey key = names.CollectionKey(count.Name);
-        writers.Run.RotateReplicaIfForged([], table.Replica.Origins.EndedOf(owner: null, writers.Run.Replica), isOwned: false);
-        (EntryHead? sum, EntryHead? marker) = SumsOf(key).FirstOrDefault(one => IsOwn(one.Sum));
-        // Only its writer knows that a sum will not grow any more, so it is the one that removes a sum that has been cleared.
-        EntryHead[] spent = sum is not null && IsCleared(sum, marker) ? [sum] : [];
-        sum = spent.Length > 0 ? null : sum;
-        if (Math.Abs((decimal)(sum?.Description.Number ?? 0) + count.Amount) > JsonNumber.MaxSafeInteger)
-            throw new MeshException(MeshErrors.BadContent, $"counter '{count.Name}' cannot go beyond 2^53 - 1; clear it, or use another");
-        ImmutableArray<Dot> origins = sum?.Causality!.Origins ?? [writers.Run.NextOrigin(isOwned: false)];
-        EntryHead next = Make(
-            key, new(count.Name, sum?.Item ?? $"{own.Id}.{origins[0]}", RawJson.From((sum?.Description.Number ?? 0) + count.Amount)),
-            DocumentKind.Counter, (sum is null ? Math.Max(writers.Run.Now, 0) : Math.Max(writers.Run.Now, sum.Time + AdditionStep), 1),
-            new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = origins });
-        writers.Removals.Delete(count.Name, key, spent, with: [next], refused => end(refused ?? (object)GetOr(count.Name, total + count.Amount)));
+        Add(count.Name, key, count.Amount, deleted: [], refused => end(refused ?? (object)(TotalOf(key) ?? new(total + count.Amount))));
     }
 
     /// <summary>Resets a counter by subtracting the locally known sums, and replies with <see cref="Changed"/>.</summary>
@@ -61,20 +35,43 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     {
         DhtKey key = names.CollectionKey(name);
         List<EntryHead> deleted = [], markers = [];
-        foreach ((EntryHead sum, EntryHead? marker) in SumsOf(key))
+        foreach (CounterShare share in CounterShare.AllOf(table, key.Name))
         {
-            if (IsOwn(sum) || hasLegacyMembers() || !sum.Description.IsReadable)
-                deleted.Add(sum);
-            else if (!IsCleared(sum, marker))
-                markers.Add(Make(
-                    key, new(name, sum.Item, RawJson.From(sum.Description.Number)), DocumentKind.Cleared, (sum.Time, 1),
-                    new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = sum.Causality?.Origins ?? [] }));
+            // Only its writer knows that a sum will not grow any more.
+            if (IsOwn(share.Latest) || hasLegacyMembers() || share.Amount is null)
+                deleted.AddRange(share.Sums);
+            else if (!share.IsCleared)
+                markers.Add(MarkerOf(name, key, share));
         }
 
         if (deleted.Count + markers.Count == 0)
             end(new Changed(Existed: false));
         else
             writers.Removals.Delete(name, key, deleted, markers, refused => end(refused ?? (object)new Changed(Existed: true)));
+    }
+
+    /// <summary>Moves the shares of departed writers into this peer's, and replies with <see cref="Done"/>. The value does not change.</summary>
+    /// <remarks>If two peers do this concurrently, the amounts count twice.</remarks>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Absorb(string name, Func<EntryHead, bool> hasDeparted, Action<object> end)
+    {
+        DhtKey key = names.CollectionKey(name);
+        CounterShare[] shares = [.. CounterShare.AllOf(table, key.Name).Where(share => share.Amount is not null && hasDeparted(share.Latest))];
+        if (shares.Length == 0)
+            end(new Done());
+        else
+            Add(name, key, shares.Sum(share => (decimal)share.Amount!), [.. shares.SelectMany(share => share.Sums)], Reply(end));
+    }
+
+    /// <summary>Deletes the cleared shares that meet a condition, and replies with <see cref="Done"/>.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Release(string name, DhtKey key, Func<CounterShare, bool> isFinal, Action<object> end)
+    {
+        EntryHead[] sums = [.. CounterShare.AllOf(table, key.Name).Where(share => share.IsCleared && isFinal(share)).SelectMany(share => share.Sums)];
+        if (sums.Length == 0)
+            end(new Done());
+        else
+            writers.Removals.Delete(name, key, sums, with: [], Reply(end));
     }
 
     /// <summary>Rewrites one of this peer's sums, or any cleared marker, under the current network key.</summary>
@@ -86,34 +83,63 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
             table.Cache.Load(head).Entry.Key, opened with { Item = head.Item }, head.Kind,
             (head.Kind == DocumentKind.Counter ? head.Time + 1 : head.Time, head.Life),
             head.Causality is { } causality ? causality with { Dot = writers.Run.NextWrite(), Clock = causality.Clock + 1 } : null);
-        writers.Entries.Write(opened.Label, [again], deleted: [], refused => end(refused ?? (object)new Done()));
+        writers.Entries.Write(opened.Label, [again], deleted: [], Reply(end));
     }
 
-    private static long AmountOf(EntryHead head, string name) =>
-        head.Description.IsReadable ? head.Description.Number : throw SharedWrites.Unreadable(name);
+    /// <summary>Whether this peer wrote a sum, in any run. Members check that a sum is signed by the peer in its item.</summary>
+    public bool IsOwn(EntryHead sum) => sum.Causality is { Origins: [var origin] } && sum.Item == $"{mesh.Ports.Key?.Id}.{origin}";
 
-    // The addition is already durable, so the call must not fail because an unreadable sum arrived meanwhile.
-    private Total GetOr(string name, long total)
+    /// <summary>Whether the current run has made these additions to one of this peer's sums.</summary>
+    public bool IsCurrent(EntryHead sum, CounterRun run) => writers.Origins.IsOwn(sum.Causality!.Origins[0] with { Number = run.Id });
+
+    private static Action<MeshProtocol.Refused?> Reply(Action<object> end) => refused => end(refused ?? (object)new Done());
+
+    private Total? TotalOf(DhtKey key)
     {
-        try
-        {
-            return Get(name);
-        }
-        catch (MeshException)
-        {
-            return new(total);
-        }
+        long?[] amounts = [.. CounterShare.AllOf(table, key.Name).Select(share => share.Amount)];
+        return amounts.Length > 0 && Array.TrueForAll(amounts, amount => amount is null)
+            ? null
+            : new((long)Math.Clamp(amounts.Sum(amount => (decimal)(amount ?? 0)), long.MinValue / 2, long.MaxValue / 2));
     }
 
-    private bool IsOwn(EntryHead sum) => sum.Causality is { Origins: [var origin] } && origin.Replica == writers.Run.Replica
-        && sum.Item == $"{mesh.Ports.Key?.Id}.{origin}";
-
-    private IEnumerable<(EntryHead Sum, EntryHead? Marker)> SumsOf(DhtKey key)
+    private void Add(string name, DhtKey key, decimal amount, EntryHead[] deleted, Action<MeshProtocol.Refused?> then)
     {
-        Dictionary<string, EntryHead> markers = table.Entries.PlacesOf(key.Name, DocumentKind.Cleared).SelectMany(table.Entries.At)
-            .ToDictionary(marker => marker.Item, StringComparer.Ordinal);
-        return table.Entries.PlacesOf(key.Name, DocumentKind.Counter).SelectMany(table.Entries.At)
-            .Select(sum => (sum, markers.GetValueOrDefault(sum.Item)));
+        if (mesh.Ports.Key is not { } own)
+            throw new MeshException(
+                MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot add to a counter; omit the id, or use a map");
+        CounterShare? share = CounterShare.AllOf(table, key.Name).FirstOrDefault(one => CanContinue(one) && !deleted.Contains(one.Latest));
+        (CounterRuns runs, long total) = share?.Added ?? (CounterRuns.None, 0);
+        if (Math.Abs(total + amount) > JsonNumber.MaxSafeInteger)
+            throw new MeshException(MeshErrors.BadContent, $"counter '{name}' cannot go beyond 2^53 - 1; clear it, or use another");
+        Dot origin = share?.Latest.Causality!.Origins[0] ?? writers.Origins.Next(owner: null);
+        long clock = writers.Run.After(share?.Sums ?? []);
+        if (mesh.HasState)
+        {
+            CounterRun? current = runs.Runs.Where(run => IsCurrent(share!.Latest, run)).Select(run => (CounterRun?)run).FirstOrDefault();
+            long before = current is { } known ? CounterShare.Open(table.Encryption, known) : 0;
+            runs = runs.With(CounterShare.Seal(table.Encryption, current?.Id ?? writers.Origins.Next(owner: null).Number, clock, before + (long)amount));
+        }
+
+        EntryHead next = Make(
+            key, new(name, $"{own.Id}.{origin}", RawJson.From(total + (long)amount)), DocumentKind.Counter,
+            (Math.Max(writers.Run.Now, share is null ? 0 : share.Latest.Time + AdditionStep), 1),
+            new(writers.Run.NextWrite(), clock) { Origins = [origin], Seen = mesh.HasState ? runs.ToDots() : [] });
+        writers.Removals.Delete(name, key, deleted, with: [next], then);
+    }
+
+    private bool CanContinue(CounterShare share) => IsOwn(share.Latest) && share.IsReadable && share.Latest.Causality!.Origins[0] is var origin
+        && (mesh.HasState ? share.IsContinued && origin.Replica == writers.Origins.Peek(owner: null).Replica : writers.Origins.IsOwn(origin));
+
+    private EntryHead MarkerOf(string name, DhtKey key, CounterShare share)
+    {
+        (CounterRuns runs, long total) = share.Known;
+        Causality causality = new(writers.Run.NextWrite(), Math.Min(writers.Run.After(share.Markers), Causality.MaxClock))
+        {
+            Origins = share.Latest.Causality?.Origins ?? [], Seen = share.IsContinued ? runs.ToDots() : [],
+        };
+        return Make(
+            key, new(name, share.Latest.Item, RawJson.From(total)), DocumentKind.Cleared, (share.Sums.Concat(share.Markers).Max(head => head.Time), 1),
+            causality);
     }
 
     private EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)

@@ -27,9 +27,19 @@ internal sealed class DocumentWrites(
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Store(Store store, Action<object> end)
     {
-        (DhtKey key, string label, DocumentSpace space) = names.Target(store.Name, store.Options);
+        if (store.IsDefault && names.Find(store.Name, owner: null, store.Options.Space) is { } existing)
+        {
+            end(new Found(catalogue.Read(existing)));
+            return;
+        }
+
+        // A private default would hide the shared document that it stands in for.
+        StoreOptions options = store is { IsDefault: true, Options.Space: null } && !names.Parse(store.Name).IsOwned
+            ? store.Options with { Space = DocumentSpace.Shared }
+            : store.Options;
+        (DhtKey key, string label, DocumentSpace space) = names.Target(store.Name, options);
         EntryHead? held = names.Held(key);
-        RequireVersion(store.Name, held, store.Options.IfVersion);
+        RequireVersion(store.Name, held, store.IsDefault ? "" : store.Options.IfVersion);
         if (store.Options.TimeToLive is null)
             WarnOfOrphans(key, store.Name);
         if (space == DocumentSpace.Frozen)
@@ -38,10 +48,10 @@ internal sealed class DocumentWrites(
             return;
         }
 
-        bool isOwnDefault = held is { Causality.IsProvisional: true } && held.Writer.SameBytes(mesh.Self);
         VersionRequest request = new(key)
         {
-            IsProvisional = !catchUp.HasCompared && (store.Options.IfVersion == "" || isOwnDefault),
+            IsProvisional = store.Options.IfVersion == "",
+            IsDefault = store.IsDefault,
             Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.
@@ -76,13 +86,13 @@ internal sealed class DocumentWrites(
 
     /// <summary>Writes a version again with the same value: under the current network key, and for those who may read the document now.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
-    public void Rewrite(EntryHead head, Action<object> end)
+    public void Rewrite(EntryHead head, Action<object> end, bool dropsUnreadable = false)
     {
         DhtKey key = table.Cache.Load(head).Entry.Key;
         if (table.Open(head) is not { Value.IsAbsent: false } opened)
             throw new MeshException(MeshErrors.NotReadable, $"document '{head.DisplayName}' is incomplete, or this peer cannot decrypt it");
         Grants? grants = head.IsPrivate ? GrantsOf(key, head.DisplayName!) : null;
-        Write(VersionRequest.ForRewrite(key, head), opened.Label, head.DisplayName!, opened.Value, grants, end);
+        Write(VersionRequest.ForRewrite(key, head, dropsUnreadable), opened.Label, head.DisplayName!, opened.Value, grants, end);
     }
 
     /// <summary>A version of an own private document that is encrypted for a revoked reader, or a winner that lacks a granted one.</summary>
@@ -231,4 +241,7 @@ internal sealed class DocumentWrites(
 }
 
 /// <summary>Groups the components that write this peer's entries.</summary>
-internal sealed record Writers(RunClock Run, OwnEntries Entries, OwnRemovals Removals, OwnVersions Versions);
+internal sealed record Writers(RunClock Run, OwnEntries Entries, OwnRemovals Removals, OwnVersions Versions)
+{
+    public OwnOrigins Origins => Removals.Origins;
+}

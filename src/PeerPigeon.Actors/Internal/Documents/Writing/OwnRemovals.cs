@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -10,35 +11,51 @@ namespace PeerPigeon.Actors;
 /// <param name="hasLegacyMembers">Whether members of version 0.2.0 may have a copy.</param>
 internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, Func<bool> hasLegacyMembers)
 {
-    // A summary of at most this many ranges is written with every deletion; a larger one after this many deletions per summary entry.
-    private const int SummaryThreshold = 16;
+    private const long MaxTime = JsonNumber.MaxSafeInteger - 1;
+
+    // Each removal absorbs earlier ones up to this many ranges in total.
+    private const int SmallRanges = 16;
+
+    // A summary is written when a replica has this many removals that are less than half full, at most once in so many deletions.
+    private const int SparseRemovals = 4, DeletionsPerSummary = 16;
 
     private readonly Dictionary<ulong, int> _sinceSummary = [];      // by place; pending deletions are not in the table yet
+
+    /// <summary>Chooses the origins that removals end.</summary>
+    public OwnOrigins Origins { get; } = new(mesh, table.Replica.Origins, run);
 
     /// <summary>Deletes versions of one document, map, set or counter.</summary>
     /// <param name="name">Its name, for error messages.</param>
     /// <param name="key">Its key.</param>
-    /// <param name="versions">All stored and arriving versions in the affected places.</param>
+    /// <param name="versions">The stored and arriving versions to delete.</param>
     /// <param name="with">More entries for the same commit.</param>
     /// <param name="then">As in <see cref="OwnEntries.Write"/>.</param>
     /// <exception cref="MeshException">They cannot be deleted.</exception>
     public void Delete(string name, DhtKey key, IReadOnlyList<EntryHead> versions, IReadOnlyList<EntryHead> with, Action<MeshProtocol.Refused?> then)
     {
         bool isMixed = hasLegacyMembers();
-        IEnumerable<EntryHead> tombstones = versions.GroupBy(head => head.Place)
-            .Where(place => place.Any(head => !head.IsDeleted && (isMixed || HasLegacyCopies(head))))
-            .Select(place => Tombstone(name, key, [.. place]));
-        IEnumerable<EntryHead> removals = Make(
-            name, key.Owner, versions.SelectMany(head => head.Causality?.Origins ?? []), versions.Select(head => head.Time).DefaultIfEmpty().Max());
-        entries.Write(name, [.. tombstones, .. removals, .. with], versions.Where(head => !head.IsDeleted), then);
+        List<EntryHead> tombstones = [];
+        List<Dot> ended = [];
+        foreach (EntryHead[] place in versions.GroupBy(head => head.Place).Select(group => group.ToArray()).Where(all => !all.All(head => head.IsDeleted)))
+        {
+            // A reverted machine or a malicious peer can give two entries the same origin. Ending it would delete both.
+            ILookup<bool, Dot> byAmbiguity = place.SelectMany(OriginsOf).Distinct().ToLookup(origin => IsUsedElsewhere(origin, place[0]));
+            ended.AddRange(byAmbiguity[false]);
+            bool mustOutrank = isMixed || byAmbiguity[true].Any() || place.Any(head => !head.IsDeleted && HasLegacyCopies(head));
+            long floor = place[0].IsRegister ? VersionRules.FloorOver(place) : 0;
+            if (mustOutrank || floor > 0)
+                tombstones.Add(Tombstone(name, key, place, floor, mustOutrank));
+        }
+
+        entries.Write(name, [.. tombstones, .. Make(name, key.Owner, ended, versions), .. with], versions.Where(head => !head.IsDeleted), then);
     }
 
     /// <summary>Creates the removals that delete the given origins.</summary>
     /// <param name="name">The document's name, for error messages.</param>
     /// <param name="owner">The owner of the origins; null for shared entries.</param>
     /// <param name="origins">The origins.</param>
-    /// <param name="time">The time of the latest version being deleted.</param>
-    public IReadOnlyList<EntryHead> Make(string name, PeerId? owner, IEnumerable<Dot> origins, long time)
+    /// <param name="versions">The versions being deleted.</param>
+    public IReadOnlyList<EntryHead> Make(string name, PeerId? owner, IEnumerable<Dot> origins, IReadOnlyList<EntryHead> versions)
     {
         List<EntryHead> removals = [];
         foreach (IGrouping<ulong, Dot> replica in origins.GroupBy(origin => origin.Replica))
@@ -48,40 +65,64 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
                 : DhtKey.Plain(table.Network, DocumentReplica.Removals);
             string item = DocumentReplica.ItemOf(replica.Key);
             ulong place = EntryHead.PlaceOf(key, DocumentKind.Removal, item);
-            IReadOnlyList<EntryHead> held = table.Entries.At(place);
+            EntryHead[] held = [.. table.Entries.At(place).OrderByDescending(head => (head.Time, head.Id))];
             RangeSet ended = table.Replica.Origins.EndedOf(owner, replica.Key);
             RangeSet ranges = new(replica.Select(origin => new NumberRange(origin.Number, origin.Number)).OrderBy(range => range.From));
-            if (ended.Ranges.Count <= SummaryThreshold + ranges.Ranges.Count || IsSummaryDue(place, held.Count, ended.Ranges.Count))
-                ranges = new(ended.Ranges.Concat(ranges.Ranges));
-            long later = Math.Min(held.Select(head => head.Time + 1).Append(time).Max(), JsonNumber.MaxSafeInteger - 1);
+            foreach (NumberRange range in Absorbed(place, held, ended).SelectMany(head => head.Ended!.Ranges))
+                ranges.Add(ended.Widen(range));
+            long time = Math.Min(held.Select(head => head.Time + 1).Concat(versions.Select(head => head.Time)).DefaultIfEmpty().Max(), MaxTime);
+            long clock = Math.Min(run.After(held.Concat(versions)), Causality.MaxClock);
             removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
-                name, new(run.NextWrite(), Clock: 0),
-                () => DocumentEntry.Create(key, RangeSet.Encode(chunk), mesh.Self, later, kind: DocumentKind.Removal, item: item))));
+                name, new(run.NextWrite(), clock),
+                () => DocumentEntry.Create(key, RangeSet.Encode(chunk), mesh.Self, time, kind: DocumentKind.Removal, item: item))));
         }
 
         return removals;
     }
 
-    /// <summary>Creates the tombstone by which version 0.2.0 deletes a place.</summary>
-    public EntryHead Tombstone(string name, DhtKey key, IReadOnlyList<EntryHead> place)
-    {
-        // A version without causality has no origin to end, so the tombstone has to name its history.
-        IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);
-        EntryHead deleted = visible.FirstOrDefault(head => head.Causality is null) ?? visible.Concat(place).First(head => !head.IsDeleted);
-        (long time, long life) = run.Outrank(VersionRules.LegacyWinner(place));
-        DocumentEntry entry = table.Cache.Load(deleted).Entry;
-        return entries.Make(name, causality: null, () => DocumentEntry.Create(
-            key, default, mesh.Self, time, life, kind: deleted.Kind, item: deleted.Item, past: OwnVersions.PastOver(entry)));
-    }
+    // The runs of a sum end with it, so that a restored writer can tell which of its additions were cleared.
+    private static IEnumerable<Dot> OriginsOf(EntryHead head) => head.Causality?.Origins is [var first, ..] origins
+        ? origins.Concat(CounterRuns.Of(head).Runs.Where(one => one.Id is >= 0 and <= JsonNumber.MaxSafeInteger).Select(one => first with { Number = one.Id }))
+        : [];
 
     // It, or a version that it replaced, was written without causality; a member that was away may still hold that.
-    private static bool HasLegacyCopies(EntryHead head) => head.Causality?.Seen.Any(dot => EntryHead.IsLineage(dot.Replica)) ?? true;
+    private static bool HasLegacyCopies(EntryHead head) =>
+        head.Causality is not { } causality || (head.IsRegister && causality.Seen.Any(dot => EntryHead.IsLineage(dot.Replica)));
 
-    private bool IsSummaryDue(ulong place, int removals, int ranges)
+    private bool IsUsedElsewhere(Dot origin, EntryHead deleted) => table.Replica.Origins.PlacesOf(deleted.Owner, origin)
+        .Any(place => place != deleted.Place && table.Entries.At(place)[0] is var other
+            && (other.Kind != DocumentKind.Cleared || other.Name != deleted.Name || other.Item != deleted.Item));
+
+    // A tombstone deletes what has no origin to end: versions of 0.2.0 by their history, or all versions up to a floor by their time.
+    private EntryHead Tombstone(string name, DhtKey key, EntryHead[] place, long floor, bool mustOutrank)
     {
-        int since = _sinceSummary.GetValueOrDefault(place, SummaryThreshold);
-        bool isDue = since >= SummaryThreshold && removals >= SummaryThreshold * (2 + (ranges / RangeSet.MaxInRemoval));
-        _sinceSummary[place] = isDue ? 0 : since + 1;
-        return isDue;
+        IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);
+        EntryHead deleted = visible.FirstOrDefault(head => head.Causality is null) ?? visible.Concat(place).First(head => !head.IsDeleted);
+        EntryHead top = VersionRules.LegacyWinner(place.Union(table.Entries.At(deleted.Place)))!;
+        (long time, long life) = mustOutrank ? run.Outrank(top) : (top.Life, top.Life);
+        // It takes the place of an earlier tombstone, so it has to cover that one's floor.
+        floor = place.Where(head => head is { IsDeleted: true, Parent: 0, IsRegister: true }).Select(head => head.Clock).Append(floor).Max();
+        ImmutableArray<PastVersion> past = floor > 0 ? [] : OwnVersions.PastOver(table.Cache.Load(deleted).Entry);
+        return entries.Make(name, causality: null, () => DocumentEntry.Create(
+            key, default, mesh.Self, Math.Max(time, (floor >> Causality.LogicalBits) + 1), life, kind: deleted.Kind, item: deleted.Item, past: past));
+    }
+
+    // The earlier removals, newest first, that the next one includes and thereby replaces. Full ones are left alone, so that they can age.
+    private IEnumerable<EntryHead> Absorbed(ulong place, EntryHead[] held, RangeSet ended)
+    {
+        int since = _sinceSummary[place] = _sinceSummary.GetValueOrDefault(place, DeletionsPerSummary) + 1;
+        if (ended.Ranges.Count <= SmallRanges)
+            return held;
+        if (since > DeletionsPerSummary && held.Length >= SparseRemovals)
+        {
+            _sinceSummary[place] = 0;
+            HashSet<NumberRange> counted = [];
+            EntryHead[] sparse = [.. held.Where(head => head.Ended!.Ranges.Count(range => counted.Add(ended.Widen(range))) < RangeSet.MaxInRemoval / 2)];
+            if (sparse.Length >= SparseRemovals)
+                return sparse;
+        }
+
+        var total = 0;
+        return held.TakeWhile(head => (total += head.Ended!.Ranges.Count) < SmallRanges);
     }
 }

@@ -10,8 +10,11 @@ namespace PeerPigeon.Actors;
 /// <param name="run">Numbers the writes.</param>
 internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRemovals removals, RunClock run)
 {
-    // The number of replicas in a version vector. A late version from a replica that was dropped from the vector appears as a conflict.
+    // The number of replicas in a version vector. The floor stands for those that drop out.
     private const int KeptSeen = 32;
+
+    // Lower numbers in a dot are not clocks: version 0.3.0 counts its writes.
+    private const long MinClockInDot = 1L << 40;
 
     private long _lastPartsTime;
 
@@ -32,18 +35,17 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
     public void Write(string name, VersionRequest request, Func<VersionStamp, IReadOnlyList<EntryHead>> make, Action<MeshProtocol.Refused?> then)
     {
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
-        run.RotateReplicaIfForged(table.Entries.At(place), table.Replica.Origins.EndedOf(request.Key.Owner, run.Replica), request.Key.IsOwned);
-        (long, long) creations = run.Creations;
+        (OwnOrigins.Block, OwnOrigins.Block) blocks = removals.Origins.Blocks;
         try
         {
             List<Dot> surplus = [];
             VersionStamp stamp = request.Key.IsFrozen ? StampFrozen(request) : Stamp(name, request, place, surplus);
             _lastPartsTime = request.HasParts ? Math.Max(_lastPartsTime, stamp.Time) : _lastPartsTime;
-            entries.Write(name, [.. make(stamp), .. removals.Make(name, request.Key.Owner, surplus, time: 0)], deleted: [], then);
+            entries.Write(name, [.. make(stamp), .. removals.Make(name, request.Key.Owner, surplus, [])], deleted: [], then);
         }
         catch (MeshException)
         {
-            run.Creations = creations;      // an unused origin is never removed, and would leave a permanent gap in the removed ranges
+            removals.Origins.Blocks = blocks;      // an unused origin would leave a permanent gap in the removed ranges
             throw;
         }
     }
@@ -56,8 +58,12 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
     {
         IReadOnlyList<EntryHead> held = table.Entries.At(place), visible = VersionRules.Visible(held);
         EntryHead[] known = [.. held, .. table.Arriving(place)];
+        // A default replaces nothing: a version that has expired here may be valid by the clocks of the others.
         EntryHead[] replaced =
-            [.. held.Where(head => !head.IsDeleted && (request.Rewritten is null || head == request.Rewritten || !visible.Contains(head)))];
+        [
+            .. held.Where(head => head == request.Rewritten || (request.DropsUnreadable && head is { IsDeleted: false, Description.Label: null })
+                || (!head.IsDeleted && !request.IsDefault && (request.Rewritten is null || !visible.Contains(head)))),
+        ];
         // An addition to a set gets its own origin, so that it survives a concurrent removal of earlier additions.
         bool isAddition = request is { Kind: DocumentKind.Set, Rewritten: null };
         EntryHead? edited = request.Rewritten ?? (visible is [var winner, ..] && !isAddition ? winner : null);
@@ -74,44 +80,52 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         long clock = request.Rewritten is null ? run.After(known) : replaced.Max(head => head.Clock) + 1;
         if (clock > Causality.MaxClock)
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version with the maximum timestamp; delete it first");
-        return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(run.NextWrite(), clock)
+        Dot[] inherited =
+        [
+            .. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct()
+                .Where(origin => !table.Replica.Origins.HasEnded(request.Key.Owner, origin)),
+        ];
+        bool isNew = edited is null || isRenewal || inherited.Length == 0;
+        Dot dot = request.IsDefault ? run.NextDefault() : run.NextWrite(clock, held);
+        return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(dot, clock)
         {
-            Seen = SeenOf(replaced),
-            Origins = OriginsOf(request.Key, replaced, isNew: edited is null || isRenewal, surplus),
+            Seen = SeenOf(request, replaced, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
+            Origins = isNew ? WithNewOrigin(request.Key.Owner, place, inherited, surplus) : [.. inherited.Take(Causality.MaxOrigins)],
             Since = edited is null || isRenewal ? life : edited.Causality?.Since ?? edited.Life,
-            IsProvisional = request.IsProvisional,
+            IsProvisional = request.IsProvisional || request.IsDefault,
             Expires = request.Expires,
         });
     }
 
-    private static ImmutableArray<Dot> SeenOf(EntryHead[] replaced)
+    private static ImmutableArray<Dot> SeenOf(VersionRequest request, EntryHead[] replaced, bool dropsOrigins)
     {
-        Dot[] direct = [.. replaced.Select(head => head.Causality?.Dot ?? new(head.Lineage, head.Time))];
         // The latest writers come first. Histories of version 0.2.0 are never dropped: they tell that a deletion needs a tombstone.
-        return
+        Dot[] all =
         [
-            .. direct.Concat(replaced.SelectMany(head => head.Causality?.Seen ?? [])).GroupBy(dot => dot.Replica)
-                .Select(dots => new Dot(dots.Key, dots.Max(dot => dot.Number))).OrderBy(dot => !EntryHead.IsLineage(dot.Replica))
-                .Take(Math.Clamp(direct.Length, KeptSeen, Causality.MaxSeen)),
+            .. replaced.Select(head => head.Causality?.Dot ?? new(head.Lineage, head.Time)).Concat(replaced.SelectMany(head => head.Causality?.Seen ?? []))
+                .Where(dot => dot.Replica is not (Causality.FloorReplica or Causality.OutlivedReplica)).GroupBy(dot => dot.Replica)
+                .Select(dots => new Dot(dots.Key, dots.Max(dot => dot.Number))).OrderBy(dot => !EntryHead.IsLineage(dot.Replica)),
         ];
+        long latest = replaced.Select(head => head.Clock).DefaultIfEmpty().Max();
+        // An old addition to a set, or an old default, is harmless beside this version: it is not shown, and has no origin of its own.
+        IEnumerable<long> dropped = all.Skip(KeptSeen).Where(dot => request.Kind != DocumentKind.Set && dot.Number > 0)
+            .Select(dot => dot.Number < MinClockInDot ? latest : Math.Min(dot.Number, latest));
+        long floor = dropped.Append(dropsOrigins ? latest : VersionRules.FloorOver(replaced)).Max();
+        List<Dot> seen = [.. all.Take(KeptSeen)];
+        if (floor > 0)
+            seen.Add(new(Causality.FloorReplica, floor));
+        if (request.Expires > 0
+            && replaced.Any(head => head.Causality is not { Expires: > 0, IsOutlived: false } earlier || earlier.Expires > request.Expires))
+            seen.Add(new(Causality.OutlivedReplica, 1));
+        return [.. seen];
     }
 
-    private ImmutableArray<Dot> OriginsOf(DhtKey key, EntryHead[] replaced, bool isNew, List<Dot> surplus)
+    // The first origins keep the earlier versions alive at peers that get the removal of the others before they get this one.
+    private ImmutableArray<Dot> WithNewOrigin(PeerId? owner, ulong place, Dot[] inherited, List<Dot> surplus)
     {
-        const int Kept = Causality.MaxOrigins / 2;
-        List<Dot> origins =
-            [.. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct()
-                .Where(origin => !table.Replica.Origins.HasEnded(key.Owner, origin))];
-        if (!isNew && origins.Count > 0)
-            return [.. origins.Take(Causality.MaxOrigins)];
-        // The first origins keep the earlier versions alive at peers that get the removal of the others before they get this one.
-        if (origins.Count >= Causality.MaxOrigins)
-        {
-            surplus.AddRange(origins[Kept..]);
-            origins = origins[..Kept];
-        }
-
-        return [.. origins, run.NextOrigin(key.IsOwned)];
+        int kept = inherited.Length < Causality.MaxOrigins ? inherited.Length : Causality.MaxOrigins / 2;
+        surplus.AddRange(inherited[kept..].Where(origin => table.Replica.Origins.PlacesOf(owner, origin).All(other => other == place)));
+        return [.. inherited[..kept], removals.Origins.Next(owner)];
     }
 }
 
@@ -121,8 +135,14 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
     /// <summary>The one version that it replaces, with the same value; null: it replaces all that are here.</summary>
     public EntryHead? Rewritten { get; init; }
 
+    /// <summary>Whether a rewrite also replaces the versions that need a network key which this peer lacks.</summary>
+    public bool DropsUnreadable { get; init; }
+
     /// <inheritdoc cref="Causality.IsProvisional" />
     public bool IsProvisional { get; init; }
+
+    /// <inheritdoc cref="Causality.IsDefault" />
+    public bool IsDefault { get; init; }
 
     /// <inheritdoc cref="Causality.Expires" />
     public long Expires { get; init; }
@@ -131,9 +151,10 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
     public bool HasParts { get; init; }
 
     /// <summary>The request to write a version again.</summary>
-    public static VersionRequest ForRewrite(DhtKey key, EntryHead head) => new(key, head.Kind, head.Item)
+    public static VersionRequest ForRewrite(DhtKey key, EntryHead head, bool dropsUnreadable = false) => new(key, head.Kind, head.Item)
     {
-        Rewritten = head, IsProvisional = head.Causality?.IsProvisional == true, Expires = head.Causality?.Expires ?? 0,
+        Rewritten = head, IsProvisional = head.Causality?.IsProvisional == true, IsDefault = head.Causality?.IsDefault == true,
+        Expires = head.Causality?.Expires ?? 0, DropsUnreadable = dropsUnreadable,
     };
 }
 

@@ -25,8 +25,7 @@ internal sealed class Reencryption(MeshContext mesh, DocumentTable table, Docume
     }
 
     // A sum that has been cleared as a whole is not read any more.
-    private bool IsCounted(EntryHead head) => head.Kind != DocumentKind.Counter || !table.Entries.PlacesOf(head.Name, DocumentKind.Cleared)
-        .SelectMany(table.Entries.At).Any(marker => marker.Item == head.Item && CounterWrites.IsCleared(head, marker));
+    private bool IsCounted(EntryHead head) => head.Kind != DocumentKind.Counter || CounterShare.Of(table, head) is { IsCleared: false };
 
     private bool MayRewrite(EntryHead head) => head.Description.IsReadable && names.MayWrite(head.Owner)
         && (head.Kind != DocumentKind.Counter

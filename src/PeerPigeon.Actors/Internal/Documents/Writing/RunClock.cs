@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The replica identity of the current run: numbers its writes and origins, and keeps a hybrid logical clock. None of it is persisted.
+/// The replica identity of the current run: numbers its writes, and keeps a hybrid logical clock. None of it is persisted.
 /// </summary>
 /// <param name="mesh">Has the wall clock.</param>
 /// <param name="clock">The time.</param>
@@ -20,11 +20,11 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
 
     public ulong Replica { get; private set; } = (ulong)random.NextInt64();
 
-    /// <summary>The numbers of the last shared and the last owned creation. They are apart, so that each has no gaps.</summary>
-    public (long Shared, long Owned) Creations { get; set; }
-
     /// <summary>The wall clock: milliseconds since 1970.</summary>
     public long Now => mesh.Stamp(clock.Now);
+
+    /// <summary>The wall clock minus the monotonic one, in milliseconds. It changes when the machine is resumed or reverted to a snapshot.</summary>
+    public long WallClockOffset => Now - (long)clock.Monotonic.TotalMilliseconds;
 
     /// <summary>
     /// Advances the clock past a received version. A clock that is far ahead is not adopted, because it would decide the concurrent writes of all
@@ -55,17 +55,22 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
 
     public Dot NextWrite() => new(Replica, ++Writes);
 
-    public Dot NextOrigin(bool isOwned)
+    /// <summary>The dot of a version. Its number is at least the version's clock, so that a floor can stand for it later.</summary>
+    /// <param name="versionClock">The clock of the version.</param>
+    /// <param name="versions">The versions in its place.</param>
+    public Dot NextWrite(long versionClock, IEnumerable<EntryHead> versions)
     {
-        Creations = isOwned ? Creations with { Owned = Creations.Owned + 1 } : Creations with { Shared = Creations.Shared + 1 };
-        return new(Replica, isOwned ? Creations.Owned : Creations.Shared);
+        // A clock that is far ahead must not reach the dots of other entries.
+        if (versionClock > _logical + 1 && versionClock >> Causality.LogicalBits > Now + MaxAhead)
+            return new(NewReplica(), versionClock);
+        // A version that has seen a write which this run has not made is forged, or the machine was reverted with its memory.
+        if (versions.Any(head => head.Causality?.HasSeen(new(Replica, Writes + 1)) == true))
+            Replica = NewReplica();
+        return new(Replica, Writes = Math.Max(Writes + 1, versionClock));
     }
 
-    /// <summary>Switches to a new replica id if a malicious peer claims to have seen or removed writes that this replica has not made yet.</summary>
-    public void RotateReplicaIfForged(IEnumerable<EntryHead> versions, RangeSet ended, bool isOwned)
-    {
-        if (versions.Any(head => head.Causality?.HasSeen(new(Replica, Writes + 1)) == true)
-            || (ended.Ranges is [.., var last] && last.To > (isOwned ? Creations.Owned : Creations.Shared)))
-            (Replica, Creations) = ((ulong)random.NextInt64(), default);
-    }
+    /// <inheritdoc cref="Causality.IsDefault" />
+    public Dot NextDefault() => new(NewReplica(), 0);
+
+    private ulong NewReplica() => (ulong)random.NextInt64(1, long.MaxValue);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
@@ -13,23 +14,36 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
     /// <summary>The error for items that are encrypted with a key that this peer lacks.</summary>
     public static MeshException Unreadable(string name) => new(
         MeshErrors.NotReadable,
-        $"'{name}' has items that were encrypted with a network key that this peer does not have; restart the peer with that key in its key file, "
+        $"'{name}' has only items that were encrypted with a network key that this peer does not have; restart the peer with that key in its key file, "
         + "overwrite the items, or clear the collection");
 
-    /// <summary>Returns the current items.</summary>
-    /// <exception cref="MeshException">The name is invalid, or an item cannot be read.</exception>
+    /// <summary>Returns the current items that this peer can read.</summary>
+    /// <exception cref="MeshException">The name is invalid, or the collection has only unreadable items.</exception>
     public Items Get(GetItems get)
     {
         DhtKey key = names.CollectionKey(get.Name);
-        return new([.. (get.Places ?? table.Entries.PlacesOf(key.Name, get.Kind)).SelectMany(place => table.Replica.Visible(place).Take(1))
-            .Select(head => Read(head, get.Name))]);
+        EntryHead[] shown = [.. (get.Places ?? table.Entries.PlacesOf(key.Name, get.Kind)).Select(table.Shown).OfType<EntryHead>()];
+        ImmutableArray<Item> items = [.. shown.Select(Read).OfType<Item>()];
+        return items.IsEmpty && shown.Length > 0 && get.Places is null ? throw Unreadable(get.Name) : new(items);
     }
 
     /// <summary>The concurrent values of a field that lose to the one that is read.</summary>
-    /// <exception cref="MeshException">As for all items.</exception>
+    /// <exception cref="MeshException">The name is invalid.</exception>
     public Items Get(GetConflicts get) => new([.. table.Replica.Visible(
             EntryHead.PlaceOf(names.CollectionKey(get.Name), DocumentKind.Map, table.Encryption.HideItem(get.Field)))
-        .Select(head => Read(head, get.Name)).DistinctBy(item => item.Value).Skip(1)]);
+        .Where(head => head.Causality?.IsDefault != true).Select(Read).OfType<Item>().DistinctBy(item => item.Value).Skip(1)]);
+
+    /// <summary>Writes a default unless the field exists, and replies with the field as <see cref="Items"/>.</summary>
+    /// <exception cref="MeshException">It cannot be read or written.</exception>
+    public void SetDefault(SetItem set, Action<object> end)
+    {
+        VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, table.Encryption.HideItem(set.Item)) { IsDefault = true };
+        ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
+        if (table.Shown(place) is { } existing)
+            end(new Items([Read(existing) ?? throw Unreadable(set.Name)]));
+        else
+            Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)new Items([new(place, set.Item, set.Value)])));
+    }
 
     /// <summary>Writes or removes an item, and replies with <see cref="Changed"/>.</summary>
     /// <remarks>An existing element is added again, so that the addition survives a removal that this peer has not received.</remarks>
@@ -42,7 +56,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
         Changed changed = new(Existed: visible.Count > 0);
         // Identical additions that were queued at the same time share one write.
         if (set is { Kind: DocumentKind.Set, Value.IsAbsent: false } && visible is [{ Causality: { Origins: [.., var origin], Dot: var dot } }]
-            && dot.Replica == writers.Run.Replica && origin.Replica == dot.Replica && dot.Number > set.After)
+            && dot.Replica == writers.Run.Replica && writers.Origins.IsOwn(origin) && dot.Number > set.After)
             end(changed);
         else if (!set.Value.IsAbsent)
             Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
@@ -54,8 +68,8 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
 
     /// <summary>Writes a version again under the current network key.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
-    public void Rewrite(EntryHead head, Action<object> end) => Write(
-        VersionRequest.ForRewrite(table.Cache.Load(head).Entry.Key, head), table.Open(head) ?? throw Unreadable(head.Name),
+    public void Rewrite(EntryHead head, Action<object> end, bool dropsUnreadable = false) => Write(
+        VersionRequest.ForRewrite(table.Cache.Load(head).Entry.Key, head, dropsUnreadable), table.Open(head) ?? throw Unreadable(head.Name),
         refused => end(refused ?? (object)new Done()));
 
     /// <summary>Removes every item, and replies with <see cref="Changed"/>.</summary>
@@ -70,8 +84,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
             writers.Removals.Delete(clear.Name, key, versions, with: [], refused => end(refused ?? (object)new Changed(Existed: true)));
     }
 
-    private Item Read(EntryHead head, string name) =>
-        table.Open(head) is { } opened ? new(head.Place, opened.Item, opened.Value) : throw Unreadable(name);
+    private Item? Read(EntryHead head) => table.Open(head) is { } opened ? new(head.Place, opened.Item, opened.Value) : null;
 
     private void Write(VersionRequest request, OpenedEntry item, Action<MeshProtocol.Refused?> then) => writers.Versions.Write(
         item.Label, request,

@@ -1,0 +1,93 @@
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Releases the space of cleared counters, and repeats additions of this peer that went to a sum which no longer counts.</summary>
+/// <remarks>The second happens after a disk was restored, or after another member has absorbed the sum.</remarks>
+/// <param name="table">The documents.</param>
+/// <param name="counters">Writes the sums.</param>
+/// <param name="run">The wall clock.</param>
+/// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
+/// <param name="hasLegacyMembers">Whether clearing a counter deletes the sums, including concurrent additions.</param>
+/// <param name="enqueue">Queues a write.</param>
+/// <param name="clock">The timers.</param>
+internal sealed class CounterUpkeep(
+    DocumentTable table, CounterWrites counters, RunClock run, Func<bool> hasCompared, Func<bool> hasLegacyMembers,
+    Action<IWrite, Action<object>> enqueue, IActorClock clock)
+{
+    // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
+    private const long AbandonedAfter = 30 * TimeSpan.MillisecondsPerDay;
+
+    private static readonly TimeSpan ReleaseDelay = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromMinutes(1);
+
+    private readonly SortedSet<string> _cleared = new(StringComparer.Ordinal);      // counters in which a sum of this peer has a marker
+    private bool _isStopped;
+
+    /// <inheritdoc cref="DocumentReplica.Changed" />
+    public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        if (after is [{ Kind: DocumentKind.Cleared } marker, ..] && counters.IsOwn(marker) && _cleared.Add(marker.Name) && !clock.IsRunning(this))
+            clock.Once(this, ReleaseDelay, ReleaseOwn);
+        if (before is [{ Kind: DocumentKind.Counter, Description.Label: { } name } sum, ..] && CounterRuns.AreListed(sum) && counters.IsOwn(sum)
+            && LostRuns(new CounterShare(table.Encryption, before, []).Added.Runs, sum, after).Sum(lost => CounterShare.Open(table.Encryption, lost))
+                is not 0 and var amount)
+            clock.Next(() => Repeat(new(name, amount)));
+    }
+
+    /// <summary>Releases this peer's cleared sums, once it is sure to have their latest versions.</summary>
+    public void ReleaseOwn()
+    {
+        if (!hasCompared())
+            return;
+        foreach (string name in _cleared.ToArray())
+            Release(name, share => counters.IsOwn(share.Latest));
+        _cleared.Clear();
+    }
+
+    /// <summary>Releases the cleared sums that have waited long enough.</summary>
+    public void RunMaintenance()
+    {
+        foreach (string name in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared && hasCompared()).Select(head => head.Name)
+            .Distinct(StringComparer.Ordinal).ToArray())
+            Release(name, share => counters.IsOwn(share.Latest) || IsAbandoned(share));
+    }
+
+    public void End() => _isStopped = true;
+
+    private bool IsAbandoned(CounterShare share) => share is { IsContinued: false, Latest.Causality: not null }
+        && share.Markers.All(marker => run.Now - (marker.Clock >> Causality.LogicalBits) > AbandonedAfter);
+
+    private void Release(string storedName, Func<CounterShare, bool> isFinal)
+    {
+        if (_isStopped || CounterShare.AllOf(table, storedName).FirstOrDefault(share => share.IsCleared && isFinal(share)) is not { } first)
+            return;
+        string name = first.Latest.Description.Label ?? storedName;
+        enqueue(new DeferredWrite(name, end => counters.Release(name, DhtKey.Plain(table.Network, storedName), isFinal, end)), static _ => { });
+    }
+
+    private IEnumerable<CounterRun> LostRuns(CounterRuns runs, EntryHead sum, IReadOnlyList<EntryHead> after)
+    {
+        IEnumerable<CounterRun> current = runs.Runs.Where(one => counters.IsCurrent(sum, one));
+        // By a slow clock, the current run looks like one of the earlier runs that the other branch no longer lists.
+        if (after.Count > 0)
+            return current.Where(one => after.All(head => CounterRuns.AreListed(head) && CounterRuns.Of(head).Find(one.Id) is null));
+        if (!table.Replica.Origins.IsDead(sum) || hasLegacyMembers())
+            return [];
+        // The runs that the deletion saw have ended with the sum. If none of ours is among them, earlier runs cannot be told from later ones.
+        return runs.Runs.Any(HasEnded) ? runs.Runs.TakeWhile(one => !HasEnded(one)) : current;
+
+        bool HasEnded(CounterRun one) => table.Replica.Origins.HasEnded(owner: null, sum.Causality!.Origins[0] with { Number = one.Id });
+    }
+
+    private void Repeat(Count count)
+    {
+        if (_isStopped)
+            return;
+        enqueue(count, answer =>
+        {
+            if (answer is MeshProtocol.Refused { Code: MeshErrors.StoreFull })
+                clock.Once(new object(), RetryDelay, () => Repeat(count));
+        });
+    }
+}
