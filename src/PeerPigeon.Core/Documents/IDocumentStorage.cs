@@ -39,10 +39,12 @@ public sealed class MemoryDocumentStorage : IDocumentStorage
     private readonly Dictionary<NetworkName, Dictionary<DocumentSlot, StoredEntry>> _networks = [];
 
     /// <inheritdoc />
-    public ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network)
+    public ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => new(Read(network));
+
+    internal IReadOnlyList<StoredEntry> Read(NetworkName network)
     {
         lock (_gate)
-            return new([.. _networks.GetValueOrDefault(network)?.Values ?? Enumerable.Empty<StoredEntry>()]);
+            return [.. _networks.GetValueOrDefault(network)?.Values ?? Enumerable.Empty<StoredEntry>()];
     }
 
     /// <inheritdoc />

@@ -122,6 +122,14 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             20,
             StorageScenario.Run),
         new(
+            "lifetime",
+            "documents go through crowds of writers, restarts, full stores, restores and upgrades; reads match a model, and idle members cost nothing",
+            3,
+            LifetimeScenario.Run)
+        {
+            Plans = LifetimeScenario.Plans,
+        },
+        new(
             "services", "services publish, ask and enqueue while members crash, are partitioned and fall back; no request runs twice by mistake", 12,
             ServicesScenario.Run),
         new(

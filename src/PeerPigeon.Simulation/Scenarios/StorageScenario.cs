@@ -4,7 +4,7 @@ namespace PeerPigeon.Simulation;
 
 /// <summary>
 /// Scenario in which members of three networks edit documents with the same names under churn, crashes, partitions and fallbacks, while a malicious
-/// member sends forged entries. In the end all replicas must agree and no write may be lost. A <see cref="DocumentHistory"/> runs afterwards.
+/// member sends forged entries. In the end all replicas must agree and no write may be lost.
 /// </summary>
 internal static class StorageScenario
 {
@@ -12,10 +12,7 @@ internal static class StorageScenario
     private static readonly TimeSpan Busy = TimeSpan.FromMinutes(6);
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
 
-    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
-        ScenarioResults.Combine(RunWorkload(arguments, trace), DocumentHistory.Run(arguments, trace));
-
-    private static ScenarioResult RunWorkload(ScenarioArguments arguments, SimulationTrace trace)
+    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
         var checks = new DocumentChecks(scenario);

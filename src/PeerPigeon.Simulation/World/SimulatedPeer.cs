@@ -86,6 +86,21 @@ public sealed class SimulatedPeer : Participant
     /// <summary>Its documents, over all its runs.</summary>
     internal SimulatedDisk Disk { get; }
 
+    /// <summary>Whether its next run uses <see cref="Disk"/>. Otherwise its documents are lost when the run ends.</summary>
+    internal bool HasDisk { get; set; } = true;
+
+    /// <summary>The documents of its current run, if it has no disk.</summary>
+    internal MemoryDocumentStorage? Memory { get; private set; }
+
+    /// <summary>The entries of the default bucket, on its disk or in memory.</summary>
+    internal IReadOnlyList<StoredEntry> StoredEntries => Memory?.Read(Home) ?? Disk.Entries;
+
+    /// <summary>The released version that its next run stands in for.</summary>
+    internal StandIn? StandIn { get; set; }
+
+    /// <summary>If set, its storage actor draws the same random numbers in every run.</summary>
+    internal ulong? StorageSeed { get; set; }
+
     /// <summary>Its encryption keys, which survive a restart if <see cref="MeshOptions.StatePath"/> is set.</summary>
     internal MessageCipher? SavedCipher { get; set; }
 
@@ -224,6 +239,7 @@ public sealed class SimulatedPeer : Participant
         AllowsFallback = _options.AllowGlobalFallback;
         ForbiddenAt = null;
         Phase = FallbackPhase.Home;
+        Memory = HasDisk ? null : new();
         _transport = World.Links.CreateTransport(Id);
         (Mesh, Counters, _actor) = World.StartMesh(this, _key, _options, new TappedTransport(World, this, _transport));
         Restarted?.Invoke();

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Configuration;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
@@ -155,6 +156,15 @@ public sealed partial class SimulatedWorld : IDisposable
         return peer;
     }
 
+    /// <summary>Makes a peer without starting it.</summary>
+    internal SimulatedPeer AddStopped(MeshOptions options)
+    {
+        var peer = new SimulatedPeer(this, _participants.Count, _keys.Create(), options, Hub);
+        _peers.Add(peer);
+        Register(peer);
+        return peer;
+    }
+
     /// <summary>Schedules an action that runs as a timer of the actor system, interleaved with its other work.</summary>
     public void After(TimeSpan delay, Action action) => _system.Scheduler.Advanced.ScheduleOnce(delay, action);
 
@@ -235,6 +245,7 @@ public sealed partial class SimulatedWorld : IDisposable
         SimulatedPeer peer, IPeerKey key, MeshOptions options, ILinkTransport transport)
     {
         MeshSettings settings = MeshSettings.Parse(_system.Settings.Config, options);
+        (Func<Random> newRandom, ulong? storageSeed) = (peer.Host.NewRandom(_random), peer.StorageSeed);
         var ports = new MeshPorts
         {
             Signaling = peer.Host.Adapt(new TappedSignaling(this, peer)),
@@ -242,9 +253,12 @@ public sealed partial class SimulatedWorld : IDisposable
             Key = key,
             Cipher = peer.SavedCipher ?? new([], save: null, peer.Host.NewRandom(_random)()),
             Verifier = peer.Host.Verifier,
-            Documents = peer.Disk.Open(),
+            Documents = peer.Memory ?? peer.Disk.Open(),
+            StandIn = peer.StandIn,
             WallClock = () => peer.Host.Runtime.Now + peer.ClockSkew,
-            NewRandom = peer.Host.NewRandom(_random),
+            NewRandom = () => storageSeed is { } seed && InternalCurrentActorCellKeeper.Current?.Self.Path.Name == "storage"
+                ? new SeededRandom(seed)
+                : newRandom(),
         };
         if (options.StatePath is not null)
             peer.SavedCipher = ports.Cipher;

@@ -1,20 +1,25 @@
-namespace PeerPigeon.Simulation.Tests.Documents;
+namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>Random histories of partitions, wrong clocks, restores, newcomers, clearings and key rotations, against the reference model.</summary>
+/// <summary>Random lives of a fleet, against the reference model.</summary>
 public sealed class ModelTests
 {
-    [Fact]
-    public void Every_member_reads_what_the_model_reads_after_every_step()
+    [Theory]
+    [InlineData("crowds", 1, "crowds")]
+    [InlineData("restarts", 1, "restartSeries")]
+    [InlineData("restores", 1, "snapshots")]
+    [InlineData("clocks", 1, "wrongClocks")]
+    [InlineData("expiry", 1, "absences")]
+    [InlineData("rotation", 1, "rotations")]
+    [InlineData("full", 1, "fullStores")]
+    [InlineData("upgrade", 1, "upgrades")]
+    [InlineData("private", 1, "privateDocuments")]
+    [InlineData("buckets", 1, "races")]
+    public void Devices_read_what_the_model_reads_and_cost_nothing_while_idle(string plan, ulong seed, string episode)
     {
-        HashSet<string> played = [];
-        for (ulong seed = 1; seed <= 12; seed++)
-        {
-            using var trace = new SimulationTrace();
-            ScenarioResult result = DocumentHistory.Run(new(Nodes: 4, seed), trace);
-            ScenarioAssert.NoViolations(result, "storage", nodes: 4, seed);
-            played.UnionWith(result.Measures.Select(measure => measure.Name));
-        }
+        using var trace = new SimulationTrace();
+        ScenarioResult result = LifetimeScenario.Run(new(Nodes: 3, seed, Plan: plan), trace);
 
-        Assert.Superset(new HashSet<string> { "meetings", "clocksOff", "restores", "newcomers", "leftAtOnce", "rotations" }, played);
+        ScenarioAssert.NoViolations(result, $"lifetime --plan {plan}", nodes: 3, seed);
+        Assert.Contains(result.Measures, measure => measure.Name == episode);
     }
 }

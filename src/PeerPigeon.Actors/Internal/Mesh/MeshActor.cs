@@ -60,7 +60,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _report = new(view, _handlers, _log);
         _deliveries = new(mesh, view, retained.Bridged ??= new(mesh, Now), _log);
         _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
-        _storage = Context.ActorOf(StorageActor.Props(mesh, view), "storage");
+        _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, view.Status.OriginalNetworkName) ?? StorageActor.Props(mesh, view), "storage");
         _messaging = Context.ActorOf(MessagingActor.Props(mesh, view), "messaging");
         _mesh = mesh = mesh with { Storage = _storage, Messaging = _messaging };
         _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling, retained.Networks), "networks");

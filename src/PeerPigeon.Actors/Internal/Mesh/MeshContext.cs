@@ -41,7 +41,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     public static string Agent { get; } = $"peerpigeon-actors/{ProductVersion.Text}";
 
     /// <summary>The capabilities that this mesh announces.</summary>
-    public ImmutableArray<string> Capabilities { get; } =
+    public ImmutableArray<string> Capabilities { get; } = ImmutableArray.Create<string>(
     [
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
@@ -58,7 +58,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
             ? [Protocol.Capabilities.Hpke, Protocol.Capabilities.Messaging, Protocol.Capabilities.Messaging2, Protocol.Capabilities.SessionLinks]
             : ImmutableArray<string>.Empty,
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
-    ];
+    ]).RemoveRange(Ports.StandIn?.Lacks ?? []);
 
     /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>

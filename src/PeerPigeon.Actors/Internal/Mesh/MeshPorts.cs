@@ -41,6 +41,9 @@ public sealed record MeshPorts
     /// <summary>Applies the STUN servers and the relay of the hub to WebRTC links; null in simulations.</summary>
     internal NatTraversal? Traversal { get; init; }
 
+    /// <summary>Set only in simulations of an upgrade.</summary>
+    internal StandIn? StandIn { get; init; }
+
     /// <summary>Creates a random number generator. Each actor of the mesh gets its own.</summary>
     public required Func<Random> NewRandom { get; init; }
 }

@@ -1,0 +1,10 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Lets a simulated mesh take the part of a released version, with a model in place of its storage actor.</summary>
+/// <param name="Storage">Creates that actor for a mesh and its home network.</param>
+/// <param name="Lacks">The capabilities that the released version does not announce.</param>
+internal sealed record StandIn(Func<MeshContext, NetworkName, Props> Storage, ImmutableArray<string> Lacks);

@@ -1,0 +1,157 @@
+using System.Collections.Immutable;
+using PeerPigeon.Actors;
+using PeerPigeon.Hocon;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Simulation;
+
+/// <summary>
+/// The devices of one network. They exchange data only in meetings, which last until they have synchronized, so it is always known which operations
+/// have reached which device.
+/// </summary>
+internal sealed class DeviceFleet : IDisposable
+{
+    public static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);
+
+    // Far more than any meeting needs. It ends a run in which members exchange data without end.
+    private const long MaxMeetingBytes = 60_000_000;
+
+    private readonly List<Device> _running = [];
+
+    /// <param name="seed">Determines all random choices.</param>
+    /// <param name="trace">Records the steps.</param>
+    /// <param name="settings">HOCON for all devices.</param>
+    public DeviceFleet(ulong seed, SimulationTrace trace, string settings = "") => World = new(seed, trace, config: HoconConfig.Parse(settings));
+
+    public SimulatedWorld World { get; }
+
+    public Random Random => World.Chance;
+
+    /// <summary>The key that devices use from their next start; null in an open network.</summary>
+    public NetworkKey? Key { get; set; }
+
+    /// <summary>The devices that stay for the whole run. The first is the server, which never loses its disk.</summary>
+    public List<Device> Regulars { get; } = [];
+
+    /// <summary>Devices that are switched off, and may return with old data.</summary>
+    public List<Device> Absent { get; } = [];
+
+    public Device Server => Regulars[0];
+
+    public Device[] Online => [.. _running.Where(device => device.Peer.IsUp)];
+
+    /// <summary>For each operation, the devices with a disk that have ever had it.</summary>
+    public Dictionary<Operation, HashSet<Device>> Holders { get; } = [];
+
+    public int Starts { get; private set; }
+
+    public T Pick<T>(IReadOnlyList<T> among) => among[Random.Next(among.Count)];
+
+    public void Log(Device device, string step) => World.Trace.Add(World.Now, "step", device.Peer.IdText, ("device", device.Index), ("step", step));
+
+    public T Call<T>(Func<Task<T>> call) => World.Runtime.Run(call, 3 * Minute);
+
+    public void Call(Func<Task> call) => World.Runtime.Run(call, 3 * Minute);
+
+    /// <summary>Starts a new device, offline.</summary>
+    public Device Add(bool hasDisk = true, ImmutableArray<string> buckets = default, StandIn? standIn = null)
+    {
+        MeshOptions options = new() { NetworkName = ScenarioContext.Name("shop"), AllowGlobalFallback = false, NetworkKey = Key?.ToText() };
+        Device device = new(World.AddStopped(options)) { Buckets = buckets.IsDefault ? ["default"] : buckets };
+        (device.Peer.HasDisk, device.Peer.StandIn) = (hasDisk, standIn);
+        Start(device);
+        return device;
+    }
+
+    /// <summary>Starts a device offline, unless it is running.</summary>
+    public void Start(Device device)
+    {
+        if (device.Peer.IsRunning)
+            return;
+        if (Key is not null)
+            device.Peer.SetNetworkKey(Key);
+        device.Peer.StartOffline();
+        _running.Add(device);
+        Starts++;
+        Log(device, "starts");
+    }
+
+    public void Stop(Device device)
+    {
+        device.Peer.Crash();
+        _running.Remove(device);
+        if (!device.Peer.HasDisk)
+            device.Known = [];
+    }
+
+    /// <summary>Restarts a device offline, optionally with another disk.</summary>
+    public void Restart(Device device, (Action Restore, ImmutableHashSet<Operation> Known)? disk = null)
+    {
+        Stop(device);
+        disk?.Restore();
+        device.Known = disk?.Known ?? device.Known;
+        Start(device);
+    }
+
+    /// <summary>Connects the given devices, disconnects all others, and waits until they have synchronized.</summary>
+    public void Meet(params IReadOnlyList<Device> group)
+    {
+        Device[] leaving = [.. Online.Except(group)];
+        foreach (Device device in leaving)
+            device.Peer.Leave();
+        if (leaving.Length > 0)
+            World.Advance(Second);
+        foreach (Device device in group)
+        {
+            Start(device);
+            device.Peer.Join();
+        }
+
+        if (group.Count > 0)
+            Log(group[0], $"meets {string.Join(' ', group)}");
+        Synchronize();
+    }
+
+    /// <summary>Waits until the connected devices store the same entries or, since they need not, until nothing has changed for a while.</summary>
+    public void Synchronize()
+    {
+        Device[] online = Online;
+        long limit = World.Links.Counters.BytesDelivered + MaxMeetingBytes;
+        (ulong[] digests, DateTimeOffset changed) = ([], World.Now);
+        for (TimeSpan pause = Second / 4; World.Now - changed < 2.5 * Minute; pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, 5 * Second.Ticks)))
+        {
+            World.Advance(pause);
+            if (online.Length < 2)
+                return;
+            if (World.Links.Counters.BytesDelivered > limit)
+                throw new ViolationException(QuietChecks.TrafficStops, $"devices {string.Join<Device>(' ', online)} exchange data without end");
+            ulong[] current = [.. online.Select(DigestOf)];
+            if (!current.SequenceEqual(digests))
+                (digests, changed) = (current, World.Now);
+            if (current.Distinct().Count() == 1 && online.All(device => device.Storage.CatchUp == CatchUpState.Compared))
+                break;
+        }
+
+        Share(online);
+    }
+
+    /// <summary>Notes that devices have exchanged all operations in the buckets that they keep.</summary>
+    public void Share(IReadOnlyList<Device> devices)
+    {
+        foreach (Device device in devices)
+        {
+            Operation[] news = [.. devices.Where(other => other != device).SelectMany(other => other.Known)
+                .Where(operation => !device.Known.Contains(operation) && device.Keeps(operation.Item)).Distinct()];
+            device.Known = device.Known.Union(news);
+            foreach (Operation operation in device.Peer.HasDisk ? news : [])
+                (Holders.TryGetValue(operation, out HashSet<Device>? holders) ? holders : Holders[operation] = []).Add(device);
+        }
+    }
+
+    public void Dispose() => World.Dispose();
+
+    // Notes are left out, because some of them are local.
+    private static ulong DigestOf(Device device) => device.Peer.StoredEntries.Select(row => row.Entry!.Entry)
+        .Where(entry => entry.Kind != DocumentKind.Note).Aggregate(0UL, (digest, entry) => digest ^ entry.Id);
+}

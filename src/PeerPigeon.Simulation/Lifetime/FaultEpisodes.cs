@@ -1,0 +1,66 @@
+using System.Collections.Immutable;
+
+namespace PeerPigeon.Simulation;
+
+/// <summary>The episodes of <see cref="LifetimeScenario"/> in which a device has a wrong clock, loses its disk or is restored.</summary>
+internal sealed class FaultEpisodes(DeviceFleet fleet, DocumentModel model, Workload workload, ModelChecks checks)
+{
+    public static readonly TimeSpan MaxSkew = TimeSpan.FromHours(5);
+
+    public void SetClock(Device device)
+    {
+        device.Peer.ClockSkew = MaxSkew * fleet.Pick([-1, -0.2, 0, 0, 0.2, 1]);
+        device.UntimelyRun = device.Peer.Incarnation;
+        fleet.Log(device, $"clock is off by {device.Peer.ClockSkew}");
+    }
+
+    /// <summary>Restarts a device from its backup, or with an empty disk, and lets it write before it has synchronized.</summary>
+    public void Restore(Device device)
+    {
+        Replace(device, device.Backup ?? (device.Peer.Disk.Clear, []));
+        workload.Act(device);
+    }
+
+    /// <summary>A device loses its disk as soon as a copy of its write is confirmed.</summary>
+    public void WriteAndLoseDisk(Device device, Device other)
+    {
+        fleet.Meet(device, other);
+        Item item = workload.ItemFor(device);
+        if (!other.Keeps(item))
+            return;
+        workload.Act(device, item);
+        fleet.Call(() => device.StorageOf(item).WaitForCopiesAsync(1, DeviceFleet.Minute));
+        fleet.Share([device, other]);
+        Replace(device, (device.Peer.Disk.Clear, []));
+    }
+
+    /// <summary>A virtual machine is reverted to a snapshot with memory. It catches up, and goes on working.</summary>
+    /// <remarks>The snapshot is taken at the start of a run, so the same disk and the same random numbers reproduce its memory.</remarks>
+    public void RevertWithMemory()
+    {
+        Device device = fleet.Pick(fleet.Regulars[1..]);
+        device.Peer.StorageSeed = (ulong)fleet.Random.NextInt64();
+        fleet.Restart(device);
+        (Action, ImmutableHashSet<Operation>) snapshot = (device.Peer.Disk.BackUp(), device.Known);
+        Work();
+        Replace(device, snapshot);
+        device.Peer.StorageSeed = null;
+        Work();
+
+        void Work()
+        {
+            fleet.Meet(device, fleet.Server);
+            for (int calls = fleet.Random.Next(2, 8); calls > 0; calls--)
+                workload.Act(device);
+            fleet.Synchronize();
+            checks.Check(fleet.Server);
+        }
+    }
+
+    private void Replace(Device device, (Action, ImmutableHashSet<Operation>) disk)
+    {
+        fleet.Log(device, "is restored");
+        model.ClearableDevices.Add(device.Index);
+        fleet.Restart(device, disk);
+    }
+}

@@ -1,0 +1,51 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.Simulation;
+
+/// <summary>Checks what idle devices cost: their traffic stops, and what they store follows the live data and not the history.</summary>
+internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Workload workload)
+{
+    public const string TrafficStops = "TrafficStops", StoreFollowsData = "StoreFollowsData";
+
+    // Enough for a few comparisons that find nothing to fetch.
+    private const int IdleBytesPerDevice = 40_000;
+
+    // A version with the longest lists of writers and creations, the records that all deletions share, and the range that one run's deletions add.
+    private const int BytesPerVersion = 2_000, BytesOfDeletions = 16_000, BytesPerRun = 40;
+
+    private static readonly TimeSpan Idle = TimeSpan.FromMinutes(10);
+
+    public void CheckTraffic()
+    {
+        fleet.World.Advance(Idle / 2);
+        long before = fleet.World.Links.Counters.BytesDelivered, limit = IdleBytesPerDevice * fleet.Online.Length;
+        for (TimeSpan passed = TimeSpan.Zero; passed < Idle; passed += Idle / 40)
+        {
+            fleet.World.Advance(Idle / 40);
+            long bytes = fleet.World.Links.Counters.BytesDelivered - before;
+            ViolationException.ThrowUnless(bytes <= limit, TrafficStops, $"{fleet.Online.Length} idle devices exchange {bytes} bytes in {passed}");
+        }
+    }
+
+    /// <param name="device">A device that has synchronized with all that are running.</param>
+    /// <param name="otherVersions">The number of entries that it stores outside the model.</param>
+    public void CheckStore(Device device, int otherVersions)
+    {
+        foreach (IGrouping<string, Item> bucket in workload.Items.Where(device.Keeps).GroupBy(item => item.Bucket, StringComparer.Ordinal))
+        {
+            int versions = otherVersions + bucket.Sum(item => LiveVersions(device, item));
+            int runs = bucket.SelectMany(item => model.On(item, device.Known)).Select(operation => operation.Run).Distinct().Count();
+            long limit = BytesOfDeletions + (runs * BytesPerRun) + (versions * BytesPerVersion);
+            StorageUsage usage = fleet.Call(() => device.StorageOf(bucket.First()).GetUsageAsync());
+            ViolationException.ThrowUnless(
+                usage.Bytes <= limit, StoreFollowsData,
+                $"device {device} stores {usage.Bytes} bytes for {versions} live versions after {runs} runs, where {limit} suffice: "
+                + string.Join(", ", usage.Shares.Select(share => $"{share.Kind} {share.Name} {share.Entries} entries {share.Bytes} bytes")));
+        }
+    }
+
+    // A counter has a sum and a marker for each device. A document may have a tombstone, or a hidden version.
+    private int LiveVersions(Device device, Item item) => item.Type == ItemType.Counter
+        ? model.On(item, device.Known).Where(one => one.Kind == OperationKind.Add).Select(addition => addition.Device).Distinct().Count()
+        : 1 + Math.Min(DocumentModel.MaxVersions, model.Versions(item, device.Known, fleet.World.Now - TimeSpan.FromDays(2)).May.Length);
+}
