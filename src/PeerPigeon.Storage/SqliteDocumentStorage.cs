@@ -62,6 +62,8 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         return file.LoadIndex(network);
     }));
 
+    async ValueTask<IReadOnlyList<NetworkName>> IDocumentStorage.ListNetworksAsync() => await UseAsync(file => Reading(file.ListNetworks));
+
     StoredEntry? IIndexedDocumentStorage.Read(NetworkName network, ulong number)
     {
         // Only the file's own lock: the gate may be held by a task that waits for the thread of this caller.

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Every participating member holds all documents of the network. Reading, writing and listing therefore need no other peer, and also work before the
+/// A member holds all documents of the buckets that it keeps. Reading, writing and listing therefore need no other peer, and also work before the
 /// mesh connects and during a fallback to the global network. Members synchronize when they connect to each other.
 /// </para>
 /// <para>
@@ -30,6 +30,12 @@ public interface IMeshStorage
 
     /// <summary>Whether this peer has caught up with the documents of its network. Readiness checks wait for this.</summary>
     CatchUpState CatchUp => CatchUpState.Alone;
+
+    /// <summary>Gets the storage of a bucket. Each bucket has its own names, and only the members that keep it store it.</summary>
+    /// <remarks>Calls fail with <see cref="MeshErrors.BucketNotKept"/> unless the bucket is in <see cref="MeshOptions.Buckets"/>.</remarks>
+    /// <param name="name">1 to 64 characters without white space or <c>* , = :</c>. <see cref="IPeerPigeonMesh.Storage"/> is <c>default</c>.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the name is invalid.</exception>
+    IMeshStorage Bucket(string name) => throw new NotSupportedException();
 
     /// <summary>Waits until <see cref="CatchUp"/> is no longer pending.</summary>
     /// <param name="timeout">The maximum time to wait, at most one day.</param>

@@ -130,6 +130,9 @@ public static class MeshErrors
     /// <summary>The durable message expired before its receipt arrived.</summary>
     public const string Expired = "expired";
 
+    /// <summary>This peer does not keep the bucket. Add it to <see cref="MeshOptions.Buckets"/>.</summary>
+    public const string BucketNotKept = "bucket_not_kept";
+
     /// <summary>An unexpected internal error occurred.</summary>
     public const string Internal = "internal";
 
@@ -177,6 +180,7 @@ public static class MeshErrors
         (NoState, "the sender or the addressee of a durable message has no state directory"),
         (NameChanged, "the name now belongs to a different id from the one that this peer remembers"),
         (Expired, "the durable message expired before its receipt arrived"),
+        (BucketNotKept, "this peer does not keep the bucket; add it to the peer's buckets"),
         (Internal, "an internal error occurred; please report it"),
     ];
 }

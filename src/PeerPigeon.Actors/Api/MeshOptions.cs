@@ -121,6 +121,12 @@ public sealed class MeshOptions
     /// </summary>
     public NodeType? NodeType { get; set; }
 
+    /// <summary>
+    /// The buckets of documents that this peer keeps: at most 128 names, <c>*</c> for all, or none. If null (the default), the HOCON setting
+    /// <c>peerpigeon.storage.buckets</c> applies, which lists only <c>default</c>.
+    /// </summary>
+    public IReadOnlyList<string>? Buckets { get; set; }
+
     /// <summary>The maximum number of links, not counting reserve links. From 1 to 50; the default is 3.</summary>
     [Range(1, 50)]
     public int MaxPeers { get; set; } = 3;
@@ -149,6 +155,8 @@ public sealed class MeshOptions
             throw new ValidationException($"Name: {badName}");
         if (Protocol.Labels.ValidateTags([.. Tags]) is { } badTags)
             throw new ValidationException($"Tags: {badTags}");
+        if (Buckets is not null && BucketSettings.Validate(Buckets) is { } badBuckets)
+            throw new ValidationException($"Buckets: {badBuckets}");
         if (PeerId is not null && (Name is not null || Tags.Count > 0))
             throw new ValidationException("Name and Tags are signed, and a peer with an explicit PeerId has no key; omit PeerId");
         if (NetworkSecret is { Length: 0 })

@@ -34,7 +34,7 @@ internal static class Problems
         MeshErrors.ConnectedAlready
             or MeshErrors.NotConnected or MeshErrors.NoSignalingUrl or MeshErrors.HomeAway or MeshErrors.Conflict or MeshErrors.Frozen
             or MeshErrors.NotEncrypted or MeshErrors.NotReadable or MeshErrors.AmbiguousName or MeshErrors.KeyMissing
-            or MeshErrors.NoState or MeshErrors.NameChanged =>
+            or MeshErrors.NoState or MeshErrors.NameChanged or MeshErrors.BucketNotKept =>
             StatusCodes.Status409Conflict,
         MeshErrors.NotOwner => StatusCodes.Status403Forbidden,
         MeshErrors.StoreFull => StatusCodes.Status507InsufficientStorage,

@@ -9,6 +9,9 @@ public interface IDocumentStorage : IAsyncDisposable
     /// <summary>Loads the stored entries of a network.</summary>
     ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network);
 
+    /// <summary>Lists the network names under which entries are stored. Each named bucket has its own.</summary>
+    ValueTask<IReadOnlyList<NetworkName>> ListNetworksAsync() => new([]);
+
     /// <summary>Writes changes atomically, and completes when they are durable. Never throws.</summary>
     /// <returns>Null on success, or the error.</returns>
     ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes);
@@ -45,6 +48,13 @@ public sealed class MemoryDocumentStorage : IDocumentStorage
     {
         lock (_gate)
             return [.. _networks.GetValueOrDefault(network)?.Values ?? Enumerable.Empty<StoredEntry>()];
+    }
+
+    /// <inheritdoc />
+    ValueTask<IReadOnlyList<NetworkName>> IDocumentStorage.ListNetworksAsync()
+    {
+        lock (_gate)
+            return new([.. _networks.Where(network => network.Value.Count > 0).Select(network => network.Key)]);
     }
 
     /// <inheritdoc />

@@ -30,6 +30,9 @@ public sealed record MemberFact(
 {
     internal MemberProfile? Profile { get; init; }
 
+    /// <inheritdoc cref="MemberNotice.Alive.Buckets" />
+    internal AnnouncedBuckets? Buckets { get; init; }
+
     /// <summary>When it became suspected or this peer was cut off; null while its failure would be reported.</summary>
     internal DateTimeOffset? SeenUntil { get; init; }
 }

@@ -41,6 +41,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
         Suspicion is not null, Announcement.IsProven, Announcement.Notice.Incarnation)
     {
         Profile = Announcement.Profile,
+        Buckets = Announcement.Notice.Buckets,
         SeenUntil = Times.Earlier(_cutOffAt, Suspicion?.Since),
     };
 

@@ -21,7 +21,8 @@ internal sealed record MemberInterests(ImmutableArray<MemberSelector> Selectors)
 
     /// <summary>Whether a leaf with these interests needs a member. Every leaf needs the servers.</summary>
     public bool Matches(MemberAnnouncement member) =>
-        member.Notice.Capabilities.Contains(Capabilities.Server) || Selectors.Any(selector => selector.Matches(member.Id, member.Profile));
+        member.Notice.Capabilities.Contains(Capabilities.Server)
+        || Selectors.Any(selector => selector.Matches(member.Id, member.Profile) && selector.MatchesBuckets(member.Notice));
 
     public MemberInterests Add(MemberSelector needed)
     {

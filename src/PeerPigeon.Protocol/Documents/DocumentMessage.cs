@@ -32,9 +32,9 @@ public sealed record DocumentMessage(
     private const int MaxPlaces = 4096;
 
     private static readonly JsonFieldNames Names =
-        new("step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request");
+        new("step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request", "bucket");
 
-    private static readonly string[] Steps = ["branches", "leaves", "versions", "entries", "confirm", "confirmed"];
+    private static readonly string[] Steps = ["branches", "leaves", "versions", "entries", "confirm", "confirmed", "buckets"];
 
     /// <summary>Whether it is about entries with causality, between members that declare <see cref="Capabilities.CausalDocuments"/>.</summary>
     internal bool IsCausal { get; init; }
@@ -47,6 +47,9 @@ public sealed record DocumentMessage(
 
     /// <summary>The sender's clock, in milliseconds since 1970.</summary>
     internal long? Now { get; init; }
+
+    /// <summary>The id of the bucket; 0 for the default one.</summary>
+    internal ulong Bucket { get; init; }
 
     /// <summary>Pairs an answer with its request.</summary>
     internal int? Request { get; init; }
@@ -75,6 +78,7 @@ public sealed record DocumentMessage(
             output.Text("without"u8, Write(Without));
         output.Integer("now"u8, Now);
         output.Integer("request"u8, Request);
+        output.Integer("bucket"u8, Bucket == 0 ? null : (long)Bucket);
         output.Boolean("settled"u8, IsSettled ? true : null);
         output.Close('}');
         return new(output.ToArray());
@@ -99,12 +103,13 @@ public sealed record DocumentMessage(
         ImmutableArray<RawJson> entries = fields.Values("entries", MaxEntries), more = fields.Values("more", MaxEntries);
         long? now = fields.OptionalInteger("now");
         int? request = fields.OptionalInt("request");
+        long? bucket = fields.OptionalInteger("bucket", 1, (long)AnnouncedBuckets.MaxId);
         if (!fields.Done(out rejection))
             return false;
         message = new((DocumentStep)step, places, numbers, entries)
         {
             IsCausal = fields.IsTrue("causal"), More = more, Without = without, Now = now, IsSettled = fields.IsTrue("settled"),
-            Request = request,
+            Request = request, Bucket = (ulong)(bucket ?? 0),
         };
         return true;
     }
@@ -156,4 +161,7 @@ public enum DocumentStep
 
     /// <summary>The reply to <see cref="Confirm"/>: the entries that are on disk.</summary>
     Confirmed,
+
+    /// <summary>The ids of the sender's buckets, between members that keep all buckets.</summary>
+    Buckets,
 }

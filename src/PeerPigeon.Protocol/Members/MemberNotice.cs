@@ -20,8 +20,8 @@ public abstract record MemberNotice
     /// <value>Milliseconds: a day.</value>
     public const long MaxLease = 24L * 3600 * 1000;
 
-    private static readonly JsonFieldNames Names =
-        new("kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile", "within");
+    private static readonly JsonFieldNames Names = new(
+        "kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding", "profile", "within", "buckets");
 
     private MemberNotice(long incarnation, long sequence)
     {
@@ -52,6 +52,9 @@ public abstract record MemberNotice
         /// <summary>The origin's <see cref="MemberProfile"/>, encrypted in a private network. Absent if it has none.</summary>
         internal RawJson Profile { get; init; }
 
+        /// <summary>The named buckets that the origin keeps; null if it keeps none.</summary>
+        internal AnnouncedBuckets? Buckets { get; init; }
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "alive");
@@ -63,6 +66,8 @@ public abstract record MemberNotice
                 output.Text("encryptionKey"u8, EncryptionKey);
             if (!Profile.IsAbsent)
                 output.Value("profile"u8, Profile);
+            if (Buckets is not null)
+                output.Text("buckets"u8, Buckets.Text);
         }
     }
 
@@ -136,6 +141,7 @@ public abstract record MemberNotice
             {
                 EncryptionKey = fields.OptionalText("encryptionKey", ProtocolLimits.MaxKeyLength),
                 Profile = fields.Raw("profile"),
+                Buckets = AnnouncedBuckets.Read(fields.Raw("buckets")),
             },
             "suspect" => new Suspect(fields.Peer("peer"), fields.Integer("incarnation", 0), fields.Integer("sequence", 1))
             {

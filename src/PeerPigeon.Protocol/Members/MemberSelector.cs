@@ -6,7 +6,9 @@ internal sealed record MemberSelector
     /// <summary>Selectors in one <see cref="LinkControl.Interest"/>.</summary>
     public const int MaxCount = 128;
 
-    private static readonly JsonFieldNames Names = new("peer", "name", "tag", "subscribes", "handles");
+    public const ulong AnyBucket = AnnouncedBuckets.MaxId + 1;
+
+    private static readonly JsonFieldNames Names = new("peer", "name", "tag", "subscribes", "handles", "bucket");
 
     public static MemberSelector All { get; } = new();
 
@@ -22,6 +24,9 @@ internal sealed record MemberSelector
     /// <summary>A topic or pattern that overlaps one of the member's handlers.</summary>
     public string? Handles { get; init; }
 
+    /// <summary>The id of a bucket that the member keeps; 0 for the default one, and <see cref="AnyBucket"/> for any named one.</summary>
+    public ulong? Bucket { get; init; }
+
     /// <returns>Null if the selector is malformed.</returns>
     public static MemberSelector? Read(RawJson json)
     {
@@ -34,6 +39,7 @@ internal sealed record MemberSelector
             Tag = tag is [var key, var value] ? new(key, value) : null,
             Subscribes = fields.OptionalText("subscribes", ProtocolLimits.MaxTextLength),
             Handles = fields.OptionalText("handles", ProtocolLimits.MaxTextLength),
+            Bucket = (ulong?)fields.OptionalInteger("bucket", 0),
         };
         return fields.Done(out _) && tag is null or [_, _] ? selector : null;
     }
@@ -45,10 +51,19 @@ internal sealed record MemberSelector
         && (Subscribes is null || profile?.Subscriptions.Any(interest => Topics.Overlap(interest.Pattern, Subscribes)) == true)
         && (Handles is null || profile?.Handlers.Any(interest => Topics.Overlap(interest.Pattern, Handles)) == true);
 
+    public bool MatchesBuckets(MemberNotice.Alive member) => Bucket switch
+    {
+        null => true,
+        0 => member.Capabilities.Contains(Capabilities.Documents),
+        AnyBucket => member.Buckets is not null,
+        { } id => member.Buckets?.Contains(id) == true,
+    };
+
     /// <summary>Whether this selector matches every member that another one matches. The other one must name topics, not patterns.</summary>
     public bool Covers(MemberSelector other) =>
         (Id is null || Id == other.Id) && (Name is null || Name == other.Name) && (Tag is null || Tag.Equals(other.Tag))
-        && Covers(Subscribes, other.Subscribes) && Covers(Handles, other.Handles);
+        && Covers(Subscribes, other.Subscribes) && Covers(Handles, other.Handles)
+        && (Bucket is null || Bucket == other.Bucket || (Bucket == AnyBucket && other.Bucket > 0));
 
     /// <inheritdoc cref="Topics.Widen" />
     public MemberSelector Widen(int depth) => this with
@@ -66,6 +81,7 @@ internal sealed record MemberSelector
         output.Text("tag"u8, Tag is var (key, value) ? $"{key}={value}" : null);
         output.Text("subscribes"u8, Subscribes);
         output.Text("handles"u8, Handles);
+        output.Integer("bucket"u8, (long?)Bucket);
         output.Close('}');
     }
 

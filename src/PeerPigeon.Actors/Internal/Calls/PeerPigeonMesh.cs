@@ -142,7 +142,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     internal Func<string?> DiskShortage { get; set; } = static () => null;
 
     /// <summary>A warning that document storage is running out of space; null if it is not.</summary>
-    internal string? StorageShortage => _view.DocumentShortage ?? DiskShortage();
+    internal string? StorageShortage => _view.Documents.Shortage ?? DiskShortage();
 
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
     internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];

@@ -23,7 +23,7 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
     public IAsyncEnumerable<T> SubscribeAsync(CancellationToken cancellationToken = default)
     {
         // Subscribe now, not when enumeration starts.
-        SharedFeed feed = new(kind, name);
+        SharedFeed feed = new(storage.Scope, kind, name);
         storage.Feeds.Add(feed);
         return ReadAsync(feed, cancellationToken);
     }

@@ -9,13 +9,21 @@ namespace PeerPigeon.Actors;
 /// <param name="calls">Sends the commands.</param>
 /// <param name="view">Provides the home network and the storage status.</param>
 /// <param name="messaging">Fetches the keys of readers.</param>
-internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCalls messaging) : IMeshStorage
+/// <param name="bucket">The bucket; null for the default one.</param>
+internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCalls messaging, BucketName? bucket = null) : IMeshStorage
 {
+    /// <summary>The bucket that the calls refer to.</summary>
+    internal BucketName Scope { get; } = bucket ?? BucketName.Default;
+
     public NetworkName NetworkName => view.Status.OriginalNetworkName;
 
-    public int PendingCount => view.PendingDocuments;
+    public int PendingCount => State?.PendingCount ?? 0;
 
-    public CatchUpState CatchUp => view.DocumentCatchUp;
+    public CatchUpState CatchUp => State?.CatchUp ?? CatchUpState.Pending;
+
+    private BucketState? State => view.Documents.Find(Scope.IdIn(view.Networks?.Find(NetworkName)));
+
+    public IMeshStorage Bucket(string name) => new StorageCalls(calls, view, messaging, BucketName.Parse(Checked(name)));
 
     public async Task<CatchUpState> WaitUntilCaughtUpAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
         (await AskAsync<StorageProtocol.CaughtUp>(new StorageProtocol.AwaitCatchUp(Checked(timeout)), cancellationToken)).State;
@@ -134,7 +142,7 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     {
         ArgumentNullException.ThrowIfNull(prefix);
         // Subscribe now, not when enumeration starts, or writes in between would be missed.
-        DocumentFeed feed = new(prefix);
+        DocumentFeed feed = new(Scope, prefix);
         Feeds.Add(feed);
         return ReadAsync(feed, cancellationToken);
     }
@@ -195,5 +203,5 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     }
 
     internal Task<T> AskAsync<T>(StorageProtocol.ICommand command, CancellationToken stop) =>
-        calls.PublishAsync<T>(new MeshProtocol.UseStorage(command), stop);
+        calls.PublishAsync<T>(new MeshProtocol.UseStorage(command) { Bucket = Scope }, stop);
 }

@@ -20,7 +20,7 @@ internal sealed class DocumentCatalogue(DocumentTable table)
                 MeshErrors.Busy,
                 $"document '{opened.Label}' is still arriving: {table.PartsOf(head).Count()} of {head.Parts} parts have been received; read it again soon");
         return opened is { Value.IsAbsent: false }
-            ? WithConflicts(DocumentMapper.Of(table.Network, table.Cache.Load(head), opened), head)
+            ? WithConflicts(DocumentMapper.Of(table.Home, table.Cache.Load(head), opened), head)
             : throw new MeshException(
                 MeshErrors.NotReadable,
                 opened is null
@@ -48,7 +48,7 @@ internal sealed class DocumentCatalogue(DocumentTable table)
     }
 
     private Document? VersionOf(EntryHead head) => table.Cache.Find(head) is { } entry && table.Open(head) is { Value.IsAbsent: false } opened
-        ? DocumentMapper.Of(table.Network, entry, opened)
+        ? DocumentMapper.Of(table.Home, entry, opened)
         : null;
 
     private Document WithConflicts(Document document, EntryHead head)

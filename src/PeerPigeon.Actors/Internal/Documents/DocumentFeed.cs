@@ -6,12 +6,16 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Buffers document changes for one subscriber. Only the latest change of each document is kept, which bounds the memory a slow subscriber needs.
 /// </summary>
+/// <param name="bucket">The bucket.</param>
 /// <param name="prefix">The name prefix to match, without the owner.</param>
-internal sealed class DocumentFeed(string prefix) : IDocumentFeed
+internal sealed class DocumentFeed(BucketName bucket, string prefix) : IDocumentFeed
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, DocumentChange> _waiting = new(StringComparer.Ordinal);
     private readonly Channel<string> _order = Channel.CreateUnbounded<string>();      // each name once
+
+    /// <inheritdoc />
+    public BucketName Bucket => bucket;
 
     /// <inheritdoc />
     public void Notify(string label, Lazy<DocumentChange> change)

@@ -38,7 +38,10 @@ public sealed record DocumentSettings
     /// <summary>Bytes of durable messages that this peer stores, its own and those of other members.</summary>
     internal long QueueBytes { get; init; } = 64 << 20;
 
-    internal static DocumentSettings Read(SettingsReader read)
+    /// <summary>The buckets that this peer keeps.</summary>
+    internal BucketSettings Buckets { get; init; } = BucketSettings.Default;
+
+    internal static DocumentSettings Read(SettingsReader read, IReadOnlyList<string>? buckets = null)
     {
         var settings = new DocumentSettings
         {
@@ -49,6 +52,7 @@ public sealed record DocumentSettings
             CompareAfter = read.Time("storage.compare-after"),
             CacheBytes = read.Size("storage.cache-bytes", 65_536, 1L << 40),
             QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
+            Buckets = BucketSettings.Read(read, buckets),
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),
             DeletionsKept = read.Days("storage.deletions-kept", 365, 36_500),      // longer than DocumentOrder.DeletionLead
         };

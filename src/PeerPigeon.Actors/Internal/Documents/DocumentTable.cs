@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The local table of one network's documents: gives access by name, reassembles parts and decrypts values.</summary>
+/// <summary>The local table of one bucket's documents: gives access by name, reassembles parts and decrypts values.</summary>
 internal sealed class DocumentTable
 {
     /// <summary>The maximum name length of an owned document, whose key is prefixed with the owner's id.</summary>
@@ -14,19 +14,24 @@ internal sealed class DocumentTable
     private bool _isRestoring;
 
     /// <param name="mesh">The context of the local mesh.</param>
-    /// <param name="network">The network.</param>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="capacity">The limits.</param>
     /// <param name="cache">Provides the values.</param>
-    public DocumentTable(MeshContext mesh, NetworkName network, EntryCache cache)
+    public DocumentTable(MeshContext mesh, Bucket bucket, Capacity capacity, EntryCache cache)
     {
-        (Network, Cache, Encryption) = (network, cache, new(mesh, network));
-        Replica = new(mesh.Settings.Documents.Store) { QueueLimit = head => QueueStore.LimitFor(head, mesh) };
+        (Network, Home, Cache, Encryption) = (bucket.KeyNetwork, bucket.Home, cache, new(mesh, bucket.Home));
+        Replica = new(capacity) { QueueLimit = head => QueueStore.LimitFor(head, mesh) };
         Replica.Changed += OnChanged;
     }
 
     /// <summary>Raised when the visible version of a document changes, with the old and the new version. Either may be null.</summary>
     public event Action<EntryHead?, EntryHead?>? DocumentChanged;
 
+    /// <inheritdoc cref="Bucket.KeyNetwork" />
     public NetworkName Network { get; }
+
+    /// <summary>The network that the documents belong to.</summary>
+    public NetworkName Home { get; }
 
     public DocumentReplica Replica { get; }
 

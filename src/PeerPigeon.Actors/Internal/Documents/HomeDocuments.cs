@@ -1,264 +1,137 @@
-using Akka.Actor;
-using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The document store of one home network: wires up its components and executes the application's calls.</summary>
+/// <summary>The documents of one home network: has a <see cref="BucketStore"/> for each bucket, and routes calls and messages to them.</summary>
+/// <remarks>The default bucket always has a store, because durable messages and local notes live in it.</remarks>
 internal sealed class HomeDocuments
 {
-    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
-
     private readonly StorageContext _context;
-    private readonly DocumentTable _table;
-    private readonly DocumentNames _names;
-    private readonly DocumentCatalogue _catalogue;
-    private readonly DocumentCommits _commits;
-    private readonly DocumentLoader _loader;
-    private readonly PendingEntries _pending = new();
-    private readonly WriteQueue _writeQueue;
+    private readonly BucketSettings _settings;
+    private readonly NetworkCipher? _cipher;
     private readonly RunClock _run;
-    private readonly DocumentWrites _writes;
-    private readonly SharedWrites _shared;
-    private readonly CounterWrites _counters;
-    private readonly CounterUpkeep _counterUpkeep;
-    private readonly BlockedOwners _blocked;
-    private readonly DocumentExpiry _expiry;
-    private readonly LegacyDocumentFeed _legacyFeed;
-    private bool _suppressEvents = true;      // suppresses change events for entries that are loaded, or lost from the disk
-    private bool _isStopped;
+    private readonly CacheBudget _cache;
+    private readonly Capacity _capacity;
+    private readonly Dictionary<ulong, long> _quotas;
+    private readonly BucketKeepers _keepers;
+    private readonly SortedDictionary<ulong, BucketStore> _stores = [];
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
         (_context, Network) = (context, network);
-        (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
-        _table = new(mesh, network, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, mesh.Settings.Documents.CacheBytes, OnLost));
-        (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
-        EntryIndex index = new(_table.Encryption);
-        (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
-
-        RunClock run = _run = new(mesh, clock, context.Random);
-        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _expiry!.PurgeTombstones(_pending));
-        OwnRemovals removals = new(mesh, _table, entries, run, HasLegacyMembers);
-        Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
-        CatchUp catchUp = new(context.Memory, context.View, mesh.Settings.Documents.CatchUpTimeout, clock);
-        _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
-        (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
-        (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
-        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
-
-        _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
-        Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
-        Sync.ClockReported += _expiry.OnClock;
-        Queues = new(context, _table, writers, _writes, Sync);
-        _legacyFeed = new(
-            label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
-            record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender),
-            () => run.Now);
-        Legacy = new(_table, _catalogue, Sync.Rules, mesh.Self, Publish, _legacyFeed, clock);
-        context.View.DocumentFeeds.Add(_legacyFeed);
-
-        _table.Replica.Added += run.Observe;
-        _table.Replica.Added += _commits.OnAdded;
-        _table.Replica.Dropped += _commits.OnDropped;
-        _table.Replica.Changed += _pending.OnChanged;
-        _table.Replica.Changed += _counterUpkeep.OnChanged;
-        _table.Replica.Changed += NotifyItemChanged;
-        _table.DocumentChanged += NotifyDocumentChanged;
-        _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
-        _pending.Shared += _commits.Rewrite;
-
-        bool HasLegacyMembers() => Sync!.HasLegacyMembers;
+        DocumentSettings settings = context.Mesh.Settings.Documents;
+        (_settings, _cipher) = (settings.Buckets, context.Mesh.Ports.Networks?.Find(network));
+        (_run, _cache, _capacity) = (new(context.Mesh, context.Clock, context.Random), new(settings.CacheBytes), new(settings.Store, context.Mesh.Self));
+        _quotas = _settings.Quotas.Where(quota => quota.Key != BucketName.Wildcard)
+            .ToDictionary(quota => BucketName.Parse(quota.Key).IdIn(_cipher), quota => quota.Value);
+        _keepers = new(context, network);
+        context.View.Documents.Clear();
+        Default = Add(BucketName.DefaultId, BucketName.Default);
+        foreach (BucketName name in _settings.Names.Where(name => !name.IsDefault))
+            Add(name.IdIn(_cipher), name);
     }
 
     public NetworkName Network { get; }
 
-    public DocumentSync Sync { get; }
+    public BucketStore Default { get; }
 
-    public DurableQueues Queues { get; }
+    public IEnumerable<BucketStore> Stores => _stores.Values;
 
-    public LegacyDocumentRequests Legacy { get; }
+    public bool IsOpen(BucketName bucket) => _stores.ContainsKey(bucket.IdIn(_cipher));
 
-    /// <summary>Restores the rows stored by an earlier run.</summary>
-    /// <exception cref="IOException">The storage cannot be read.</exception>
-    public void Restore(IReadOnlyList<object> rows)
+    /// <summary>Adds the stores of the buckets that an earlier run has left in the storage.</summary>
+    public void AddStored(IReadOnlyList<NetworkName> stored)
     {
-        if (_loader.Restore(rows, Sync.OnPending, _commits) is > 0 and var forged)
-            MeshLog.DocumentsDamaged.To(_context.Log, forged);
-        _blocked.Sweep();
-        _expiry.PurgeQueues();
-        _expiry.PurgeTombstones(_pending);
-        _suppressEvents = false;
-        if (rows.Count > 0)
-            _context.Clock.Once(this, FirstCheckAfter, CheckRows);
-        Sync.OnMembers(isAnyNew: true);
-        Queues.OnMembers();
+        foreach (ulong id in stored.Select(name => Bucket.IdOf(name, Network)).OfType<ulong>().Where(id => !_stores.ContainsKey(id)))
+        {
+            if (_settings.KeepsAll)
+                Add(id, name: null);
+        }
     }
 
-    /// <summary>Answers a call that writes nothing.</summary>
+    /// <summary>Starts to replicate, after all stores have been loaded.</summary>
+    public void Start()
+    {
+        OnMembers(isAnyNew: true);
+        foreach (BucketStore store in Stores)
+            store.Start();
+    }
+
+    /// <summary>Executes a call of the application.</summary>
     /// <exception cref="MeshException">It is refused.</exception>
-    public object Read(ICommand command) => command switch
+    public void Execute(BucketName bucket, ICommand command, Akka.Actor.IActorRef replyTo)
     {
-        Get m => new Found(_names.Find(m.Name, m.Options.Owner, m.Options.Space) is { } key ? _catalogue.Read(key) : null),
-        GetItems m => _shared.Get(m),
-        GetConflicts m => _shared.Get(m),
-        GetTotal m => _counters.Get(m.Name),
-        List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
-        GetReceipt m => Queues.Outbox.GetReceipt(m.MessageId),
-        GetUsage => DocumentUsage.Of(_table.Replica, _blocked.Owners),
-        FindStale m => new Reencryption(_context.Mesh, _table, _names).Find(m.Branch),
-        _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
-    };
+        BucketStore store = command is Enqueue or GetReceipt or GetUsage or Block or EndCompatibility ? Default : Find(bucket);
+        store.Execute(command, replyTo);
+    }
 
-    /// <summary>Queues a write behind earlier writes to the same name, with or without an owner prefix.</summary>
-    public void Write(IWrite write, Action<object> reply) => _writeQueue.Add(
-        DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name,
-        write is SetItem set ? set with { After = _run.Writes } : write, reply);
-
-    /// <summary>Handles a new link to a legacy peer.</summary>
-    public void OnLegacyLinked() => _legacyFeed.NotifyAll();
-
-    /// <summary>Runs periodic maintenance: removes obsolete entries and checks for damaged rows.</summary>
-    public void RunMaintenance()
+    /// <summary>Handles a message that a member sent directly to this peer.</summary>
+    public void OnMessage(DocumentMessageReceived received)
     {
-        _expiry.PurgeQueues();
-        _expiry.PurgeTombstones(_pending);
-        _counterUpkeep.RunMaintenance();
-        Sync.OnMembers(isAnyNew: false);
-        CheckRows();
+        if (!DocumentMessage.TryRead(received.Content, out DocumentMessage? message, out _))
+            _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
+        else
+            (_stores.GetValueOrDefault(message.Bucket) ?? TryOpen(message.Bucket))?.Sync.OnMessage(received.From, message);
+    }
+
+    /// <summary>The members or links have changed.</summary>
+    public void OnMembers(bool isAnyNew)
+    {
+        _keepers.Update();
+        foreach (BucketStore store in Stores)
+            _keepers.Feed(store, isAnyNew);
     }
 
     /// <summary>Publishes the current counts to the mesh view and the counters.</summary>
     public void PublishCounts()
     {
-        _context.View.PendingDocuments = _pending.Count;
-        _context.View.DocumentShortage = DocumentUsage.Shortage(_table.Replica);
-        _context.Mesh.Counters.Documents.Update(_table.Entries.Count, _pending.Count, _table.Entries.Bytes);
+        _context.View.Documents.Shortage = DocumentUsage.Shortage(_capacity, Stores);
+        _context.Mesh.Counters.Documents.Update(
+            Stores.Sum(store => store.Table.Entries.Count), Stores.Sum(store => store.PublishPending()), _capacity.Bytes);
     }
 
-    /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
+    /// <inheritdoc cref="BucketStore.End" />
     public void End(string reason)
     {
-        (_isStopped, _suppressEvents) = (true, true);
-        MeshProtocol.Refused refused = new(MeshErrors.Internal, $"{reason}; try again");
-        _context.View.DocumentFeeds.Remove(_legacyFeed);
-        _writeQueue.Refuse(refused);
-        _expiry.End();
-        _counterUpkeep.End();
-        Queues.End();
-        Sync.End(refused);
-        _commits.End($"{reason}, but the change may have been applied; read it again");
+        foreach (BucketStore store in Stores)
+            store.End(reason);
     }
 
-    private void Run(IWrite call, Action<object> end)
+    private BucketStore Find(BucketName name)
     {
-        try
-        {
-            switch (call)
-            {
-                case Store m: _writes.Store(m, End); break;
-                case Enqueue m: Queues.Outbox.Enqueue(m, End); break;
-                case Delete m: _writes.Delete(m, End); break;
-                case SetReader m: _writes.SetReader(m, End); break;
-                case SetItem { IsDefault: true } m: _shared.SetDefault(m, End); break;
-                case SetItem m: _shared.Set(m, End); break;
-                case Count m: _counters.Count(m, End); break;
-                case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
-                case Clear m: _shared.Clear(m, End); break;
-                case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
-                case EndCompatibility: Sync.EndCompatibility(End); break;
-                case DeferredWrite m: m.Run(End); break;
-                case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
-                default: throw new InvalidOperationException($"{call.GetType().Name} is not a document write");
-            }
-        }
-        catch (MeshException refused)
-        {
-            End(new MeshProtocol.Refused(refused.Code, refused.Message));
-        }
-
-        void End(object answer)
-        {
-            PublishCounts();
-            end(answer);
-        }
+        if (!_settings.Keeps(name))
+            throw _settings.NotKept(name);
+        ulong id = name.IdIn(_cipher);
+        BucketStore store = _stores.GetValueOrDefault(id) ?? TryOpen(id)!;
+        store.Bucket.Name = name;
+        return store;
     }
 
-    private void Rewrite(EntryHead? head, Action<object> end)
+    private BucketStore? TryOpen(ulong id)
     {
-        switch (head?.Kind)
+        if (!_settings.KeepsAll)
+            return null;
+        BucketStore store = Add(id, name: null);
+        store.Restore([]);
+        _keepers.Feed(store, isAnyNew: true);
+        store.Start();
+        return store;
+    }
+
+    private BucketStore Add(ulong id, BucketName? name)
+    {
+        bool isDefault = id == BucketName.DefaultId;
+        StorageContext context = _context with
         {
-            case null: end(new Done()); break;      // it was replaced while the call waited
-            case DocumentKind.Document: _writes.Rewrite(head, answer => end(answer as MeshProtocol.Refused ?? (object)new Done())); break;
-            case DocumentKind.Map or DocumentKind.Set: _shared.Rewrite(head, end); break;
-            default: _counters.Rewrite(head, end); break;
-        }
-    }
-
-    private void Publish(IReadOnlyList<EntryHead> heads) => Sync.OnWritten(heads);
-
-    private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || (_commits.IsBehind && !head.IsDeletion)
-        || (head.Kind == DocumentKind.Note && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
-
-    // Deferred, because the table may be in the middle of a change.
-    private void OnLost(EntryHead head) => _context.Clock.Next(() =>
-    {
-        if (_isStopped || !head.IsHeld)
-            return;
-        _suppressEvents = true;
-        _table.Replica.Drop(head);
-        _suppressEvents = false;
-        Sync.OnLost();
-    });
-
-    // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
-    private void CheckRows()
-    {
-        if (_isStopped || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
-            return;
-        storage.FindDamagedAsync(Network).AsTask().PipeTo(
-            _context.Self, useConfigureAwait: true, success: damaged => new ActorClock.Due(() => Repair([.. damaged])),
-            failure: error => new ActorClock.Due(() => MeshLog.DocumentsUnusable.To(_context.Log, error.Message)));
-
-        void Repair(HashSet<ulong> damaged)
-        {
-            foreach (EntryHead head in _table.Entries.All.Where(
-                head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
-                _commits.Rewrite(head);
-        }
-    }
-
-    private void NotifyDocumentChanged(EntryHead? before, EntryHead? after)
-    {
-        if (_suppressEvents || (after?.Description.Label is null ? before : after) is not { Description.Label: { } label, IsQueued: false } named)
-            return;
-        Lazy<DocumentChange> change = new(() => new(named.DisplayName!, after is null ? null : _catalogue.Find(after), IsDeleted: after is null));
-        foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
-            feed.Notify(label, change);
-    }
-
-    private void NotifyItemChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
-    {
-        EntryHead head = after.Count > 0 ? after[0] : before[0];
-        if (_suppressEvents || head.Kind is not (DocumentKind.Map or DocumentKind.Set or DocumentKind.Counter or DocumentKind.Cleared)
-            || (head.Kind == DocumentKind.Set && VersionRules.Visible(before).Count > 0 && VersionRules.Visible(after).Count > 0))
-            return;
-        foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
-            feed.Notify(
-                head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _table.Encryption.Hide(name) == head.Name, head.Place);
+            Bucket = new(id, Network, _context.View.Documents.Add(id)) { Name = name },
+            Clock = new BucketClock(_context.Clock),
+            Memory = isDefault ? _context.Memory : new(),
+        };
+        long quota = _quotas.GetValueOrDefault(id, _settings.Quotas.GetValueOrDefault(BucketName.Wildcard, long.MaxValue));
+        Capacity capacity = new(_capacity.Bounds with { MaxBytes = Math.Min(quota, _capacity.Bounds.MaxBytes) }, context.Mesh.Self, _capacity);
+        return _stores[id] = new(context, _run, capacity, _cache, PublishCounts);
     }
 }
-
-/// <summary>The dependencies that the storage actor passes to its components.</summary>
-/// <param name="Mesh">The context of the local mesh.</param>
-/// <param name="View">Exposes the state, and holds the change subscribers.</param>
-/// <param name="Networks">The actor that forwards messages to the home network's router.</param>
-/// <param name="Memory">Links and members.</param>
-/// <param name="Clock">The clock.</param>
-/// <param name="Random">Generates replica ids and selects members.</param>
-/// <param name="Self">The storage actor, which receives the results of storage operations.</param>
-/// <param name="Log">The log.</param>
-internal sealed record StorageContext(
-    MeshContext Mesh, MeshView View, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random, IActorRef Self, ILoggingAdapter Log);

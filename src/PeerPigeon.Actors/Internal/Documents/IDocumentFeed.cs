@@ -5,6 +5,9 @@ namespace PeerPigeon.Actors;
 /// <summary>A subscriber to document changes. It is called on the storage actor and must not block.</summary>
 internal interface IDocumentFeed
 {
+    /// <summary>The bucket whose changes it receives.</summary>
+    BucketName Bucket => BucketName.Default;
+
     /// <summary>A document has changed.</summary>
     /// <param name="label">Its name without owner.</param>
     /// <param name="change">The new state, loaded only on demand.</param>

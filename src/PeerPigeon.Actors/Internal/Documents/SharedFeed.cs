@@ -4,9 +4,10 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Collects the entries of a map, set or counter that have changed since its subscriber last read.</summary>
+/// <param name="bucket">The bucket.</param>
 /// <param name="kind">The kind of collection.</param>
 /// <param name="name">Its name.</param>
-internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
+internal sealed class SharedFeed(BucketName bucket, DocumentKind kind, string name) : IDocumentFeed
 {
     // A subscriber that is further behind reads all items again.
     private const int MaxPlaces = 16_384;
@@ -16,6 +17,9 @@ internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private HashSet<ulong>? _places = [];
+
+    /// <inheritdoc />
+    public BucketName Bucket => bucket;
 
     /// <inheritdoc />
     public void Notify(DocumentKind changed, Func<string, bool> isNamed, ulong place)

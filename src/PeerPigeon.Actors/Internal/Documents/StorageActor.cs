@@ -8,8 +8,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Stores and replicates the documents of a mesh's home network (docs/documents.md).</summary>
 /// <remarks>
-/// It is a sibling of the network actors, so documents stay readable and writable while the mesh is disconnected or in fallback. Every member has all
-/// documents. Local writes are flooded; missed writes are found by comparing with another member, periodically and whenever a member joins.
+/// It is a sibling of the network actors, so documents stay readable and writable while the mesh is disconnected or in fallback. A member has all
+/// documents of the buckets that it keeps.
 /// </remarks>
 internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedStash
 {
@@ -18,6 +18,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private readonly StorageContext _context;
     private readonly RequestRateLimiter _rateLimiter;
     private bool _isLoaded;
+    private bool _isListed;
     private string? _fault;
     private HomeDocuments _home;
 
@@ -47,7 +48,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         Load();
         RegisterWithRouter();
-        _context.Clock.Every("maintenance", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
+        _context.Clock.Every("maintenance", MaintenanceInterval, () => ForEachStore(store => store.RunMaintenance()));
     }
 
     /// <inheritdoc />
@@ -66,22 +67,20 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         switch (message)
         {
             case Loaded m: OnLoaded(m); break;
-            case AwaitCatchUp m: _home.Sync.CatchUp.Wait(Sender, m.Within); break;
-            case ICommand when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
-            case ICommand when !_isLoaded: Stash.Stash(); break;
-            case AwaitCopies m: _home.Sync.Confirmations.Begin(Sender, m.Members, m.Within); break;
-            case IWrite m: _home.Write(m, Sender.Tell); break;
-            case ICommand m: OnRead(m); break;
+            case MeshProtocol.UseStorage { Command: AwaitCatchUp } m when !_isLoaded && _home.IsOpen(m.Bucket): OnCall(m); break;
+            case MeshProtocol.UseStorage when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
+            case MeshProtocol.UseStorage when !_isLoaded: Stash.Stash(); break;
+            case MeshProtocol.UseStorage m: OnCall(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
-            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); IfLoaded(_home.Queues.OnMembers); break;
-            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Sync.OnReceived(m, _rateLimiter)); break;
-            case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.Sync.OnMessage(m)); break;
-            case LegacyStored m when m.Record.Network == _home.Network: IfLoaded(() => _home.Legacy.OnStore(m.Record)); break;
-            case LegacyLinked m when m.Network == _home.Network: IfLoaded(_home.OnLegacyLinked); break;
+            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); IfLoaded(_home.Default.Queues!.OnMembers); break;
+            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;
+            case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.OnMessage(m)); break;
+            case LegacyStored m when m.Record.Network == _home.Network: IfLoaded(() => _home.Default.Legacy.OnStore(m.Record)); break;
+            case LegacyLinked m when m.Network == _home.Network: IfLoaded(_home.Default.OnLegacyLinked); break;
             case DocumentMessageReceived or LegacyStored or LegacyLinked: break;      // from a former home network
             case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
             case ActorClock.Due m: m.Call(); break;
@@ -98,57 +97,80 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             then();
     }
 
+    private void ForEachStore(Action<BucketStore> then) => IfLoaded(() => _home.Stores.ToList().ForEach(then));
+
+    // Lists the stored buckets, and then loads one after the other. After a failure it continues with the step that failed.
     private void Load()
     {
         _fault = null;
         HomeDocuments home = _home;
         IDocumentStorage storage = _context.Mesh.Ports.Documents;
-        if (storage is IIndexedDocumentStorage indexed)
-            Await(indexed.LoadIndexAsync(home.Network));
-        else
-            Await(storage.LoadAsync(home.Network));
+        Loaded? step;
+        do
+            step = Next();
+        while (step is not null && Apply(step));
 
-        void Await<T>(ValueTask<IReadOnlyList<T>> load)
-            where T : class
+        Loaded? Next()
         {
-            if (load.IsCompletedSuccessfully)
-                OnLoaded(new(home, load.Result, Error: null));
-            else
-                load.AsTask().PipeTo(
-                    Self, useConfigureAwait: true, success: found => new Loaded(home, found, Error: null),
-                    failure: error => new Loaded(home, null, error));
+            if (!_isListed)
+            {
+                return Await(storage.ListNetworksAsync(), names =>
+                {
+                    home.AddStored(names);
+                    _isListed = true;
+                });
+            }
+
+            if (home.Stores.FirstOrDefault(store => !store.IsLoaded) is { } next)
+            {
+                return storage is IIndexedDocumentStorage indexed
+                    ? Await(indexed.LoadIndexAsync(next.Network), next.Restore)
+                    : Await(storage.LoadAsync(next.Network), next.Restore);
+            }
+
+            _isLoaded = true;
+            home.Start();
+            Stash.UnstashAll();
+            return null;
+        }
+
+        Loaded? Await<T>(ValueTask<T> read, Action<T> use)
+        {
+            if (read.IsCompletedSuccessfully)
+                return Found(read.Result);
+            read.AsTask().PipeTo(Self, useConfigureAwait: true, success: Found, failure: error => new Loaded(home, Use: null, error));
+            return null;
+
+            Loaded Found(T found) => new(home, () => use(found), Error: null);
         }
     }
 
     private void OnLoaded(Loaded loaded)
     {
-        if (loaded.Home != _home || _isLoaded)
-            return;
-        _fault = loaded.Found is null ? loaded.Error!.Message : TryRestore(loaded.Found);
-        _isLoaded = _fault is null;
-        _home.Sync.CatchUp.Begin();
-        if (_isLoaded)
-        {
-            Stash.UnstashAll();
-            return;
-        }
-
-        MeshLog.DocumentsUnusable.To(_context.Log, _fault);
-        RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
+        if (loaded.Home == _home && !_isLoaded && Apply(loaded))
+            Load();
     }
 
     // All rows are read before the first is added, so a failure leaves the table empty for the next attempt.
-    private string? TryRestore(IReadOnlyList<object> rows)
+    private bool Apply(Loaded step)
     {
         try
         {
-            _home.Restore(rows);
-            return null;
+            _fault = step.Error?.Message;
+            step.Use?.Invoke();
         }
         catch (IOException error)
         {
-            return error.Message;
+            _fault = error.Message;
         }
+
+        if (_fault is null)
+            return true;
+        foreach (BucketStore store in _home.Stores)
+            store.Sync.CatchUp.Begin();
+        MeshLog.DocumentsUnusable.To(_context.Log, _fault);
+        RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
+        return false;
     }
 
     private void OnMoveHome(NetworkName home)
@@ -158,8 +180,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _home.End("the mesh has changed its home network");
         RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again"));
         _context.Memory.Clear();
-        _context.View.DocumentCatchUp = CatchUpState.Pending;
-        _isLoaded = false;
+        (_isLoaded, _isListed) = (false, false);
         _home = new(_context, home);
         Load();
     }
@@ -169,23 +190,23 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _context.Networks.Tell(
             new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
-        IfLoaded(_home.Sync.CatchUp.Begin);
+        ForEachStore(store => store.Sync.CatchUp.Begin());
     }
 
     private void OnHomeCounted(bool isAlone)
     {
         _context.Memory.IsAlone = isAlone;
         if (isAlone)
-            IfLoaded(_home.Sync.CatchUp.OnAlone);
+            ForEachStore(store => store.Sync.CatchUp.OnAlone());
     }
 
-    private void OnMembers(bool isAnyNew) => IfLoaded(() => _home.Sync.OnMembers(isAnyNew));
+    private void OnMembers(bool isAnyNew) => IfLoaded(() => _home.OnMembers(isAnyNew));
 
-    private void OnRead(ICommand command)
+    private void OnCall(MeshProtocol.UseStorage call)
     {
         try
         {
-            Sender.Tell(_home.Read(command));
+            _home.Execute(call.Bucket, call.Command, Sender);
         }
         catch (MeshException refused)
         {
@@ -201,9 +222,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnFindForLegacyPeer(FindForLegacyPeer find)
     {
-        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? _home.Legacy.OnLookUp(find.Query.Key) : null;
+        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? _home.Default.Legacy.OnLookUp(find.Query.Key) : null;
         Sender.Tell(new FoundForLegacyPeer(find, found));
     }
 
-    private sealed record Loaded(HomeDocuments Home, IReadOnlyList<object>? Found, Exception? Error);
+    /// <summary>The result of one step of loading: an action that uses what was read, or the error.</summary>
+    private sealed record Loaded(HomeDocuments Home, Action? Use, Exception? Error);
 }

@@ -12,6 +12,9 @@ internal sealed class StorageMemory
     /// <summary>The known members of the home network.</summary>
     public ImmutableArray<MemberFact> Members { get; private set; } = [];
 
+    /// <summary>The latest member list with its completeness; null before the first.</summary>
+    public MembersProtocol.MembersChanged? Directory { get; private set; }
+
     /// <summary>The latest snapshot of the home network.</summary>
     public LinkTable Links { get; private set; } = LinkTable.Empty;
 
@@ -39,13 +42,13 @@ internal sealed class StorageMemory
     /// <returns>Whether a holder is new.</returns>
     public bool Set(MembersProtocol.MembersChanged changed)
     {
-        Members = changed.Members;
+        (Members, Directory) = (changed.Members, changed);
         return Update();
     }
 
     public void Clear()
     {
-        (Members, Links, IsAlone) = ([], LinkTable.Empty, false);
+        (Members, Directory, Links, IsAlone) = ([], null, LinkTable.Empty, false);
         Update();
     }
 

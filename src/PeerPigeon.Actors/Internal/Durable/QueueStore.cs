@@ -22,7 +22,7 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
     public Dot NextOrigin => writers.Origins.Peek(Self);
 
     /// <summary>Whether other members may still bring news, such as receipts, from the time when this peer was not running.</summary>
-    public bool IsCatchingUp => context.View.DocumentCatchUp == CatchUpState.Pending;
+    public bool IsCatchingUp => context.Bucket.State.CatchUp == CatchUpState.Pending;
 
     /// <summary>Whether entries of other members may have been refused for lack of room.</summary>
     public bool IsFull => table.Entries.QueueBytes >= context.Mesh.Settings.Documents.QueueBytes;

@@ -53,6 +53,10 @@ internal sealed class MeshConfiguration
                 throw new ValidationException($"{type.Path} ({type.Value}) must be Member, Server or Leaf");
             _section.Bind(options);
             RestoreTags(tags, options.Tags);
+
+            // An empty list has no children, and the binder would take it for a missing one.
+            if (_section.GetChildren().FirstOrDefault(child => Is(child, nameof(options.Buckets))) is { } buckets)
+                options.Buckets = [.. ConfigurationSettings.ItemsOf(buckets).SelectMany(item => item.Split(',', StringSplitOptions.TrimEntries))];
             options.SignalingUrls =
                 [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls)))
                     .Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
@@ -79,6 +83,7 @@ internal sealed class MeshConfiguration
     private static bool IsOption(IConfigurationSection child) => OptionNames.Contains(child.Key, StringComparer.OrdinalIgnoreCase);
 
     private static bool IsCollection(IConfigurationSection child) =>
-        child.Key.Equals(nameof(MeshOptions.SignalingUrls), StringComparison.OrdinalIgnoreCase)
-        || child.Key.Equals(nameof(MeshOptions.Tags), StringComparison.OrdinalIgnoreCase);
+        Is(child, nameof(MeshOptions.SignalingUrls)) || Is(child, nameof(MeshOptions.Tags)) || Is(child, nameof(MeshOptions.Buckets));
+
+    private static bool Is(IConfigurationSection child, string option) => child.Key.Equals(option, StringComparison.OrdinalIgnoreCase);
 }

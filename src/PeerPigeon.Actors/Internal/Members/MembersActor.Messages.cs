@@ -23,7 +23,7 @@ public static partial class MembersProtocol
     public sealed record Doubt(PeerId Peer);
 
     /// <summary>This peer needs these members, which a leaf or a partial view may lack.</summary>
-    internal sealed record Need(MemberSelector Selector) : IDeadLetterSuppression;
+    internal sealed record Need(MemberSelector Selector) : NetworkRouterProtocol.ICommand, IDeadLetterSuppression;
 
     /// <summary>The hub reports that a peer's session has ended.</summary>
     internal sealed record LeftHub(PeerId Peer);

@@ -56,7 +56,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         // Only a lease can expire a peer without a key, and the defence against idle links judges them by the announcements that they carry.
         MemberRules own = mesh.Ports.Key is null || mesh.Settings.Topology.RequiresRelaying ? settings.Rules.Frequent : settings.Rules;
         ProfileEncryption profiles = new(mesh.Ports.Networks?.Find(network));
-        _own = new(mesh, own, random, _members, _health, profiles, router, _clock, scheduler);
+        AnnouncedBuckets? buckets = mesh.IsFallbackNetwork ? null : mesh.Settings.Documents.Buckets.Announce(mesh.Ports.Networks?.Find(network));
+        _own = new(mesh, own, random, _members, _health, profiles, router, _clock, scheduler, buckets);
         _rollCalls = new(mesh, _members, _own, random, router, _clock);
         _lost = new(mesh, _members, _rollCalls, random, router, _clock);
         _progress = new(_members, _neighbours, _clock);

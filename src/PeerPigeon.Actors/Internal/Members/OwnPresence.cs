@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Sends this peer's own membership notices (alive and gone), and tracks its incarnation and sequence numbers.</summary>
 internal sealed class OwnPresence(
     MeshContext mesh, MemberRules rules, Random random, MemberList members, OwnHealth health, ProfileEncryption profiles, IActorRef router,
-    IActorClock clock, ITimeProvider wallClock)
+    IActorClock clock, ITimeProvider wallClock, AnnouncedBuckets? buckets)
 {
     private const int InitialAnnouncements = 2;
 
@@ -131,6 +131,7 @@ internal sealed class OwnPresence(
         {
             EncryptionKey = _announced.EncryptionKey,
             Profile = _profile is null ? default : profiles.Write(_profile, mesh.Self),
+            Buckets = buckets,
         };
         router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson(), Echo: true));
     }

@@ -64,7 +64,10 @@ public static class MeshProtocol
     public sealed record UseDht(DhtProtocol.ICommand Command, bool HomeOnly) : ICommand;
 
     /// <summary>Runs a document storage command.</summary>
-    internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand;
+    internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand
+    {
+        public BucketName Bucket { get; init; } = BucketName.Default;
+    }
 
     /// <summary>Accepts newcomers to the home network through this hub connection, in addition to the mesh's own.</summary>
     internal sealed record MeetNewcomers(ISignalingConnection Hub) : ICommand;

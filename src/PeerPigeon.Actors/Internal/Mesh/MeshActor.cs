@@ -76,7 +76,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         {
             case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender, Now); break;
             case MessagingProtocol.ICommand: _messaging.Forward(message); break;
-            case UseStorage m: _storage.Forward(m.Command); break;
+            case UseStorage: _storage.Forward(message); break;
             case NetworkProtocol.ToRouter m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.ToDht m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.Located m: _dispatch.OnLocated(m); break;

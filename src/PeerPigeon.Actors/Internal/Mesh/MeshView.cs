@@ -128,14 +128,8 @@ public sealed class MeshView
     internal MeshStatus WithCounters(MeshStatus status) =>
         _counters is { } counters ? status with { Traffic = counters.Traffic.Totals, OnDemandLinkCount = counters.OnDemandLinks.Open.Count } : status;
 
-    /// <summary>Changes of documents that no other member is known to have.</summary>
-    internal volatile int PendingDocuments;
-
-    /// <summary>Whether this peer has the documents that its home network has.</summary>
-    internal volatile CatchUpState DocumentCatchUp;
-
-    /// <summary>A warning that the document store is nearly full; null if it is not.</summary>
-    internal volatile string? DocumentShortage;
+    /// <summary>The state of the document store.</summary>
+    internal DocumentsView Documents { get; } = new();
 
     /// <summary>The subscribers to document changes.</summary>
     internal DocumentFeeds DocumentFeeds { get; } = new();

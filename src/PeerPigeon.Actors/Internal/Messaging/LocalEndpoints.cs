@@ -61,7 +61,10 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
     private MemberProfile? Describe(long version)
     {
         ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
-        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null)
+
+        // In a large network, only members with a profile are known to all others.
+        bool keepsBuckets = !network.IsFallback && network.Context.Mesh.Settings.Documents.Buckets.HasNamed;
+        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null && !keepsBuckets)
             return null;
         return new(network.Run, version)
         {

@@ -149,7 +149,7 @@ public sealed record MeshSettings(
             Scoring = ScoringSettings.Read(read),
             Gossip = GossipSettings.Read(read),
             Dht = DhtSettings.Read(read),
-            Documents = DocumentSettings.Read(read),
+            Documents = DocumentSettings.Read(read, options.Buckets),
             Members = MembersSettings.Read(read),
             EventsWaiting = read.Count("events.waiting", 16, 10_000_000),
         };

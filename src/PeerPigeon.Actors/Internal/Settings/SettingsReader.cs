@@ -82,6 +82,12 @@ internal sealed class SettingsReader
             : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {min} to {max} bytes");
     }
 
+    /// <summary>Parses a size from <see cref="Entries"/>.</summary>
+    public static long SizeOf(string path, string text, long min, long max) =>
+        HoconUnits.ByteSize(HoconValue.Of(text), Root + path) is { } value && value >= min && value <= max
+            ? value
+            : throw new ConfigurationException($"{Root}{path} ({text}) must be from {min} to {max} bytes");
+
     public ImmutableArray<Uri> Urls(string path) =>
     [
         .. _settings.GetStringList(Root + path).Select(text => Uri.TryCreate(text, UriKind.Absolute, out Uri? url)

@@ -13,14 +13,16 @@ internal static class DocumentUsage
             heads.Key.Kind, heads.Key.Name is null ? null : heads.Select(head => head.Description.Label).FirstOrDefault(label => label is not null),
             heads.Key.Owner?.Id, heads.Count(head => head.Kind != DocumentKind.Part), heads.Sum(head => (long)head.Size)));
         return new(
-            table.Count - table.Deletions, replica.Bounds.MaxRecords, table.Bytes, replica.Bounds.MaxBytes,
+            table.Count - table.Deletions, replica.Capacity.Bounds.MaxRecords, table.Bytes, replica.Capacity.Bounds.MaxBytes,
             [.. shares.OrderByDescending(share => share.Bytes)], blocked);
     }
 
-    /// <summary>The health warning for a nearly full store; null if it is not nearly full.</summary>
-    public static string? Shortage(DocumentReplica replica) => replica.IsNearlyFull
-        ? $"documents use {replica.Table.Bytes} of {replica.Bounds.MaxBytes} bytes and {replica.Table.Count - replica.Table.Deletions} of "
-            + $"{replica.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store"
+    /// <summary>The health warning for a nearly full store or bucket; null if none is nearly full.</summary>
+    public static string? Shortage(Capacity store, IEnumerable<BucketStore> buckets) => store.IsNearlyFull
+        ? $"documents use {store.Bytes} of {store.Bounds.MaxBytes} bytes and {store.Entries} of "
+            + $"{store.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store"
+        : buckets.FirstOrDefault(bucket => bucket.Table.Replica.Capacity.IsNearlyFull) is { Table.Replica.Capacity: var quota } full
+            ? $"bucket '{full.Bucket}' uses {quota.Bytes} of {quota.Bounds.MaxBytes} bytes (storage.bucket-bytes); pigeon store usage shows what fills it"
         : null;
 
     private static (DocumentKind Kind, string? Name, PeerIdentity? Owner) ShareOf(EntryHead head) => head switch

@@ -5,13 +5,11 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The replicated state of one network's documents: it merges versions and removals, in whatever order they come.</summary>
-/// <param name="bounds">The storage limits.</param>
-internal sealed class DocumentReplica(StoreBounds bounds)
+/// <param name="capacity">The storage limits.</param>
+internal sealed class DocumentReplica(Capacity capacity)
 {
     /// <summary>The label of the key under which removals are stored.</summary>
     public const string Removals = "removals";
-
-    private const double NearlyFull = 0.8;
 
     // Places with versions stripped of causality, which their owner's removals may delete without naming them.
     private readonly SortedSet<(PeerIdentity Owner, ulong Place)> _stripped = [];
@@ -28,14 +26,12 @@ internal sealed class DocumentReplica(StoreBounds bounds)
 
     public Origins Origins { get; } = new();
 
-    public StoreBounds Bounds => bounds;
+    public Capacity Capacity => capacity;
 
     /// <inheritdoc cref="QueueStore.LimitFor" />
     public Func<EntryHead, long> QueueLimit { get; init; } = static _ => 0;
 
-    public bool IsHalfFull => Table.Bytes > bounds.MaxBytes / 2;
-
-    public bool IsNearlyFull => Table.Bytes >= bounds.MaxBytes * NearlyFull || Table.Count - Table.Deletions >= bounds.MaxRecords * NearlyFull;
+    public bool IsHalfFull => capacity.IsHalfFull;
 
     /// <summary>The item under which the removals of a replica's origins are stored.</summary>
     public static string ItemOf(ulong replica) => replica.ToString("x16", CultureInfo.InvariantCulture);
@@ -98,15 +94,14 @@ internal sealed class DocumentReplica(StoreBounds bounds)
     /// <param name="incoming">The entries to add.</param>
     /// <param name="replaced">The entries they replace.</param>
     /// <param name="reserved">Bytes reserved elsewhere.</param>
-    public bool HasRoom(IReadOnlyCollection<EntryHead> incoming, IReadOnlyCollection<EntryHead> replaced, long reserved = 0)
+    /// <param name="isOwn">Whether they are a local write.</param>
+    public bool HasRoom(IReadOnlyCollection<EntryHead> incoming, IReadOnlyCollection<EntryHead> replaced, long reserved = 0, bool isOwn = false)
     {
         int more = incoming.Count(head => !head.IsDeletion) - replaced.Count(head => !head.IsDeletion);
         long bytes = incoming.Sum(head => (long)head.Size) - replaced.Sum(head => (long)head.Size);
         if (incoming.FirstOrDefault(head => head.IsQueued) is { } queued)
             return bytes <= 0 || Table.QueueBytes + reserved + bytes <= QueueLimit(queued);
-        // Deletions may exceed the limit, but only by a factor of two, because any peer can fabricate removals.
-        long maxBytes = incoming.All(head => head.IsDeletion) ? 2 * bounds.MaxBytes : bounds.MaxBytes;
-        return (more <= 0 || Table.Count - Table.Deletions + more <= bounds.MaxRecords) && (bytes <= 0 || Table.Bytes + reserved + bytes <= maxBytes);
+        return capacity.Allows(more, bytes <= 0 ? 0 : reserved + bytes, incoming.All(head => head.IsDeletion), isOwn);
     }
 
     private static ulong? ReplicaOf(EntryHead removal) =>
@@ -118,12 +113,14 @@ internal sealed class DocumentReplica(StoreBounds bounds)
         foreach (EntryHead head in dropped)
         {
             Table.Remove(head);
+            capacity.Count(head, -1);
             Dropped?.Invoke(head);
         }
 
         if (added is not null)
         {
             Table.Add(added);
+            capacity.Count(added, 1);
             Added?.Invoke(added);
         }
 

@@ -6,13 +6,10 @@ namespace PeerPigeon.Actors;
 /// <summary>Loads the full entry of a head from disk, and keeps recently loaded or written entries in memory up to a size limit.</summary>
 /// <param name="storage">The disk storage; null if it cannot read single entries, so all stay in memory.</param>
 /// <param name="network">The network.</param>
-/// <param name="maxBytes">The size limit.</param>
+/// <param name="budget">The size limit, which all buckets share.</param>
 /// <param name="onLost">Called for an entry that is damaged or missing from the storage.</param>
-internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName network, long maxBytes, Action<EntryHead> onLost)
+internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName network, CacheBudget budget, Action<EntryHead> onLost)
 {
-    private readonly Queue<EntryHead> _cached = new();
-    private long _bytes;
-
     /// <summary>The entry of a head.</summary>
     /// <exception cref="MeshException">It cannot be read.</exception>
     public ProvenEntry Load(EntryHead head) => TryLoad(head, out string? error) ?? throw (error is null
@@ -26,17 +23,8 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
     public void OnDisk(EntryHead head)
     {
         head.IsOnDisk = true;
-        if (storage is null || head.Entry is null)
-            return;
-        _cached.Enqueue(head);
-        _bytes += head.Size;
-        while (_bytes > maxBytes && _cached.Count > 1)
-        {
-            EntryHead oldest = _cached.Dequeue();
-            _bytes -= oldest.Size;
-            if (oldest.IsOnDisk)
-                oldest.Entry = null;
-        }
+        if (storage is not null && head.Entry is not null)
+            budget.Add(head);
     }
 
     private ProvenEntry? TryLoad(EntryHead head, out string? error)
@@ -61,5 +49,25 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
         }
 
         return null;
+    }
+}
+
+/// <summary>Evicts the oldest cached entries beyond a size limit.</summary>
+internal sealed class CacheBudget(long maxBytes)
+{
+    private readonly Queue<EntryHead> _cached = new();
+    private long _bytes;
+
+    public void Add(EntryHead head)
+    {
+        _cached.Enqueue(head);
+        _bytes += head.Size;
+        while (_bytes > maxBytes && _cached.Count > 1)
+        {
+            EntryHead oldest = _cached.Dequeue();
+            _bytes -= oldest.Size;
+            if (oldest.IsOnDisk)
+                oldest.Entry = null;
+        }
     }
 }

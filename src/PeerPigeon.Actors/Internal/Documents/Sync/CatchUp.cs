@@ -5,10 +5,10 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Tracks whether this peer has caught up with the network's documents, and the callers that wait for it.</summary>
 /// <param name="memory">Provides the members.</param>
-/// <param name="view">Exposes the state.</param>
+/// <param name="bucket">Exposes the state.</param>
 /// <param name="timeout">How long to wait without progress.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan timeout, IActorClock clock)
+internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan timeout, IActorClock clock)
 {
     // One member that has not caught up itself proves nothing; comparing with this many of them is enough.
     private const int EnoughNewcomers = 3;
@@ -16,7 +16,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
     private readonly HashSet<PeerIdentity> _compared = [];
     private readonly List<IActorRef> _waiting = [];
 
-    public CatchUpState State => view.DocumentCatchUp;
+    public CatchUpState State => bucket.CatchUp;
 
     /// <summary>Whether this run has compared with a member that had caught up itself, or with several that had not.</summary>
     public bool HasCompared { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
     public void Begin()
     {
         if (State == CatchUpState.TimedOut)
-            view.DocumentCatchUp = CatchUpState.Pending;
+            bucket.CatchUp = CatchUpState.Pending;
         OnProgress();
         if (memory.IsAlone)
             OnAlone();
@@ -78,7 +78,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
     private void Reach(CatchUpState state)
     {
         if (State == CatchUpState.Pending || state == CatchUpState.Compared)
-            view.DocumentCatchUp = state;
+            bucket.CatchUp = state;
         AnswerAll(new StorageProtocol.CaughtUp(State));
     }
 

@@ -36,7 +36,7 @@ internal sealed class DocumentSync : IComparisonHost
         Scheduler = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents, clock, context.Random);
         Confirmations = new(
             table, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Send, Scheduler.ScheduleWith, clock, context.Random);
-        _publisher = new(table.Network, context.Networks, clock, Scheduler.Schedule);
+        _publisher = new(context.Bucket, context.Networks, clock, Scheduler.Schedule);
         _legacy = new(mesh, table, context.Memory, _views.IsOffered, _publisher.Add, clock);
         _readers = new(table, _views, writes, enqueue, OnReleased);
         table.Replica.Changed += (_, after) => OnChanged(after);
@@ -115,24 +115,18 @@ internal sealed class DocumentSync : IComparisonHost
     }
 
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
-    public void OnMessage(DocumentMessageReceived received)
+    public void OnMessage(PeerId from, DocumentMessage message)
     {
-        if (!DocumentMessage.TryRead(received.Content, out DocumentMessage? message, out _))
-        {
-            _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
-            return;
-        }
-
         if (message.Now is { } now)
         {
-            _clocks.Compare(received.From, now);
-            ClockReported?.Invoke(received.From, now);
+            _clocks.Compare(from, now);
+            ClockReported?.Invoke(from, now);
         }
 
         if (message.Step is DocumentStep.Confirm or DocumentStep.Confirmed)
-            Confirmations.On(received.From, message);
+            Confirmations.On(from, message);
         else
-            _comparison.On(received.From, message);
+            _comparison.On(from, message);
     }
 
     public void End(MeshProtocol.Refused refused)
@@ -146,8 +140,8 @@ internal sealed class DocumentSync : IComparisonHost
     public void Send(PeerId to, DocumentMessage message)
     {
         long? now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves } ? _writers.Run.Now : null;
-        Unicast datagram = new(to, UnicastKind.Document, (message with { Now = now }).Encode());
-        _context.Networks.Tell(new NetworkProtocol.ToRouter(_table.Network, datagram), ActorRefs.NoSender);
+        Unicast datagram = new(to, UnicastKind.Document, (message with { Now = now, Bucket = _context.Bucket.Id }).Encode());
+        _context.Networks.Tell(new NetworkProtocol.ToRouter(_table.Home, datagram), ActorRefs.NoSender);
     }
 
     int IComparisonHost.Take(PeerId from, DocumentMessage message)

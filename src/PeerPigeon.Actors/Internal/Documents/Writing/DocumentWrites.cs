@@ -218,7 +218,7 @@ internal sealed class DocumentWrites(
                 label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
                 IsReadable: true, grants?.Keys.Count > 1);
             // Reply with the version that was written, even if another one has replaced it by then.
-            written = new(DocumentMapper.Of(table.Network, document.Entry!, new(label, "", value) { Grants = grants }));
+            written = new(DocumentMapper.Of(table.Home, document.Entry!, new(label, "", value) { Grants = grants }));
             return [.. parts, document];
         }
     }

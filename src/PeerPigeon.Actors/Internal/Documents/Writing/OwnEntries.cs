@@ -51,7 +51,7 @@ internal sealed class OwnEntries(
         // A copy for members of version 0.2.0 shares its parts with the original, which may stay.
         IEnumerable<EntryHead> staying = replaced.Where(head => head.Parts > 0).SelectMany(head => table.Entries.At(head.Place)).Except(replaced);
         replaced = [.. replaced, .. replaced.SelectMany(table.PartsOf).Except(staying.SelectMany(table.PartsOf))];
-        if (!entries.All(head => head.IsDeletion) && !table.Replica.HasRoom(entries, replaced))
+        if (!entries.All(head => head.IsDeletion) && !table.Replica.HasRoom(entries, replaced, isOwn: true))
         {
             if (entries[0].IsQueued)
                 throw new MeshException(
@@ -59,11 +59,10 @@ internal sealed class OwnEntries(
                     $"there is no room for {entries.Sum(head => head.Size)} more bytes: durable messages use {table.Entries.QueueBytes} of "
                     + $"{mesh.Settings.Documents.QueueBytes} (storage.queue-bytes); wait for receipts or expiry, or raise the limit on every member");
             makeRoom();
-            if (!table.Replica.HasRoom(entries, replaced))
+            if (!table.Replica.HasRoom(entries, replaced, isOwn: true))
                 throw new MeshException(
                     MeshErrors.StoreFull,
-                    $"there is no room for document '{name}': the store holds {table.Entries.Count - table.Entries.Deletions} entries and "
-                    + $"{table.Entries.Bytes} bytes (storage.documents, storage.bytes); "
+                    $"there is no room for document '{name}': {table.Replica.Capacity.Describe()}; "
                     + "delete documents (pigeon store usage shows what fills the store), or raise the limit on every member");
         }
 

@@ -1,0 +1,279 @@
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The documents of one bucket: wires up the store's components and executes the application's calls.</summary>
+internal sealed class BucketStore
+{
+    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
+
+    private readonly StorageContext _context;
+    private readonly DocumentTable _table;
+    private readonly DocumentNames _names;
+    private readonly DocumentCatalogue _catalogue;
+    private readonly DocumentCommits _commits;
+    private readonly DocumentLoader _loader;
+    private readonly PendingEntries _pending = new();
+    private readonly WriteQueue _writeQueue;
+    private readonly RunClock _run;
+    private readonly DocumentWrites _writes;
+    private readonly SharedWrites _shared;
+    private readonly CounterWrites _counters;
+    private readonly CounterUpkeep _counterUpkeep;
+    private readonly BlockedOwners _blocked;
+    private readonly DocumentExpiry _expiry;
+    private readonly LegacyDocumentFeed _legacyFeed;
+    private readonly Action _publishCounts;
+    private bool _suppressEvents = true;      // suppresses change events for entries that are loaded, or lost from the disk
+    private bool _isStopped;
+
+    public BucketStore(StorageContext context, RunClock run, Capacity capacity, CacheBudget cache, Action publishCounts)
+    {
+        (_context, _run, _publishCounts, Network) = (context, run, publishCounts, context.Bucket.KeyNetwork);
+        (MeshContext mesh, IActorClock clock, NetworkName network) = (context.Mesh, context.Clock, Network);
+        _table = new(mesh, context.Bucket, capacity, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, cache, OnLost));
+        (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
+        EntryIndex index = new(_table.Encryption);
+        (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
+
+        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _expiry!.PurgeTombstones(_pending));
+        OwnRemovals removals = new(mesh, _table, entries, run, HasLegacyMembers);
+        Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
+        CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
+        _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
+        (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
+        (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
+        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
+
+        _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
+        Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
+        Sync.ClockReported += _expiry.OnClock;
+        Queues = Bucket.IsDefault ? new(context, _table, writers, _writes, Sync) : null;
+        _legacyFeed = new(
+            label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
+            record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender),
+            () => run.Now);
+        Legacy = new(_table, _catalogue, Sync.Rules, mesh.Self, Publish, _legacyFeed, clock);
+        if (Bucket.IsDefault)
+            context.View.DocumentFeeds.Add(_legacyFeed);
+
+        _table.Replica.Added += run.Observe;
+        _table.Replica.Added += _commits.OnAdded;
+        _table.Replica.Dropped += _commits.OnDropped;
+        _table.Replica.Changed += _pending.OnChanged;
+        _table.Replica.Changed += _counterUpkeep.OnChanged;
+        _table.Replica.Changed += NotifyItemChanged;
+        _table.DocumentChanged += NotifyDocumentChanged;
+        _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
+        _pending.Shared += _commits.Rewrite;
+
+        bool HasLegacyMembers() => Sync!.HasLegacyMembers;
+    }
+
+    /// <inheritdoc cref="Bucket.KeyNetwork" />
+    public NetworkName Network { get; }
+
+    public Bucket Bucket => _context.Bucket;
+
+    /// <summary>The bucket's keepers, and the links to them.</summary>
+    public StorageMemory Memory => _context.Memory;
+
+    public DocumentTable Table => _table;
+
+    public bool IsLoaded { get; private set; }
+
+    public DocumentSync Sync { get; }
+
+    /// <summary>Null for a named bucket.</summary>
+    public DurableQueues? Queues { get; }
+
+    public LegacyDocumentRequests Legacy { get; }
+
+    /// <summary>Restores the rows stored by an earlier run.</summary>
+    /// <exception cref="IOException">The storage cannot be read.</exception>
+    public void Restore(IReadOnlyList<object> rows)
+    {
+        if (_loader.Restore(rows, Sync.OnPending, _commits) is > 0 and var forged)
+            MeshLog.DocumentsDamaged.To(_context.Log, forged);
+        _blocked.Sweep();
+        _expiry.PurgeQueues();
+        _expiry.PurgeTombstones(_pending);
+        (_suppressEvents, IsLoaded) = (false, true);
+        if (rows.Count > 0)
+            _context.Clock.Once(this, FirstCheckAfter, CheckRows);
+    }
+
+    /// <summary>Starts to catch up.</summary>
+    public void Start()
+    {
+        Queues?.OnMembers();
+        Sync.CatchUp.Begin();
+    }
+
+    /// <summary>Executes a call of the application.</summary>
+    /// <exception cref="MeshException">It is refused.</exception>
+    public void Execute(ICommand command, IActorRef replyTo)
+    {
+        switch (command)
+        {
+            case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;
+            case AwaitCopies m: Sync.Confirmations.Begin(replyTo, m.Members, m.Within); break;
+            case IWrite m: Write(m, replyTo.Tell); break;
+            default: replyTo.Tell(Read(command)); break;
+        }
+    }
+
+    /// <summary>Answers a call that writes nothing.</summary>
+    /// <exception cref="MeshException">It is refused.</exception>
+    public object Read(ICommand command) => command switch
+    {
+        Get m => new Found(_names.Find(m.Name, m.Options.Owner, m.Options.Space) is { } key ? _catalogue.Read(key) : null),
+        GetItems m => _shared.Get(m),
+        GetConflicts m => _shared.Get(m),
+        GetTotal m => _counters.Get(m.Name),
+        List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
+        GetReceipt m => Queues!.Outbox.GetReceipt(m.MessageId),
+        GetUsage => DocumentUsage.Of(_table.Replica, _blocked.Owners),
+        FindStale m => new Reencryption(_context.Mesh, _table, _names).Find(m.Branch),
+        _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
+    };
+
+    /// <summary>Queues a write behind earlier writes to the same name, with or without an owner prefix.</summary>
+    public void Write(IWrite write, Action<object> reply) => _writeQueue.Add(
+        DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name,
+        write is SetItem set ? set with { After = _run.Writes } : write, reply);
+
+    /// <summary>Handles a new link to a legacy peer.</summary>
+    public void OnLegacyLinked() => _legacyFeed.NotifyAll();
+
+    /// <summary>Runs periodic maintenance: removes obsolete entries and checks for damaged rows.</summary>
+    public void RunMaintenance()
+    {
+        _expiry.PurgeQueues();
+        _expiry.PurgeTombstones(_pending);
+        _counterUpkeep.RunMaintenance();
+        Sync.OnMembers(isAnyNew: false);
+        CheckRows();
+    }
+
+    /// <summary>Publishes the number of pending changes to the mesh view, and returns it.</summary>
+    public int PublishPending() => Bucket.State.PendingCount = _pending.Count;
+
+    /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
+    public void End(string reason)
+    {
+        (_isStopped, _suppressEvents) = (true, true);
+        MeshProtocol.Refused refused = new(MeshErrors.Internal, $"{reason}; try again");
+        _context.View.DocumentFeeds.Remove(_legacyFeed);
+        _writeQueue.Refuse(refused);
+        _expiry.End();
+        _counterUpkeep.End();
+        Queues?.End();
+        Sync.End(refused);
+        _commits.End($"{reason}, but the change may have been applied; read it again");
+        (_context.Clock as BucketClock)?.Stop();
+    }
+
+    private void Run(IWrite call, Action<object> end)
+    {
+        try
+        {
+            switch (call)
+            {
+                case Store m: _writes.Store(m, End); break;
+                case Enqueue m: Queues!.Outbox.Enqueue(m, End); break;
+                case Delete m: _writes.Delete(m, End); break;
+                case SetReader m: _writes.SetReader(m, End); break;
+                case SetItem { IsDefault: true } m: _shared.SetDefault(m, End); break;
+                case SetItem m: _shared.Set(m, End); break;
+                case Count m: _counters.Count(m, End); break;
+                case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
+                case Clear m: _shared.Clear(m, End); break;
+                case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
+                case EndCompatibility: Sync.EndCompatibility(End); break;
+                case DeferredWrite m: m.Run(End); break;
+                case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
+                default: throw new InvalidOperationException($"{call.GetType().Name} is not a document write");
+            }
+        }
+        catch (MeshException refused)
+        {
+            End(new MeshProtocol.Refused(refused.Code, refused.Message));
+        }
+
+        void End(object answer)
+        {
+            _publishCounts();
+            end(answer);
+        }
+    }
+
+    private void Rewrite(EntryHead? head, Action<object> end)
+    {
+        switch (head?.Kind)
+        {
+            case null: end(new Done()); break;      // it was replaced while the call waited
+            case DocumentKind.Document: _writes.Rewrite(head, answer => end(answer as MeshProtocol.Refused ?? (object)new Done())); break;
+            case DocumentKind.Map or DocumentKind.Set: _shared.Rewrite(head, end); break;
+            default: _counters.Rewrite(head, end); break;
+        }
+    }
+
+    private IEnumerable<IDocumentFeed> Feeds => _context.View.DocumentFeeds.Where(feed => feed.Bucket == Bucket.Name);
+
+    private void Publish(IReadOnlyList<EntryHead> heads) => Sync.OnWritten(heads);
+
+    private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || (_commits.IsBehind && !head.IsDeletion)
+        || (head.Kind == DocumentKind.Note && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
+
+    // Deferred, because the table may be in the middle of a change.
+    private void OnLost(EntryHead head) => _context.Clock.Next(() =>
+    {
+        if (_isStopped || !head.IsHeld)
+            return;
+        _suppressEvents = true;
+        _table.Replica.Drop(head);
+        _suppressEvents = false;
+        Sync.OnLost();
+    });
+
+    // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
+    private void CheckRows()
+    {
+        if (_isStopped || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
+            return;
+        storage.FindDamagedAsync(Network).AsTask().PipeTo(
+            _context.Self, useConfigureAwait: true, success: damaged => new ActorClock.Due(() => Repair([.. damaged])),
+            failure: error => new ActorClock.Due(() => MeshLog.DocumentsUnusable.To(_context.Log, error.Message)));
+
+        void Repair(HashSet<ulong> damaged)
+        {
+            foreach (EntryHead head in _table.Entries.All.Where(
+                head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
+                _commits.Rewrite(head);
+        }
+    }
+
+    private void NotifyDocumentChanged(EntryHead? before, EntryHead? after)
+    {
+        if (_suppressEvents || (after?.Description.Label is null ? before : after) is not { Description.Label: { } label, IsQueued: false } named)
+            return;
+        Lazy<DocumentChange> change = new(() => new(named.DisplayName!, after is null ? null : _catalogue.Find(after), IsDeleted: after is null));
+        foreach (IDocumentFeed feed in Feeds)
+            feed.Notify(label, change);
+    }
+
+    private void NotifyItemChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        EntryHead head = after.Count > 0 ? after[0] : before[0];
+        if (_suppressEvents || head.Kind is not (DocumentKind.Map or DocumentKind.Set or DocumentKind.Counter or DocumentKind.Cleared)
+            || (head.Kind == DocumentKind.Set && VersionRules.Visible(before).Count > 0 && VersionRules.Visible(after).Count > 0))
+            return;
+        foreach (IDocumentFeed feed in Feeds)
+            feed.Notify(
+                head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _table.Encryption.Hide(name) == head.Name, head.Place);
+    }
+}

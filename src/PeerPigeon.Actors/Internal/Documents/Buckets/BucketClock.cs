@@ -1,0 +1,34 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>The storage actor's clock for one bucket. Its timer keys are the bucket's own, and no callback runs after it has stopped.</summary>
+internal sealed class BucketClock(IActorClock clock) : IActorClock
+{
+    private bool _isStopped;
+
+    public DateTimeOffset Now => clock.Now;
+
+    public TimeSpan Monotonic => clock.Monotonic;
+
+    public void Once(object key, TimeSpan delay, Action then) => clock.Once((this, key), delay, UnlessStopped(then));
+
+    public void Every(object key, TimeSpan interval, Action then) => clock.Every((this, key), interval, () =>
+    {
+        if (_isStopped)
+            Cancel(key);
+        UnlessStopped(then)();
+    });
+
+    public void Next(Action then) => clock.Next(UnlessStopped(then));
+
+    public bool IsRunning(object key) => clock.IsRunning((this, key));
+
+    public void Cancel(object key) => clock.Cancel((this, key));
+
+    public void Stop() => _isStopped = true;
+
+    private Action UnlessStopped(Action then) => () =>
+    {
+        if (!_isStopped)
+            then();
+    };
+}

@@ -1,0 +1,70 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Counts entries against limits: those of the whole store, or a bucket's quota within it. Durable messages have their own limit.</summary>
+/// <remarks>
+/// Other members' entries fill it up to the limits, so members with equal limits converge until the store is full. Local writes may then take
+/// a quarter more, as far as other members' entries take the room.
+/// </remarks>
+/// <param name="bounds">The limits.</param>
+/// <param name="self">This peer.</param>
+/// <param name="store">For a bucket, the capacity of the whole store.</param>
+internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity? store = null)
+{
+    private const int ReserveDivisor = 4;
+
+    private const double NearlyFull = 0.8;
+
+    private long _othersBytes, _othersEntries;
+
+    public StoreBounds Bounds => bounds;
+
+    /// <summary>The number of entries, without deletions.</summary>
+    public int Entries { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The room for other members' entries; negative if local writes or deletions have exceeded the limit.</summary>
+    public long FreeBytes => Math.Min(bounds.MaxBytes - Bytes, store?.FreeBytes ?? long.MaxValue);
+
+    /// <inheritdoc cref="FreeBytes" />
+    public int FreeEntries => Math.Min(bounds.MaxRecords - Entries, store?.FreeEntries ?? int.MaxValue);
+
+    public bool IsHalfFull => Bytes > bounds.MaxBytes / 2 || store?.IsHalfFull == true;
+
+    /// <summary>Whether these limits are nearly reached, regardless of the whole store's.</summary>
+    public bool IsNearlyFull => Bytes >= bounds.MaxBytes * NearlyFull || Entries >= bounds.MaxRecords * NearlyFull;
+
+    /// <summary>Counts an entry that was added (1) or removed (-1).</summary>
+    public void Count(EntryHead head, int sign)
+    {
+        if (head.IsQueued)
+            return;
+        (int entries, long bytes) = (head.IsDeletion ? 0 : sign, sign * head.Size);
+        (Entries, Bytes) = (Entries + entries, Bytes + bytes);
+        if (self?.SameBytes(head.Writer) != true)
+            (_othersEntries, _othersBytes) = (_othersEntries + entries, _othersBytes + bytes);
+        store?.Count(head, sign);
+    }
+
+    /// <summary>Whether the usage may grow by these amounts.</summary>
+    /// <param name="entries">The additional entries.</param>
+    /// <param name="bytes">The additional bytes.</param>
+    /// <param name="isDeletion">Deletions may exceed the limit, but only by a factor of two, because any peer can fabricate them.</param>
+    /// <param name="isOwn">Whether it is a local write.</param>
+    public bool Allows(int entries, long bytes, bool isDeletion, bool isOwn)
+    {
+        long maxEntries = bounds.MaxRecords + (isOwn ? Math.Min(bounds.MaxRecords / ReserveDivisor, _othersEntries) : 0);
+        long maxBytes = bounds.MaxBytes + (isDeletion ? bounds.MaxBytes : isOwn ? Math.Min(bounds.MaxBytes / ReserveDivisor, _othersBytes) : 0);
+        return (entries <= 0 || Entries + entries <= maxEntries) && (bytes <= 0 || Bytes + bytes <= maxBytes)
+            && store?.Allows(entries, bytes, isDeletion, isOwn) != false;
+    }
+
+    /// <summary>Describes the usage of the limit that has the least room, for an error message.</summary>
+    public string Describe() => store is null ? $"the store holds {Entries} entries and {Bytes} bytes (storage.documents, storage.bytes)"
+        : bounds.MaxBytes - Bytes < store.FreeBytes && store.FreeEntries > 0
+            ? $"its bucket holds {Bytes} bytes, and has a quota of {bounds.MaxBytes} (storage.bucket-bytes)"
+        : store.Describe();
+}
