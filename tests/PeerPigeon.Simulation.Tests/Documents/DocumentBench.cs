@@ -71,6 +71,18 @@ public abstract class DocumentBench : IDisposable
 
     internal string? Read(SimulatedPeer peer, string name) => (string?)Run(() => peer.Mesh.Storage.GetAsync(name))?.Value;
 
+    /// <summary>The value of a document, and then its conflicts.</summary>
+    internal string[] Values(SimulatedPeer peer, string name) => Run(() => peer.Mesh.Storage.GetAsync(name)) is { } found
+        ? [.. found.Conflicts.Prepend(found).Select(version => (string)version.Value!)]
+        : [];
+
+    /// <summary>Connects a peer, and lets it synchronize.</summary>
+    internal void Visit(SimulatedPeer peer)
+    {
+        peer.Join();
+        World.Advance(Minute / 2);
+    }
+
     internal string[] Names(SimulatedPeer peer) =>
         [.. Run(() => peer.Mesh.Storage.ListAsync(new() { Limit = 1000 })).Documents.Select(document => document.Name)];
 

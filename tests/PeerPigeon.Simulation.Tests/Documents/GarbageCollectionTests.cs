@@ -55,7 +55,7 @@ public sealed class GarbageCollectionTests : DocumentBench
         Do(() => peers[1].Mesh.Storage.Set("online").ClearAsync());
         World.Advance(3 * Minute);
 
-        Assert.All(peers, peer => Assert.Equal(3, peer.Disk.Entries.Count));      // a summary, the last sum and its mark
+        Assert.All(peers, peer => Assert.Equal(DocumentKind.Removal, Assert.Single(peer.Disk.Entries).Slot.Kind));
     }
 
     [Fact]
