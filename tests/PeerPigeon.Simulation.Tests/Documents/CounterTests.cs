@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 

@@ -25,6 +25,7 @@ internal sealed class BucketStore
     private readonly CounterUpkeep _counterUpkeep;
     private readonly BlockedOwners _blocked;
     private readonly DocumentExpiry _expiry;
+    private readonly DeletionHorizon _horizon;
     private readonly LegacyDocumentFeed _legacyFeed;
     private readonly Action _publishCounts;
     private bool _suppressEvents = true;      // suppresses change events for entries that are loaded, or lost from the disk
@@ -39,17 +40,19 @@ internal sealed class BucketStore
         EntryIndex index = new(_table.Encryption);
         (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
 
-        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _expiry!.PurgeTombstones(_pending));
+        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
         OwnRemovals removals = new(mesh, _table, entries, run, HasLegacyMembers);
         Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
         (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
+        _horizon = new(mesh, _table, _pending, writers);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
 
         _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
+        Sync.Compared += _ => _horizon.OnCompared();
         Sync.ClockReported += _expiry.OnClock;
         Queues = Bucket.IsDefault ? new(context, _table, writers, _writes, Sync) : null;
         _legacyFeed = new(
@@ -62,6 +65,7 @@ internal sealed class BucketStore
 
         _table.Replica.Added += run.Observe;
         _table.Replica.Added += _commits.OnAdded;
+        _table.Replica.Added += _horizon.OnAdded;
         _table.Replica.Dropped += _commits.OnDropped;
         _table.Replica.Changed += _pending.OnChanged;
         _table.Replica.Changed += _counterUpkeep.OnChanged;
@@ -100,7 +104,7 @@ internal sealed class BucketStore
             MeshLog.DocumentsDamaged.To(_context.Log, forged);
         _blocked.Sweep();
         _expiry.PurgeQueues();
-        _expiry.PurgeTombstones(_pending);
+        _horizon.OnLoaded();
         (_suppressEvents, IsLoaded) = (false, true);
         if (rows.Count > 0)
             _context.Clock.Once(this, FirstCheckAfter, CheckRows);
@@ -153,7 +157,7 @@ internal sealed class BucketStore
     public void RunMaintenance()
     {
         _expiry.PurgeQueues();
-        _expiry.PurgeTombstones(_pending);
+        _horizon.Purge();
         _counterUpkeep.RunMaintenance();
         Sync.OnMembers(isAnyNew: false);
         CheckRows();
@@ -226,7 +230,8 @@ internal sealed class BucketStore
 
     private void Publish(IReadOnlyList<EntryHead> heads) => Sync.OnWritten(heads);
 
-    private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || (_commits.IsBehind && !head.IsDeletion)
+    private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || _horizon.IsOutdated(head)
+        || (_commits.IsBehind && !head.IsDeletion)
         || (head.Kind == DocumentKind.Note && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
 
     // Deferred, because the table may be in the middle of a change.

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Expires documents whose time to live has passed, and purges old tombstones.</summary>
+/// <summary>Expires documents whose time to live has passed.</summary>
 /// <remarks>
 /// Every member hides an expired document by its own clock, and its writer deletes it. If the writer is gone, members drop it a day later. A version
 /// that has replaced a longer-lived one must be deleted instead, or that one could return. Any member does so, if the clocks of others agree.
@@ -18,7 +18,9 @@ internal sealed class DocumentExpiry
     private readonly IActorClock _clock;
     private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];
     private readonly Dictionary<EntryHead, long> _dueAt = [];
-    private readonly List<(PeerId Member, long Ahead)> _witnesses = [];      // the members that have most recently reported their clocks
+
+    // The members that have most recently reported their clocks, relative to the monotonic clock, because the local one may be set meanwhile.
+    private readonly List<(PeerId Member, long Offset)> _witnesses = [];
     private bool _isStopped;
 
     public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, IActorClock clock)
@@ -28,10 +30,12 @@ internal sealed class DocumentExpiry
         table.Replica.Dropped += OnDropped;
     }
 
+    private long Monotonic => (long)_clock.Monotonic.TotalMilliseconds;
+
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
     public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires, IsOutlived: var isOutlived }
         ? !isOutlived && _writers.Run.Now >= expires + KeptMilliseconds
-        : IsOutdatedQueueEntry(head) || (IsPurgeable(head) && _table.Entries.At(head.Place).Count == 0);
+        : IsOutdatedQueueEntry(head);
 
     /// <summary>Drops old durable messages and receipts that lost their time to live on the way through a member of version 0.2.0.</summary>
     public void PurgeQueues()
@@ -40,23 +44,11 @@ internal sealed class DocumentExpiry
             _table.Replica.Drop(old);
     }
 
-    /// <summary>Purges old tombstones if the store is more than half full.</summary>
-    /// <remarks>
-    /// A member of version 0.2.0 that was offline for longer then restores the deleted documents. That is better than losing live ones.
-    /// </remarks>
-    public void PurgeTombstones(PendingEntries pending)
-    {
-        if (!_table.Replica.IsHalfFull)
-            return;
-        foreach (EntryHead old in _table.Entries.All.Where(head => IsPurgeable(head) && !pending.Contains(head)).ToArray())
-            _table.Replica.Drop(old);
-    }
-
     /// <summary>A member has reported its wall clock.</summary>
     public void OnClock(PeerId member, long time)
     {
         _witnesses.RemoveAll(witness => witness.Member == member);
-        _witnesses.Add((member, Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - _writers.Run.Now));
+        _witnesses.Add((member, Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - Monotonic));
         if (_witnesses.Count > MaxWitnesses)
             _witnesses.RemoveAt(0);
     }
@@ -64,10 +56,6 @@ internal sealed class DocumentExpiry
     public void End() => _isStopped = true;
 
     private bool IsOutdatedQueueEntry(EntryHead head) => QueueKey.Of(head) is { } key && _writers.Run.Now >= key.Id.RetainedUntil + KeptMilliseconds;
-
-    // The first value of a frozen document wins, so only its tombstone prevents reuse of the name.
-    private bool IsPurgeable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } && _table.Replica.IsHalfFull
-        && head.Time < (_clock.Now - _mesh.Settings.Documents.DeletionsKept).ToUnixTimeMilliseconds();
 
     private void OnAdded(EntryHead head)
     {
@@ -123,7 +111,7 @@ internal sealed class DocumentExpiry
     {
         SetDue(head, _writers.Run.Now + RetryMilliseconds);
         if (_witnesses.Count > 0)
-            TryDelete(head, _writers.Run.Now + Math.Min(0, _witnesses.Min(witness => witness.Ahead)) - KeptMilliseconds);
+            TryDelete(head, Math.Min(_writers.Run.Now, Monotonic + _witnesses.Min(witness => witness.Offset)) - KeptMilliseconds);
     }
 
     // Deletes what had expired by the given time, unless a concurrent version that is still valid descends from the same creation.

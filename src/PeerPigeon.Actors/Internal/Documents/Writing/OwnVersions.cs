@@ -68,7 +68,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         bool isAddition = request is { Kind: DocumentKind.Set, Rewritten: null };
         EntryHead? edited = request.Rewritten ?? (visible is [var winner, ..] && !isAddition ? winner : null);
         // So does a write over an expiring version: the expiry is a deletion by a writer that may not have seen this write.
-        bool isRenewal = request.Rewritten is null && replaced.Any(head => head.Causality?.Expires > 0);
+        bool isRenewal = request.Rewritten is null && (request.EndsOrigins || replaced.Any(head => head.Causality?.Expires > 0));
 
         EntryHead? top = VersionRules.LegacyWinner(known);
         (long time, long life) = run.Outrank(top);
@@ -85,6 +85,12 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
             .. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct()
                 .Where(origin => !table.Replica.Origins.HasEnded(request.Key.Owner, origin)),
         ];
+        if (request.EndsOrigins)
+        {
+            surplus.AddRange(inherited);
+            inherited = [];
+        }
+
         bool isNew = edited is null || isRenewal || inherited.Length == 0;
         Dot dot = request.IsDefault ? run.NextDefault() : run.NextWrite(clock, held);
         return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(dot, clock)
@@ -134,6 +140,9 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
 {
     /// <summary>The one version that it replaces, with the same value; null: it replaces all that are here.</summary>
     public EntryHead? Rewritten { get; init; }
+
+    /// <summary>Whether it deletes the versions that it replaces, because not all members that have those will receive it.</summary>
+    public bool EndsOrigins { get; init; }
 
     /// <summary>Whether a rewrite also replaces the versions that need a network key which this peer lacks.</summary>
     public bool DropsUnreadable { get; init; }

@@ -1,0 +1,101 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Bounds the history of deletions. When the store is half full, it forgets those older than <c>storage.deletions-kept</c>.</summary>
+/// <remarks>
+/// A member that has missed a forgotten deletion would restore the deleted data. Members therefore report how far they have forgotten, and one that
+/// has been away for longer discards its copies of shared entries. Owned removals are kept, because only their owner could repeat them.
+/// </remarks>
+/// <param name="mesh">The context of the local mesh.</param>
+/// <param name="table">The documents.</param>
+/// <param name="pending">Knows the writes that only this peer has.</param>
+/// <param name="writers">Write the local note that keeps <see cref="Forgotten"/>.</param>
+internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, PendingEntries pending, Writers writers)
+{
+    private const string Label = "horizon";
+
+    // How far the clock of a member that has forgotten may be ahead.
+    private const long Tolerance = 30 * TimeSpan.MillisecondsPerDay;
+
+    private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
+    private long _latest;      // the time of the latest entry from another member
+    private long _knownUpTo;      // the same when this peer last had all entries
+
+    /// <summary>The time of the latest forgotten deletion, in milliseconds since 1970; 0 if there is none.</summary>
+    public long Forgotten { get; private set; }
+
+    private long Limit => writers.Run.Now - (long)mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+
+    public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
+
+    /// <summary>Determines how current the loaded entries are, before any arrive from other members.</summary>
+    public void OnLoaded()
+    {
+        Forgotten = table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note)) is [var note] ? note.Time : 0;
+        _knownUpTo = table.Entries.All.Where(IsSharedCopy).Select(TimeOf).DefaultIfEmpty().Max();
+        Purge();
+    }
+
+    /// <summary>This peer has fetched all entries of another member.</summary>
+    public void OnCompared() => _knownUpTo = Math.Max(_knownUpTo, _latest);
+
+    /// <inheritdoc cref="DocumentReplica.Added" />
+    public void OnAdded(EntryHead head)
+    {
+        if (IsSharedCopy(head) && !head.Writer.SameBytes(mesh.Self))
+            _latest = Math.Max(_latest, TimeOf(head));
+    }
+
+    /// <summary>Whether this peer has purged an entry, or would. Other members may still offer it.</summary>
+    public bool IsOutdated(EntryHead head) =>
+        IsPurgeable(head) && (head.IsDeleted ? table.Entries.At(head.Place).Count == 0 : TimeOf(head) <= Forgotten);
+
+    public void Purge()
+    {
+        EntryHead[] old = table.Replica.IsHalfFull ? [.. table.Entries.All.Where(head => IsPurgeable(head) && !pending.Contains(head))] : [];
+        foreach (EntryHead head in old)
+            table.Replica.Drop(head);
+        Advance(old.Where(head => !head.IsDeleted).Select(TimeOf).DefaultIfEmpty().Max());
+    }
+
+    /// <summary>Handles another member's <see cref="Forgotten"/>, before any entry is sent to that member.</summary>
+    /// <returns>The number of copies that were discarded, and have to be fetched again.</returns>
+    public int OnReported(long forgotten)
+    {
+        if (forgotten <= Forgotten || forgotten > Limit + Tolerance)
+            return 0;
+        EntryHead[] stale = _knownUpTo >= forgotten
+            ? []
+            : [.. table.Entries.All.Where(head => IsSharedCopy(head) && !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) < forgotten)];
+        foreach (EntryHead head in stale)
+            table.Replica.Drop(head);
+        Advance(forgotten);
+        return stale.Length;
+    }
+
+    private static long TimeOf(EntryHead head) => head.Clock >> Causality.LogicalBits;
+
+    private bool IsSharedCopy(EntryHead head) => !head.Traits.HasFlag(EntryTraits.Owned) && head.Kind != DocumentKind.Note && !pending.Contains(head);
+
+    // Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.
+    private bool IsPurgeable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 }
+        && table.Replica.IsHalfFull && TimeOf(head) < Limit;
+
+    private void Advance(long forgotten)
+    {
+        if (forgotten <= Forgotten)
+            return;
+        Forgotten = forgotten;
+        try
+        {
+            EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+                _key, RawJson.From(1), mesh.Self, forgotten, kind: DocumentKind.Note));
+            writers.Entries.Write(Label, [note], deleted: [], static _ => { });
+        }
+        catch (MeshException)
+        {
+            // The store is full. After a restart, other members report the horizon again.
+        }
+    }
+}
