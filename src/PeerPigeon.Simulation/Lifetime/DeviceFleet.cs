@@ -22,7 +22,11 @@ internal sealed class DeviceFleet : IDisposable
     /// <param name="seed">Determines all random choices.</param>
     /// <param name="trace">Records the steps.</param>
     /// <param name="settings">HOCON for all devices.</param>
-    public DeviceFleet(ulong seed, SimulationTrace trace, string settings = "") => World = new(seed, trace, config: HoconConfig.Parse(settings));
+    public DeviceFleet(ulong seed, SimulationTrace trace, string settings = "")
+    {
+        World = new(seed, trace, config: HoconConfig.Parse(settings));
+        World.Observers.Add(new DiskTracer());
+    }
 
     public SimulatedWorld World { get; }
 

@@ -14,6 +14,7 @@ internal sealed class DocumentModel
 
     private readonly Dictionary<Item, List<Operation>> _history = [];
     private readonly HashSet<Item> _crowded = [];
+    private readonly HashSet<int> _doubtfulCreations = [];
 
     /// <summary>The oldest generation of the network key that devices still have.</summary>
     public int OldestKey { get; set; }
@@ -21,23 +22,28 @@ internal sealed class DocumentModel
     /// <summary>By how much the clocks of two devices may differ.</summary>
     public TimeSpan ClockTolerance { get; set; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>The devices whose additions a concurrent clearing may discard.</summary>
-    public HashSet<int> ClearableDevices { get; } = [];
+    /// <summary>The devices that have been restored. A concurrent clearing may discard their additions.</summary>
+    public HashSet<int> RestoredDevices { get; } = [];
 
-    /// <summary>Whether that holds for all devices, because a member of version 0.2.0 has been present.</summary>
-    public bool AreAllClearable { get; set; }
+    /// <summary>The last operation made in compatibility mode, in which a clearing may discard all concurrent additions.</summary>
+    public int LastMixedOperation { get; set; }
 
     public IEnumerable<Operation> On(Item item, ImmutableHashSet<Operation> known) => _history.GetValueOrDefault(item, []).Where(known.Contains);
 
     /// <summary>Adds an operation, and derives from its history what it replaces.</summary>
-    public void Record(Operation operation)
+    public void Record(Operation operation, DateTimeOffset now)
     {
-        Operation[] seen = [.. On(operation.Item, operation.Seen)], heads = Heads(seen), values = Undeleted(heads, seen);
+        Operation[] seen = [.. On(operation.Item, operation.Seen)], heads = Heads(seen);
+        operation.Replaces = operation.Kind is OperationKind.Add or OperationKind.Default ? [] : [.. heads];
+        Operation[] values = Undeleted([.. operation.Replaces], seen);
         // Set additions and writes over an expiring version are creations too, so they survive a concurrent deletion.
         bool isCreation = operation.IsWrite
             && (values.Length == 0 || operation.Item.Type == ItemType.Element || values.Any(value => value.Expires is not null));
-        operation.Replaces = operation.Kind == OperationKind.Add ? [] : [.. heads];
         operation.Creations = [.. values.SelectMany(value => value.Creations), .. isCreation ? [operation.Number] : (int[])[]];
+        // An expired version may have been deleted already, which makes this an edit of the others.
+        if (isCreation && values.Any(value => value.Expires is null) && !values.Any(value => value.Expires > now + ClockTolerance)
+            && operation.Item.Type == ItemType.Document)
+            _doubtfulCreations.Add(operation.Number);
         operation.Runs = [.. values.SelectMany(value => value.Runs), operation.Run];
         operation.IsTimely &= seen.All(earlier => earlier.IsTimely);
         if (heads.Length >= MaxVersions || operation.Runs.Count > MaxRuns || operation.Creations.Count > MaxCreations)
@@ -65,7 +71,7 @@ internal sealed class DocumentModel
             _crowded.Add(item);
         // Any member may delete an expired version, and with it a concurrent edit of the same document.
         HashSet<int> expired = [.. all.Where(write => write.Expires <= now + ClockTolerance).SelectMany(write => write.Creations)];
-        expired.UnionWith(Ended(all));
+        expired.UnionWith(Ended(all).Concat(_doubtfulCreations));
         bool isCrowded = _crowded.Contains(item);
         Operation[] may =
             [.. (isCrowded ? heads : Undeleted(heads, all)).Where(write => write.Key >= OldestKey && !(write.Expires <= now - ClockTolerance))];
@@ -77,7 +83,11 @@ internal sealed class DocumentModel
     {
         Operation[] all = [.. On(counter, known)], clearings = [.. all.Where(one => one.Kind == OperationKind.Clear)], may = Heads(all);
         return ([.. may.Where(addition => addition.Key >= OldestKey
-            && (!(AreAllClearable || ClearableDevices.Contains(addition.Device)) || clearings.All(addition.Seen.Contains)))], may);
+            && clearings.All(clearing => addition.Seen.Contains(clearing) || !MayDiscard(clearing, addition)))], may);
+
+        // A restored device may be back in compatibility mode.
+        bool MayDiscard(Operation clearing, Operation addition) => RestoredDevices.Contains(addition.Device) || clearing.Number <= LastMixedOperation
+            || (LastMixedOperation > 0 && RestoredDevices.Contains(clearing.Device));
     }
 
     // The writes and additions that no operation has replaced, deleted or cleared after seeing them.
@@ -94,7 +104,7 @@ internal sealed class DocumentModel
     private static bool SurvivesCrowd(Operation write, Operation[] all)
     {
         Operation[] concurrent = [.. all.Where(other => other != write && !write.Seen.Contains(other))];
-        return concurrent.Count(other => other.IsWrite && other.Rank.CompareTo(write.Rank) > 0) < MaxVersions && concurrent.All(other =>
+        return concurrent.Count(other => other.IsWrite && other.Rank.CompareTo(write.Rank) > 0) < MaxVersions - 1 && concurrent.All(other =>
             write.IsTimely && other.IsTimely && other.Replaces.All(replaced => replaced.Number < write.Number)
             && (other.Kind != OperationKind.Delete || write.Replaces.IsEmpty || write.Item.Type == ItemType.Element));
     }

@@ -60,7 +60,7 @@ internal sealed class FaultEpisodes(DeviceFleet fleet, DocumentModel model, Work
     private void Replace(Device device, (Action, ImmutableHashSet<Operation>) disk)
     {
         fleet.Log(device, "is restored");
-        model.ClearableDevices.Add(device.Index);
+        model.RestoredDevices.Add(device.Index);
         fleet.Restart(device, disk);
     }
 }

@@ -95,7 +95,7 @@ internal sealed class LifetimeScenario
         for (var i = 0; i < regulars; i++)
             _fleet.Regulars.Add(_fleet.Add());
         if (Has("upgrade"))
-            _upgrade.Begin();
+            Run(("upgrades", _upgrade.Begin));
         for (var round = 0; round < Rounds; round++)
         {
             for (var i = 0; i < StepsPerRound; i++)

@@ -21,7 +21,7 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
         Device device = fleet.Add(standIn: ReleasedStoreActor.StandInFor(_store));
         Released.Add(device);
         fleet.Log(device, _store.IsCausal ? "runs 0.3.0" : "runs 0.2.0");
-        model.AreAllClearable = !_store.IsCausal;
+        model.LastMixedOperation = _store.IsCausal ? 0 : int.MaxValue;
         foreach (Item item in workload.Items.Where(item => item is { Type: ItemType.Document, Bucket: "default" } && fleet.Random.Next(3) == 0))
         {
             workload.RecordWrite(device, item, value => _store.Add(new(
@@ -43,6 +43,7 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
         device.Peer.StandIn = null;
         device.Peer.Disk.Write(device.Peer.Home, [.. _store!.Entries.Select(entry => new StoredEntry(entry.Entry.Slot, entry, IsPending: false))]);
         Released.Clear();
+        model.LastMixedOperation = Math.Min(model.LastMixedOperation, workload.Count + 1);
         fleet.Regulars.Add(device);
     }
 

@@ -81,7 +81,7 @@ internal sealed class Workload(DeviceFleet fleet, DocumentModel model, Immutable
         {
             IsTimely = isTimely, Expires = now + device.Peer.ClockSkew + life, Key = Key,
         };
-        model.Record(operation);
+        model.Record(operation, now);
         device.Known = device.Known.Add(operation);
         fleet.Log(device, $"{item}: {operation}");
     }
@@ -96,7 +96,8 @@ internal sealed class Workload(DeviceFleet fleet, DocumentModel model, Immutable
                 case (ItemType.Document, OperationKind.Delete): return await storage.DeleteAsync(item.Name);
                 case (ItemType.Field, OperationKind.Delete): return await storage.Map(Collection).RemoveAsync(item.Name);
                 case (ItemType.Element, OperationKind.Delete): return await storage.Set(Collection).RemoveAsync(item.Name);
-                case (_, OperationKind.Default): return false;      // DEFAULTS
+                case (ItemType.Document, OperationKind.Default): return (int)(await storage.StoreDefaultAsync(item.Name, value)).Value == value;
+                case (_, OperationKind.Default): return (int)await storage.Map(Collection).SetDefaultAsync(item.Name, value) == value;
                 case (_, OperationKind.CreateOnly): await storage.StoreAsync(item.Name, value, Shared with { IfVersion = "" }); break;
                 case (ItemType.Document, _): await storage.StoreAsync(item.Name, value, Shared with { TimeToLive = life }); break;
                 case (ItemType.Field, _): await storage.Map(Collection).SetAsync(item.Name, value); break;
@@ -107,8 +108,8 @@ internal sealed class Workload(DeviceFleet fleet, DocumentModel model, Immutable
 
             return true;
         }
-        catch (MeshException exists) when (kind is OperationKind.CreateOnly or OperationKind.Default
-            && exists.Code is MeshErrors.Conflict or MeshErrors.NotReadable)
+        catch (MeshException refused) when (kind is OperationKind.CreateOnly or OperationKind.Default or OperationKind.Add
+            && refused.Code is MeshErrors.Conflict or MeshErrors.NotReadable)
         {
             return false;
         }

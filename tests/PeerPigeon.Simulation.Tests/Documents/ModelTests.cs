@@ -1,4 +1,4 @@
-namespace PeerPigeon.Simulation.Tests;
+namespace PeerPigeon.Simulation.Tests.Documents;
 
 /// <summary>Random lives of a fleet, against the reference model.</summary>
 public sealed class ModelTests
