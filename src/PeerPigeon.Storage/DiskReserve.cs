@@ -5,24 +5,37 @@ namespace PeerPigeon.Storage;
 internal sealed class DiskReserve(string path)
 {
     // Twice the write-ahead log: once that has been merged into the database, further deletions reuse it.
-    private const int Bytes = 8 << 20, PieceBytes = 1 << 20;
+    private const int LogBytes = SqliteFileOpener.LogBytes, Bytes = 2 * LogBytes, PieceBytes = 1 << 20;
 
     private bool _isFullyAllocated;
 
+    /// <summary>The bytes that it holds now.</summary>
+    public long Held => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
+
+    /// <summary>The free bytes on its disk; unlimited if the system does not tell.</summary>
+    public long Available => DiskSpace.AvailableIn(Path.GetDirectoryName(path)!) ?? long.MaxValue / 2;
+
     /// <summary>Allocates the whole reserve, so that other writes cannot use the space that deletions need.</summary>
+    /// <param name="credit">Returns the bytes that are free inside the database. They make up for what cannot be allocated.</param>
     /// <exception cref="IOException">There is not enough free space.</exception>
-    public void Fill()
+    public void Fill(Func<long> credit)
     {
-        if (_isFullyAllocated || (_isFullyAllocated = new FileInfo(path) is { Exists: true, Length: Bytes }))
+        if (_isFullyAllocated || (_isFullyAllocated = Held == Bytes))
+            return;
+        // The log needs room beside the reserve.
+        if (Held + credit() >= Bytes && Available < Bytes + LogBytes)
             return;
         try
         {
+            // Space can be allocated only for a new file. What is left of the old one counts, but is not given up in vain.
+            if (Held + Available >= Bytes)
+                File.Delete(path);
             using (FileStream file = PrivateFiles.Create($"{path}.new", FileMode.Create, Bytes))
                 file.SetLength(Bytes);
             PrivateFiles.Move($"{path}.new", path, overwrite: true);
             _isFullyAllocated = true;
         }
-        catch (IOException error)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new IOException($"the 8 MiB reserve for deletions cannot be allocated ({error.Message}); free some disk space", error);
         }
@@ -32,7 +45,7 @@ internal sealed class DiskReserve(string path)
     public bool ReleasePiece()
     {
         _isFullyAllocated = false;
-        if (new FileInfo(path) is not { Exists: true, Length: > 0 })
+        if (Held == 0)
             return false;
         using FileStream file = new(path, FileMode.Open, FileAccess.Write);
         file.SetLength(Math.Max(0, file.Length - PieceBytes));

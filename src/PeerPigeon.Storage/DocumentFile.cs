@@ -12,12 +12,15 @@ internal sealed class DocumentFile : IDisposable
 
     private readonly SqliteConnection _connection;
     private readonly DiskReserve _reserve;
+    private readonly FileShrinker _shrinker;
     private readonly long _maxPages;
     private readonly SqliteCommand _read;
 
     private DocumentFile(SqliteConnection connection, string file, SqliteRecordOptions options)
     {
         (_connection, _reserve, _maxPages) = (connection, new($"{file}.reserve"), options.MaxFileBytes / SqliteFileOpener.PageBytes);
+        _shrinker = new(connection, _reserve, $"{file}-wal");
+        _shrinker.OnOpened();
         _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
     }
 
@@ -33,29 +36,15 @@ internal sealed class DocumentFile : IDisposable
     {
         if (!changes.All(change => change.IsDeletion))
         {
-            _reserve.Fill();
+            _reserve.Fill(credit: () => _shrinker.FreeBytes);
             Commit(network, changes);
-            return;
+        }
+        else
+        {
+            CommitDeletions(network, changes);
         }
 
-        if (TryCommit(network, changes))
-            return;
-        _connection.Pragma("max_page_count", _connection.Pragma("page_count") + SparePages);
-        try
-        {
-            do
-            {
-                TryCheckpoint();
-                if (TryCommit(network, changes))
-                    return;
-            }
-            while (_reserve.ReleasePiece());
-            Commit(network, changes);
-        }
-        finally
-        {
-            _connection.Pragma("max_page_count", _maxPages);
-        }
+        _shrinker.Shrink();
     }
 
     /// <summary>Loads a network's entries. Damaged rows are skipped and counted.</summary>
@@ -74,9 +63,9 @@ internal sealed class DocumentFile : IDisposable
     /// <inheritdoc cref="IIndexedDocumentStorage.LoadIndexAsync" />
     public IReadOnlyList<IndexedRow> LoadIndex(NetworkName network)
     {
-        // The plus keeps SQLite from using the index, and so from jumping about in the table.
+        // The subquery finds the network's rows in the index and sorts them by rowid, so the table is neither scanned nor read in random order.
         using SqliteCommand command = _connection.Command(
-            "SELECT number, pending, head, head_checksum FROM entries WHERE +network = $network", "$network");
+            "SELECT number, pending, head, head_checksum FROM entries WHERE rowid IN (SELECT rowid FROM entries WHERE network = $network)", "$network");
         command.Parameters[0].Value = network.WireName;
         List<IndexedRow> found = [];
         using SqliteDataReader rows = command.ExecuteReader();
@@ -153,6 +142,28 @@ internal sealed class DocumentFile : IDisposable
         _connection.Dispose();
     }
 
+    private void CommitDeletions(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    {
+        if (TryCommit(network, changes))
+            return;
+        _connection.Pragma("max_page_count", _connection.Pragma("page_count") + SparePages);
+        try
+        {
+            do
+            {
+                _connection.TryCheckpoint();
+                if (TryCommit(network, changes))
+                    return;
+            }
+            while (_reserve.ReleasePiece());
+            Commit(network, changes);
+        }
+        finally
+        {
+            _connection.Pragma("max_page_count", _maxPages);
+        }
+    }
+
     private bool TryCommit(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         try
@@ -212,19 +223,6 @@ internal sealed class DocumentFile : IDisposable
             return null;
         PeerId? signer = row.GetValue(4) is string text && PeerId.TryParse(text, out PeerId id) ? id : null;
         return new(entry.Slot, new(entry, new((ProofLevel)row.GetInt32(3), signer)), row.GetInt64(1) != 0) { IsWrittenHere = row.GetInt64(2) != 0 };
-    }
-
-    // Lets the next commits reuse the log instead of growing it.
-    private void TryCheckpoint()
-    {
-        try
-        {
-            _connection.Pragma("wal_checkpoint(RESTART)");
-        }
-        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
-        {
-            // The next piece of the reserve may be enough.
-        }
     }
 
     private SqliteCommand Delete() =>

@@ -17,7 +17,14 @@ internal static class DocumentLayout
         + "head_checksum INTEGER NOT NULL, written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, checksum INTEGER NOT NULL, "
         + "entry BLOB NOT NULL, UNIQUE (network, number))";
 
-    public static SqliteLayout Current { get; } = new(ApplicationId: 0x50504443, Version: 2, "documents", Table) { Migrate = Migrate };      // "PPDC"
+    private const string MoveBatch =
+        "INSERT OR IGNORE INTO entries SELECT network, number, pending, x'', 0, written, proof, signer, checksum(number, proof, signer, entry), entry "
+        + "FROM documents WHERE (network, number) <= ($network, $number); DELETE FROM documents WHERE (network, number) <= ($network, $number)";
+
+    private const int BatchBytes = 512 * 1024;
+
+    public static SqliteLayout Current { get; } =
+        new(ApplicationId: 0x50504443, Version: 2, "documents", Table) { Migrate = Migrate, Shrinks = true };      // "PPDC"
 
     public static long ChecksumOf(long number, long proof, string? signer, byte[] content)
     {
@@ -34,11 +41,40 @@ internal static class DocumentLayout
 
     public static long ChecksumOf(long number, byte[] head) => ChecksumOf(number, proof: 0, signer: null, head);
 
-    // The rows get no index here: the mesh adds it, after it has checked their signatures again.
-    private static string Migrate(SqliteConnection connection)
+    // Rows move in small transactions, each of which reuses the pages that the one before has freed, so a nearly full disk suffices.
+    // They get no index here: the mesh adds it, after it has checked their signatures again.
+    private static void Migrate(SqliteConnection connection)
     {
+        using (SqliteCommand exists = connection.Command("SELECT 1 FROM sqlite_schema WHERE name = 'documents'"))
+        {
+            if (exists.ExecuteScalar() is null)
+                return;
+        }
+
         connection.CreateFunction<long, long, string?, byte[], long>("checksum", ChecksumOf, isDeterministic: true);
-        return "INSERT INTO entries SELECT network, number, pending, x'', 0, written, proof, signer, checksum(number, proof, signer, entry), entry "
-            + "FROM documents; DROP TABLE documents";
+        while (FindEndOfBatch(connection) is var (network, number))
+        {
+            using (SqliteTransaction transaction = connection.BeginTransaction(deferred: false))
+            using (SqliteCommand move = connection.Command(MoveBatch, "$network", "$number"))
+            {
+                (move.Parameters[0].Value, move.Parameters[1].Value) = (network, number);
+                move.ExecuteNonQuery();
+                transaction.Commit();
+            }
+
+            connection.TryCheckpoint();
+        }
+
+        connection.Execute("DROP TABLE documents");
+    }
+
+    private static (object Network, object Number)? FindEndOfBatch(SqliteConnection connection)
+    {
+        using SqliteCommand command = connection.Command("SELECT network, number, length(entry) FROM documents ORDER BY network, number");
+        using SqliteDataReader rows = command.ExecuteReader();
+        (object, object)? last = null;
+        for (long bytes = 0; bytes < BatchBytes && rows.Read(); bytes += rows.GetInt64(2))
+            last = (rows.GetValue(0), rows.GetValue(1));
+        return last;
     }
 }

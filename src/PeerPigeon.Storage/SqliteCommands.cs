@@ -22,6 +22,19 @@ internal static class SqliteCommands
         command.ExecuteNonQuery();
     }
 
+    /// <summary>Merges the log into the file, so that the next commits reuse the log instead of growing it. A full disk may prevent that.</summary>
+    public static void TryCheckpoint(this SqliteConnection connection)
+    {
+        try
+        {
+            connection.Pragma("wal_checkpoint(RESTART)");
+        }
+        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
+        {
+            // The log stays valid, and the caller's next commit reports the lack of space.
+        }
+    }
+
     /// <summary>Runs a pragma, optionally setting its value, and returns its numeric result; 0 if it has none.</summary>
     public static long Pragma(this SqliteConnection connection, string name, long? value = null)
     {

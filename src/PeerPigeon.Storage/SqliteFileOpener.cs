@@ -10,7 +10,7 @@ internal static class SqliteFileOpener
     public const int PageBytes = 4096;
 
     private const int BusySeconds = 1;
-    private const int LogBytes = 4 << 20;
+    public const int LogBytes = 4 << 20;
 
     /// <param name="file">The full path.</param>
     /// <param name="layout">The expected schema.</param>
@@ -57,13 +57,15 @@ internal static class SqliteFileOpener
             connection.Execute("PRAGMA locking_mode = EXCLUSIVE");      // one process: the index of the log needs no shared memory
             CheckOwner(connection, layout, file);
             CheckIntegrity(connection);
+            if (layout.Shrinks && connection.Pragma("page_count") == 0)
+                connection.Pragma("auto_vacuum", FileShrinker.Incremental);      // possible only before the first page is written
             connection.Execute("PRAGMA journal_mode = WAL");
             connection.Execute($"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
             // On macOS only F_FULLFSYNC empties the drive's cache. Checkpoints always need it, or a power failure could damage the file.
             connection.Execute($"PRAGMA fullfsync = {(options.Sync == DiskSync.Full ? "ON" : "OFF")}");
             connection.Execute("PRAGMA checkpoint_fullfsync = ON");
             connection.Pragma("journal_size_limit", LogBytes);
-            EnsureSchema(connection, layout);      // before the limit: a migration needs room for both layouts
+            EnsureSchema(connection, layout);      // before the limit: a migration needs some spare pages
             connection.Pragma("max_page_count", options.MaxFileBytes / PageBytes);
             return connection;
         }
@@ -105,30 +107,17 @@ internal static class SqliteFileOpener
 
     private static void EnsureSchema(SqliteConnection connection, SqliteLayout layout)
     {
-        long version = connection.Pragma("user_version");
-        if (version == layout.Version)
-            return;
-        string? migration = version > 0 ? layout.Migrate?.Invoke(connection) : null;
-        using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
-        foreach (string statement in migration is null ? layout.Statements : layout.Statements.Append(migration))
-            connection.Execute(statement);
-        connection.Pragma("application_id", layout.ApplicationId);
-        connection.Pragma("user_version", layout.Version);
-        transaction.Commit();
-        if (migration is not null)
-            TryShrink(connection);
-    }
+        if (connection.Pragma("user_version") != layout.Version)
+        {
+            using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
+            foreach (string statement in layout.Statements)
+                connection.Execute(statement);
+            connection.Pragma("application_id", layout.ApplicationId);
+            connection.Pragma("user_version", layout.Version);
+            transaction.Commit();
+        }
 
-    private static void TryShrink(SqliteConnection connection)
-    {
-        try
-        {
-            connection.Execute("VACUUM");
-        }
-        catch (SqliteException error) when (!SqliteFaults.IsDamage(error))
-        {
-            // There is no room for a copy; later writes reuse the free pages.
-        }
+        layout.Migrate?.Invoke(connection);
     }
 
     // Moves the file and its log, under names that SQLite still pairs.
@@ -169,6 +158,9 @@ internal static class SqliteFileOpener
 /// <param name="Statements">The statements that create the tables.</param>
 internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements)
 {
-    /// <summary>Returns the statements that move the rows of the earlier layout into the new tables, in the same transaction.</summary>
-    public Func<SqliteConnection, string>? Migrate { get; init; }
+    /// <summary>Moves any rows of an earlier layout into the new tables. It runs at every start, so that it resumes after a crash.</summary>
+    public Action<SqliteConnection>? Migrate { get; init; }
+
+    /// <summary>Whether a new file is prepared for a <see cref="FileShrinker"/>.</summary>
+    public bool Shrinks { get; init; }
 }

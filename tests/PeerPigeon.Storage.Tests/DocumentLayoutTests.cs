@@ -1,7 +1,6 @@
 using System.Text;
-using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
-using PeerPigeon.Protocol;
+using static PeerPigeon.Storage.Tests.DocumentFiles;
 using static PeerPigeon.Storage.Tests.StorageDirectory;
 
 namespace PeerPigeon.Storage.Tests;
@@ -19,7 +18,7 @@ public sealed class DocumentLayoutTests : IDisposable
     public async Task Layout_1_is_migrated_whole_and_shrinks_also_when_it_is_at_its_limit()
     {
         StoredEntry[] rows = [.. Enumerable.Range(0, 200).Select(i => Row($"d{i}", new string('x', 1000)) with { IsPending = i % 2 == 0 })];
-        WriteLayout1(rows);
+        await WriteAsync(Path, "0.2.0", rows);
         long before = new FileInfo(Path).Length;
 
         await using (SqliteDocumentStorage storage = Open(before))
@@ -76,36 +75,6 @@ public sealed class DocumentLayoutTests : IDisposable
         Assert.Null(await storage.WriteAsync(Work, [Row("a", "value")]));
     }
 
-    private static StoredEntry Row(string name, string? value)
-    {
-        DocumentEntry entry = DocumentEntry.Create(DhtKey.Plain(Work, name), value is null ? default : RawJson.FromString(value), Alice, time: 1);
-        return new(entry.Slot, new(entry, new(ProofLevel.Verified, Alice)), IsPending: false);
-    }
-
-    private static string Show(StoredEntry row) => $"{row.Entry!.Entry.Encode()} {row.Entry.Proof} {row.IsPending}";
-
     private SqliteDocumentStorage Open(long maxBytes = 1 << 30) =>
         SqliteDocumentStorage.Of(Path, new() { Sync = DiskSync.Normal, MaxFileBytes = maxBytes }, _warnings.Add);
-
-    private void WriteLayout1(StoredEntry[] rows)
-    {
-        using SqliteConnection connection = new($"Data Source={Path};Pooling=False");
-        connection.Open();
-        using SqliteCommand create = new(
-            "PRAGMA synchronous = OFF; PRAGMA application_id = 0x50504443; PRAGMA user_version = 1; CREATE TABLE documents (network TEXT NOT NULL, "
-            + "number INTEGER NOT NULL, pending INTEGER NOT NULL, written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, entry BLOB NOT NULL, "
-            + "PRIMARY KEY (network, number)) WITHOUT ROWID",
-            connection);
-        create.ExecuteNonQuery();
-        foreach (StoredEntry row in rows)
-        {
-            using SqliteCommand insert = new("INSERT INTO documents VALUES ('work', $number, $pending, 0, $proof, $signer, $entry)", connection);
-            insert.Parameters.AddWithValue("$number", unchecked((long)DocumentStore.NumberOf(row.Slot)));
-            insert.Parameters.AddWithValue("$pending", row.IsPending);
-            insert.Parameters.AddWithValue("$proof", (int)row.Entry!.Proof.Level);
-            insert.Parameters.AddWithValue("$signer", Alice.ToString());
-            insert.Parameters.AddWithValue("$entry", row.Entry.Entry.Encode().Utf8.ToArray());
-            insert.ExecuteNonQuery();
-        }
-    }
 }

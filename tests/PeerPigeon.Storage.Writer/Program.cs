@@ -3,6 +3,12 @@ using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
+if (args is ["documents", var documents])
+{
+    await PeerPigeon.Storage.Writer.DocumentDeleter.RunAsync(documents);
+    return;
+}
+
 // Writes records for ever and prints the number of each once it is durable, until somebody kills it.
 // Arguments: file, full or normal, the first number, records per commit, when the clock stands (ms since 1970).
 string file = args[0];
