@@ -41,6 +41,28 @@ public sealed class DhtLimitTests : IDisposable
     }
 
     [Theory]
+    [InlineData(600)]                       // this peer's clock is ten minutes slow
+    [InlineData(-25 * 3600)]                // it is so fast that the record seems to have expired an hour ago
+    public void Read_names_the_clock_when_it_disagrees_with_the_holders_but_not_with_only_one_of_them(int secondsAhead)
+    {
+        _bench.Know(_members);
+        RawJson record = _bench.Record("team:a", "theirs", _members[0], secondsAhead).Encode();
+
+        MeshProtocol.Refused refused = Read(holders: 2).Only<MeshProtocol.Refused>();
+        Assert.Equal(MeshErrors.Conflict, refused.Code);
+        Assert.Contains("synchronize the clocks", refused.Message, StringComparison.Ordinal);
+        Assert.Null(Read(holders: 1).Only<DhtProtocol.Got>().Record);
+
+        Probe Read(int holders)
+        {
+            Probe asker = _bench.Get("a");
+            _bench.AnswerAll(
+                (_, request) => request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, holders-- > 0 ? record : default, []) : null);
+            return asker;
+        }
+    }
+
+    [Theory]
     [InlineData(1, "write won")]            // another writer, a moment later
     [InlineData(420, "synchronize the clocks")]     // another writer, by a clock that is seven minutes ahead
     public void Write_that_loses_to_another_is_not_reported_as_successful(int secondsAhead, string reason)

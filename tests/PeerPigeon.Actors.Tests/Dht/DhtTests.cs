@@ -108,7 +108,7 @@ public sealed class DhtTests : IDisposable
             ? new RecordMessage.Found(find.Request, (++count % 2 == 0 ? ahead : foreign).Encode(), [])
             : null);
 
-        Assert.Null(asker.Only<DhtProtocol.Got>().Record);
+        Assert.Equal(MeshErrors.Conflict, asker.Only<MeshProtocol.Refused>().Code);
         Assert.True(_bench.Counters.Refused(RecordVerdict.TooFarAhead) > 0);
     }
 

@@ -105,7 +105,13 @@ internal sealed class DhtLookups(
     {
         var found = answer.Message as RecordMessage.Found;
         if (found is { Record.IsAbsent: false })
+        {
             search.Observe(peer, found.Record, json => Validate(search.Key, json, answer.Originator));
+            if (!search.Seen.ContainsKey(peer) && DhtRecord.TryRead(found.Record, out DhtRecord? refused, out _) && refused.Key.Equals(search.Key)
+                && checks.IsOnlyUntimely(refused))
+                search.Untimely++;
+        }
+
         ImmutableArray<PeerId> named = found?.Nearer ?? [];
         search.Lookup.Answered(peer, named.Length > MaxNearerPeers ? named[..MaxNearerPeers] : named);
         Advance(search);

@@ -44,6 +44,12 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
     /// <summary>The mark of the record that each responding member holds.</summary>
     public Dictionary<PeerIdentity, UInt128> Seen { get; } = [];
 
+    /// <summary>The number of members whose record was refused only for its time.</summary>
+    public int Untimely { get; set; }
+
+    /// <summary>Whether this peer's clock disagrees with most holders of the record. One member cannot claim that, unless it is the only one.</summary>
+    public bool IsClockWrong => Untimely > Seen.Count && Untimely >= lookup.Nearest(2).Length;
+
     /// <summary>Adds the locally stored record to the result.</summary>
     public void ObserveLocal(ProvenRecord? held)
     {

@@ -72,9 +72,14 @@ internal sealed class RecordReads(
         Answer(read, search, best);
     }
 
-    // A lookup that timed out before the holders responded must not report "not found".
+    // A lookup that timed out before the holders responded, or that refused their records for this peer's clock, must not report "not found".
     private void Answer(PendingRead read, DhtSearch search, ProvenRecord? best) => calls.Answer(
-        read.Call, best is null && search.IsTimedOut ? calls.TimedOut : new Got(read.Key, best is { Record.IsTombstone: false } ? best : null));
+        read.Call,
+        search.IsClockWrong ? new MeshProtocol.Refused(
+            MeshErrors.Conflict,
+            $"key '{read.Key.Name}' has a record whose time is more than 5 minutes off by this peer's clock; synchronize the clocks, then read again")
+        : best is null && search.IsTimedOut ? calls.TimedOut
+        : new Got(read.Key, best is { Record.IsTombstone: false } ? best : null));
 
     private sealed record PendingRead(DhtKey Key, long Call, DateTimeOffset Until);
 }

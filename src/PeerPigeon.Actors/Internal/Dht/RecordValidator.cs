@@ -66,6 +66,14 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
         return null;
     }
 
+    /// <summary>Whether a record would be valid if this peer's clock were not minutes behind or ahead of the clock of its holder.</summary>
+    public bool IsOnlyUntimely(DhtRecord record) => _rules.Judge(Prove(record), held: null, clock.Now) switch
+    {
+        RecordVerdict.TooFarAhead => true,
+        RecordVerdict.Expired => record.Expires < (clock.Now - _rules.MaxAhead).ToUnixTimeMilliseconds(),
+        _ => false,
+    };
+
     /// <summary>Returns the verdict for an incoming record against a stored one, without counting it.</summary>
     public RecordVerdict Compare(DhtRecord incoming, DhtRecord held) => _rules.Judge(Prove(incoming), Prove(held), clock.Now);
 
