@@ -42,12 +42,16 @@ public sealed class MemoryDocumentStorage : IDocumentStorage
     private readonly Dictionary<NetworkName, Dictionary<DocumentSlot, StoredEntry>> _networks = [];
 
     /// <inheritdoc />
-    public ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => new(Read(network));
-
-    internal IReadOnlyList<StoredEntry> Read(NetworkName network)
+    public ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network)
     {
         lock (_gate)
-            return [.. _networks.GetValueOrDefault(network)?.Values ?? Enumerable.Empty<StoredEntry>()];
+            return new([.. _networks.GetValueOrDefault(network)?.Values ?? Enumerable.Empty<StoredEntry>()]);
+    }
+
+    internal IReadOnlyList<StoredEntry> ReadAll()
+    {
+        lock (_gate)
+            return [.. _networks.Values.SelectMany(entries => entries.Values)];
     }
 
     /// <inheritdoc />

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors;
 using PeerPigeon.Hocon;
-using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
@@ -18,6 +17,8 @@ internal sealed class DeviceFleet : IDisposable
     private const long MaxMeetingBytes = 60_000_000;
 
     private readonly List<Device> _running = [];
+    private readonly DateTimeOffset _start;
+    private int _starts;
 
     /// <param name="seed">Determines all random choices.</param>
     /// <param name="trace">Records the steps.</param>
@@ -26,6 +27,7 @@ internal sealed class DeviceFleet : IDisposable
     {
         World = new(seed, trace, config: HoconConfig.Parse(settings));
         World.Observers.Add(new DiskTracer());
+        _start = World.Now;
     }
 
     public SimulatedWorld World { get; }
@@ -48,8 +50,6 @@ internal sealed class DeviceFleet : IDisposable
     /// <summary>For each operation, the devices with a disk that have ever had it.</summary>
     public Dictionary<Operation, HashSet<Device>> Holders { get; } = [];
 
-    public int Starts { get; private set; }
-
     public T Pick<T>(IReadOnlyList<T> among) => among[Random.Next(among.Count)];
 
     public void Log(Device device, string step) => World.Trace.Add(World.Now, "step", device.Peer.IdText, ("device", device.Index), ("step", step));
@@ -61,8 +61,12 @@ internal sealed class DeviceFleet : IDisposable
     /// <summary>Starts a new device, offline.</summary>
     public Device Add(bool hasDisk = true, ImmutableArray<string> buckets = default, StandIn? standIn = null)
     {
-        MeshOptions options = new() { NetworkName = ScenarioContext.Name("shop"), AllowGlobalFallback = false, NetworkKey = Key?.ToText() };
-        Device device = new(World.AddStopped(options)) { Buckets = buckets.IsDefault ? ["default"] : buckets };
+        buckets = buckets.IsDefault ? [Item.DefaultBucket] : buckets;
+        MeshOptions options = new()
+        {
+            NetworkName = ScenarioContext.Name("shop"), AllowGlobalFallback = false, NetworkKey = Key?.ToText(), Buckets = buckets,
+        };
+        Device device = new(World.AddStopped(options)) { Buckets = buckets };
         (device.Peer.HasDisk, device.Peer.StandIn) = (hasDisk, standIn);
         Start(device);
         return device;
@@ -77,7 +81,7 @@ internal sealed class DeviceFleet : IDisposable
             device.Peer.SetNetworkKey(Key);
         device.Peer.StartOffline();
         _running.Add(device);
-        Starts++;
+        _starts++;
         Log(device, "starts");
     }
 
@@ -121,8 +125,10 @@ internal sealed class DeviceFleet : IDisposable
     public void Synchronize()
     {
         Device[] online = Online;
+        IGrouping<string, Device>[] keepers =
+            [.. (from device in online from bucket in device.Buckets group device by bucket).Where(bucket => bucket.Skip(1).Any())];
         long limit = World.Links.Counters.BytesDelivered + MaxMeetingBytes;
-        (ulong[] digests, DateTimeOffset changed) = ([], World.Now);
+        (ulong[][] digests, DateTimeOffset changed) = ([], World.Now);
         for (TimeSpan pause = Second / 4; World.Now - changed < 2.5 * Minute; pause = TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, 5 * Second.Ticks)))
         {
             World.Advance(pause);
@@ -130,10 +136,11 @@ internal sealed class DeviceFleet : IDisposable
                 return;
             if (World.Links.Counters.BytesDelivered > limit)
                 throw new ViolationException(QuietChecks.TrafficStops, $"devices {string.Join<Device>(' ', online)} exchange data without end");
-            ulong[] current = [.. online.Select(DigestOf)];
-            if (!current.SequenceEqual(digests))
+            ulong[][] current = [.. keepers.Select(bucket => bucket.Select(device => DigestOf(device, bucket.Key)).ToArray())];
+            if (!current.SelectMany(bucket => bucket).SequenceEqual(digests.SelectMany(bucket => bucket)))
                 (digests, changed) = (current, World.Now);
-            if (current.Distinct().Count() == 1 && online.All(device => device.Storage.CatchUp == CatchUpState.Compared))
+            if (current.All(bucket => bucket.Distinct().Count() == 1)
+                && keepers.All(bucket => bucket.All(device => device.Storage.Bucket(bucket.Key).CatchUp == CatchUpState.Compared)))
                 break;
         }
 
@@ -153,9 +160,16 @@ internal sealed class DeviceFleet : IDisposable
         }
     }
 
+    /// <summary>Ends a run. An actor that has thrown counts as a violation.</summary>
+    public ScenarioResult Result(Findings findings, params ReadOnlySpan<(string Name, double Value)> measures)
+    {
+        new NoFaults(World, findings).Sample(World.Now);
+        return new(
+            findings.All.DrainToImmutable(), Messages: 0, (World.Now - _start).TotalSeconds, World.Steps, World.Trace.Digest,
+            [("starts", _starts), .. measures], Fallbacks: 0, Returns: 0, findings.Before);
+    }
+
     public void Dispose() => World.Dispose();
 
-    // Notes are left out, because some of them are local.
-    private static ulong DigestOf(Device device) => device.Peer.StoredEntries.Select(row => row.Entry!.Entry)
-        .Where(entry => entry.Kind != DocumentKind.Note).Aggregate(0UL, (digest, entry) => digest ^ entry.Id);
+    private static ulong DigestOf(Device device, string bucket) => device.EntriesOf(bucket).Aggregate(0UL, (digest, entry) => digest ^ entry.Id);
 }

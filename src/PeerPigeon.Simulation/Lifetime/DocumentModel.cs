@@ -63,8 +63,11 @@ internal sealed class DocumentModel
         return copy;
     }
 
-    /// <summary>The versions of a document, field or element that a device must hold, and those that it may hold.</summary>
-    public (Operation[] Must, Operation[] May) Versions(Item item, ImmutableHashSet<Operation> known, DateTimeOffset now)
+    /// <summary>The versions of an item, or the additions to a counter, that a device must have, and those that it may have.</summary>
+    public (Operation[] Must, Operation[] May) Read(Item item, ImmutableHashSet<Operation> known, DateTimeOffset now) =>
+        item.Type == ItemType.Counter ? Additions(item, known) : Versions(item, known, now);
+
+    private (Operation[] Must, Operation[] May) Versions(Item item, ImmutableHashSet<Operation> known, DateTimeOffset now)
     {
         Operation[] all = [.. On(item, known)], heads = Heads(all);
         if (heads.Length >= MaxVersions)
@@ -78,8 +81,7 @@ internal sealed class DocumentModel
         return ([.. may.Where(write => !expired.IsSupersetOf(write.Creations) && (!isCrowded || SurvivesCrowd(write, all)))], may);
     }
 
-    /// <summary>The additions that a counter must include, and those that it may include.</summary>
-    public (Operation[] Must, Operation[] May) Additions(Item counter, ImmutableHashSet<Operation> known)
+    private (Operation[] Must, Operation[] May) Additions(Item counter, ImmutableHashSet<Operation> known)
     {
         Operation[] all = [.. On(counter, known)], clearings = [.. all.Where(one => one.Kind == OperationKind.Clear)], may = Heads(all);
         return ([.. may.Where(addition => addition.Key >= OldestKey

@@ -39,11 +39,9 @@ internal sealed class KeyRotation(DeviceFleet fleet, DocumentModel model, Worklo
         fleet.Log(device, "re-encrypts");
         foreach (Item item in workload.Items.Where(device.Keeps))
         {
-            bool isCounter = item.Type == ItemType.Counter;
-            foreach (Operation old in (isCounter ? model.Additions(item, device.Known) : model.Versions(item, device.Known, fleet.World.Now)).May
-                .Where(one => one.Key == workload.Key - 1))
+            foreach (Operation old in model.Read(item, device.Known, fleet.World.Now).May.Where(one => one.Key == workload.Key - 1))
             {
-                if (!isCounter)
+                if (item.Type != ItemType.Counter)
                     device.Known = device.Known.Add(model.Reencrypt(old, workload.Key, device.Peer.Incarnation));
                 else if (old.Device == device.Index)
                     old.Key = workload.Key;

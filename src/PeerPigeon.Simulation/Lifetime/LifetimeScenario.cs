@@ -45,10 +45,12 @@ internal sealed class LifetimeScenario
     {
         using DeviceFleet fleet = new(arguments.Seed, trace, "peerpigeon.storage.bytes = 1 MiB");
         string first = arguments.Plan ?? fleet.Pick(Plans);
-        // The stand-in for version 0.2.0 does not encrypt.
-        string[] others = [.. Plans.Where(plan => plan != first && fleet.Random.Next(7) == 0)];
-        LifetimeScenario scenario = new(fleet, [first, .. others.Except(first == "upgrade" ? ["rotation"] : first == "rotation" || others.Contains("rotation") ? ["upgrade"] : [])]);
-        (DateTimeOffset start, Findings findings) = (fleet.World.Now, new(fleet.World));
+        ImmutableArray<string> features = [first, .. Plans.Where(plan => plan != first && fleet.Random.Next(7) == 0)];
+        // The stand-in for released versions does not encrypt.
+        if (features.Contains("rotation") && features.Contains("upgrade"))
+            features = features.Remove(first == "upgrade" ? "rotation" : "upgrade");
+        LifetimeScenario scenario = new(fleet, features);
+        Findings findings = new(fleet.World);
         try
         {
             scenario.Play(Math.Clamp(arguments.Nodes, 3, 16));
@@ -66,11 +68,8 @@ internal sealed class LifetimeScenario
             findings.Add(nameof(CallsAnswered), "", "a call did not complete within three minutes");
         }
 
-        new NoFaults(fleet.World, findings).Sample(fleet.World.Now);
-        return new(
-            findings.All.DrainToImmutable(), Messages: 0, (fleet.World.Now - start).TotalSeconds, fleet.World.Steps, trace.Digest,
-            [("operations", scenario._workload.Count), ("starts", fleet.Starts), .. scenario._totals.Select(total => (total.Key, (double)total.Value))],
-            Fallbacks: 0, Returns: 0, findings.Before);
+        return fleet.Result(
+            findings, [("operations", scenario._workload.Count), .. scenario._totals.Select(total => (total.Key, (double)total.Value))]);
     }
 
     private bool Has(string feature) => _features.Contains(feature, StringComparer.Ordinal);
@@ -84,16 +83,22 @@ internal sealed class LifetimeScenario
             .. from type in Enum.GetValues<ItemType>()
                where type == (only ?? type)
                from name in (string[])["a", "b"]
-               select new Item(type, name),
+               select new Item(type, name, name == "b" && Has("buckets") ? Item.NamedBucket : Item.DefaultBucket),
         ];
     }
+
+    // The episodes with full stores and private documents use the default bucket of every device.
+    private ImmutableArray<string> ChooseBuckets(bool isServer) => !Has("buckets") ? [Item.DefaultBucket]
+        : isServer || _fleet.Random.Next(2) == 0 ? [Item.DefaultBucket, Item.NamedBucket]
+        : Has("full") || Has("private") ? [Item.DefaultBucket]
+        : [_fleet.Pick([Item.DefaultBucket, Item.NamedBucket])];
 
     private void Play(int regulars)
     {
         _fleet.Key = Has("rotation") ? NetworkKey.Create(_fleet.Random) : null;
         _model.ClockTolerance += Has("clocks") ? 2 * FaultEpisodes.MaxSkew : TimeSpan.Zero;
         for (var i = 0; i < regulars; i++)
-            _fleet.Regulars.Add(_fleet.Add());
+            _fleet.Regulars.Add(_fleet.Add(buckets: ChooseBuckets(isServer: i == 0)));
         if (Has("upgrade"))
             Run(("upgrades", _upgrade.Begin));
         for (var round = 0; round < Rounds; round++)
@@ -162,7 +167,7 @@ internal sealed class LifetimeScenario
             _fleet.Meet([.. _fleet.Regulars, .. _upgrade.Released]);
         _quiet.CheckTraffic();
         _fleet.Regulars.ForEach(_checks.Check);
-        _quiet.CheckStore(_fleet.Server, _bulk.Leftovers(Has("upgrade")));
+        _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _bulk.Leftovers(Has("upgrade"))));
         _upgrade.AfterRest();
     }
 }

@@ -35,20 +35,21 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         fleet.World.Settle();
         long[] read = fleet.Call(() => ReadAsync(device.StorageOf(item), item));
         ViolationException.ThrowUnless(
-            item.Type == ItemType.Counter || read.Length > 0 || model.Versions(item, host.Known, fleet.World.Now).Must.Length == 0, MatchesModel,
+            item.Type == ItemType.Counter || read.Length > 0 || model.Read(item, host.Known, fleet.World.Now).Must.Length == 0, MatchesModel,
             $"device {device} reports {item} as absent while it joins device {host}, which has it");
     }
 
     /// <summary>Waits for copies. The call must succeed if enough devices with a disk are connected, and only if the copies were made.</summary>
     public void CheckCopies(Device device, int copies)
     {
-        bool isConfirmed = fleet.Call(() => IsConfirmedAsync(device.Storage, copies));
-        int connected = device.Peer.IsUp ? fleet.Online.Count(other => other != device && other.Peer.HasDisk && other.Buckets.Contains("default")) : 0;
+        string bucket = fleet.Pick(device.Buckets);
+        bool isConfirmed = fleet.Call(() => IsConfirmedAsync(device.Storage.Bucket(bucket), copies));
+        int connected = device.Peer.IsUp ? fleet.Online.Count(other => other != device && other.Peer.HasDisk && other.Keeps(bucket)) : 0;
         fleet.Log(device, $"waits for {copies} copies: {isConfirmed}");
         ViolationException.ThrowUnless(
             isConfirmed || connected < copies, CopiesExist, $"device {device} gets no confirmation of {copies} copies from {connected} devices");
-        IEnumerable<Operation> own = workload.Items.Where(item => item.Bucket == "default")
-            .SelectMany(item => (item.Type == ItemType.Counter ? model.Additions(item, device.Known) : model.Versions(item, device.Known, fleet.World.Now)).Must)
+        IEnumerable<Operation> own = workload.Items.Where(item => item.Bucket == bucket)
+            .SelectMany(item => model.Read(item, device.Known, fleet.World.Now).Must)
             .Where(operation => operation.Device == device.Index && operation.Key == 0);
         foreach (Operation write in isConfirmed ? own : [])
         {
@@ -60,14 +61,14 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
 
     private string? CounterDifference(Device device, Item counter, long total)
     {
-        (Operation[] must, Operation[] may) = model.Additions(counter, device.Known);
+        (Operation[] must, Operation[] may) = model.Read(counter, device.Known, fleet.World.Now);
         (int least, int most) = (must.Sum(addition => addition.Number), may.Sum(addition => addition.Number));
         return total < least || total > most ? $"the model expects {least} to {most}" : null;
     }
 
     private string? Difference(Device device, Item item, long[] read)
     {
-        (Operation[] must, Operation[] may) = model.Versions(item, device.Known, fleet.World.Now);
+        (Operation[] must, Operation[] may) = model.Read(item, device.Known, fleet.World.Now);
         if (item.Type == ItemType.Element)
             return read.Length == 0 ? must.Length > 0 ? "it must be present" : null : may.Length == 0 ? "it must be absent" : null;
         Operation?[] found = [.. read.Select(value => Array.Find(may, write => write.Number == value))];

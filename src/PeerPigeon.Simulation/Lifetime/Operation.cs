@@ -72,7 +72,10 @@ internal enum ItemType
 }
 
 /// <summary>A shared document, a field of the map, an element of the set, or a counter.</summary>
-internal sealed record Item(ItemType Type, string Name, string Bucket = "default")
+internal sealed record Item(ItemType Type, string Name, string Bucket = Item.DefaultBucket)
 {
+    /// <summary>The two buckets that the model uses.</summary>
+    public const string DefaultBucket = "default", NamedBucket = "orders";
+
     public override string ToString() => $"{Type} {Bucket}:{Name}";
 }

@@ -1,4 +1,4 @@
-using PeerPigeon.Actors;
+using PeerPigeon.Core;
 
 namespace PeerPigeon.Simulation;
 
@@ -31,21 +31,24 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
     /// <param name="otherVersions">The number of entries that it stores outside the model.</param>
     public void CheckStore(Device device, int otherVersions)
     {
+        foreach (Item item in workload.Items.Where(item => !device.Keeps(item)))
+            ViolationException.ThrowUnless(
+                !device.EntriesOf(item.Bucket).Any(), StoreFollowsData, $"device {device} stores entries of bucket {item.Bucket}, which it does not keep");
         foreach (IGrouping<string, Item> bucket in workload.Items.Where(device.Keeps).GroupBy(item => item.Bucket, StringComparer.Ordinal))
         {
             int versions = otherVersions + bucket.Sum(item => LiveVersions(device, item));
             int runs = bucket.SelectMany(item => model.On(item, device.Known)).Select(operation => operation.Run).Distinct().Count();
             long limit = BytesOfDeletions + (runs * BytesPerRun) + (versions * BytesPerVersion);
-            StorageUsage usage = fleet.Call(() => device.StorageOf(bucket.First()).GetUsageAsync());
+            long bytes = device.EntriesOf(bucket.Key).Sum(DocumentStore.SizeOf);
             ViolationException.ThrowUnless(
-                usage.Bytes <= limit, StoreFollowsData,
-                $"device {device} stores {usage.Bytes} bytes for {versions} live versions after {runs} runs, where {limit} suffice: "
-                + string.Join(", ", usage.Shares.Select(share => $"{share.Kind} {share.Name} {share.Entries} entries {share.Bytes} bytes")));
+                bytes <= limit, StoreFollowsData,
+                $"device {device} stores {bytes} bytes for {versions} live versions after {runs} runs, where {limit} suffice: "
+                + string.Join(", ", device.EntriesOf(bucket.Key).CountBy(entry => entry.Kind)));
         }
     }
 
     // A counter has a sum and a marker for each device. A document may have a tombstone, or a hidden version.
     private int LiveVersions(Device device, Item item) => item.Type == ItemType.Counter
         ? model.On(item, device.Known).Where(one => one.Kind == OperationKind.Add).Select(addition => addition.Device).Distinct().Count()
-        : 1 + Math.Min(DocumentModel.MaxVersions, model.Versions(item, device.Known, fleet.World.Now - TimeSpan.FromDays(2)).May.Length);
+        : 1 + Math.Min(DocumentModel.MaxVersions, model.Read(item, device.Known, fleet.World.Now - TimeSpan.FromDays(2)).May.Length);
 }

@@ -107,7 +107,7 @@ internal sealed class WriterEpisodes(DeviceFleet fleet, Workload workload, Model
     /// <summary>A device that was switched off delivers what it has, and leaves for good.</summary>
     public void Return(Device device, Device host)
     {
-        fleet.Meet(host, device);
+        fleet.Meet(device.Buckets.Any(host.Keeps) ? host : fleet.Server, device);
         checks.Check(host);
         checks.Check(device);
         fleet.Stop(device);

@@ -130,6 +130,9 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             Plans = LifetimeScenario.Plans,
         },
         new(
+            "year", "devices restart daily for a year and add to five counters; the store stays within twice its size after the first week", 10,
+            YearScenario.Run),
+        new(
             "services", "services publish, ask and enqueue while members crash, are partitioned and fall back; no request runs twice by mistake", 12,
             ServicesScenario.Run),
         new(

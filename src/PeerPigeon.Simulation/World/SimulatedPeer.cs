@@ -92,8 +92,8 @@ public sealed class SimulatedPeer : Participant
     /// <summary>The documents of its current run, if it has no disk.</summary>
     internal MemoryDocumentStorage? Memory { get; private set; }
 
-    /// <summary>The entries of the default bucket, on its disk or in memory.</summary>
-    internal IReadOnlyList<StoredEntry> StoredEntries => Memory?.Read(Home) ?? Disk.Entries;
+    /// <summary>The entries of all buckets, on its disk or in memory.</summary>
+    internal IReadOnlyList<StoredEntry> StoredEntries => Memory?.ReadAll() ?? Disk.ReadAll();
 
     /// <summary>The released version that its next run stands in for.</summary>
     internal StandIn? StandIn { get; set; }

@@ -49,6 +49,8 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     {
     }
 
+    public IReadOnlyList<StoredEntry> ReadAll() => [.. _written.Values];
+
     public IReadOnlyList<StoredEntry> Read(NetworkName network) =>
         [.. _written.Where(entry => entry.Key.Network == network).Select(entry => entry.Value)];
 

@@ -22,4 +22,12 @@ public sealed class ModelTests
         ScenarioAssert.NoViolations(result, $"lifetime --plan {plan}", nodes: 3, seed);
         Assert.Contains(result.Measures, measure => measure.Name == episode);
     }
+
+    [Fact]
+    public void Counters_of_devices_that_restart_daily_stop_growing()
+    {
+        using var trace = new SimulationTrace();
+
+        ScenarioAssert.NoViolations(YearScenario.Run(new(Nodes: 3, Seed: 1), trace, days: 60), "year", nodes: 3, seed: 1);
+    }
 }
