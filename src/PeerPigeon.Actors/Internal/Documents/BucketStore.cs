@@ -69,6 +69,7 @@ internal sealed class BucketStore
         _table.Replica.Dropped += _commits.OnDropped;
         _table.Replica.Changed += _pending.OnChanged;
         _table.Replica.Changed += _counterUpkeep.OnChanged;
+        _table.Replica.Changed += new LegacyCopies(mesh, _table, writers, clock).OnChanged;
         _table.Replica.Changed += NotifyItemChanged;
         _table.DocumentChanged += NotifyDocumentChanged;
         _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);

@@ -49,7 +49,8 @@ internal static class VersionRules
 
         bool IsHidden(EntryHead version) => version == legacy
             ? versions.Any(other => other != legacy && Covers(other, legacy))
-            : legacy is { IsDeleted: false } && legacy.Lineage == version.Lineage && !Covers(version, legacy);
+            : legacy is { IsDeleted: false } && legacy.Lineage == version.Lineage && !Covers(version, legacy)
+                && !versions.Any(other => other != legacy && IsSameWrite(other, legacy));
     }
 
     /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if versions may have been dropped.</summary>
