@@ -2,11 +2,13 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 
 namespace PeerPigeon.Protocol;
 
 /// <summary>A message of the document sync protocol, in which two members compare hash trees and exchange missing entries.</summary>
 /// <remarks>
+/// The steps between members with <c>storage/3</c> are in docs/protocol.md. Released members use these:
 /// <code>
 /// {"step":"branches","places":[3],"numbers":"…"}          -> "leaves"
 /// {"step":"leaves","places":[3,9],"numbers":"…"}          -> "versions", or nothing if no branch differs
@@ -29,12 +31,20 @@ public sealed record DocumentMessage(
     /// <summary>Entries in one message at most.</summary>
     public const int MaxEntries = 256;
 
-    private const int MaxPlaces = 4096;
+    private const int MaxPlaces = 4096, MaxPeers = 128;
 
-    private static readonly JsonFieldNames Names =
-        new("step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request", "bucket");
+    // The levels around an entry: the frame, its content, this message and its list.
+    private const int UnicastDepth = 4;
 
-    private static readonly string[] Steps = ["branches", "leaves", "versions", "entries", "confirm", "confirmed", "buckets"];
+    private static readonly JsonFieldNames Names = new(
+        "step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request", "bucket", "session", "position", "versions",
+        "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending");
+
+    private static readonly string[] Steps =
+    [
+        "branches", "leaves", "versions", "entries", "confirm", "confirmed", "buckets", "compare", "compared", "changes", "ack", "fetch", "fetched",
+        "close", "find", "found",
+    ];
 
     /// <summary>Whether it is about entries with causality, between members that declare <see cref="Capabilities.CausalDocuments"/>.</summary>
     internal bool IsCausal { get; init; }
@@ -55,9 +65,52 @@ public sealed record DocumentMessage(
     internal int? Request { get; init; }
 
     /// <summary>
-    /// With <see cref="DocumentStep.Leaves"/>: whether the sender has itself synchronized. With a confirmation: whether it stores to disk.
+    /// In a comparison: whether the sender has itself synchronized. With an acknowledgement: whether it has nothing left to fetch. With a
+    /// confirmation: whether it stores to disk.
     /// </summary>
     internal bool IsSettled { get; init; }
+
+    /// <summary>Identifies one comparison between partners, and the changes that follow it.</summary>
+    internal int? Session { get; init; }
+
+    /// <summary>A position in the change log. Changes without one end the session.</summary>
+    internal long? Position { get; init; }
+
+    /// <summary>The versions that are offered or requested.</summary>
+    internal ImmutableArray<VersionNotice> Versions { get; init; } = [];
+
+    /// <summary>Changes when the sender has lost its state for the receiver, or in a confirmation, a version.</summary>
+    internal int? Epoch { get; init; }
+
+    /// <summary>In a request that opens or probes a session: how soon the sender wants to hear of changes, from 0 to 2.</summary>
+    internal int? Interest { get; init; }
+
+    /// <summary>The number of versions that the answer may list.</summary>
+    internal int? Limit { get; init; }
+
+    /// <summary>The free bytes of a full store.</summary>
+    internal long? Room { get; init; }
+
+    /// <summary>How many of the request's ranges or versions the answer covers.</summary>
+    internal int? Answered { get; init; }
+
+    /// <summary>An owner, or an owner's custodians.</summary>
+    internal ImmutableArray<PeerId> Peers { get; init; } = [];
+
+    /// <summary>Whether small entries are from now on sent without asking; null for no change.</summary>
+    internal bool? IsEager { get; init; }
+
+    /// <summary>Whether the sender refuses entries, because it is full or blocks an owner.</summary>
+    internal bool IsPartial { get; init; }
+
+    /// <summary>Whether the sender holds only durable messages.</summary>
+    internal bool IsQueuesOnly { get; init; }
+
+    /// <summary>Whether it concerns versions that still have to be passed on.</summary>
+    internal bool HasPending { get; init; }
+
+    /// <summary>Whether an earlier attempt went unanswered. It is not encoded.</summary>
+    internal bool IsRepeated { get; init; }
 
     /// <summary>The JSON form.</summary>
     public RawJson Encode()
@@ -70,7 +123,7 @@ public sealed record DocumentMessage(
         if (!Numbers.IsEmpty)
             output.Text("numbers"u8, Write(Numbers));
         if (!Entries.IsEmpty)
-            output.Values("entries"u8, Entries);
+            output.Values("entries"u8, Step == DocumentStep.Entries ? Entries : ImmutableArray.CreateRange(Entries, Quote));
         output.Boolean("causal"u8, IsCausal ? true : null);
         if (!More.IsEmpty)
             output.Values("more"u8, More);
@@ -80,6 +133,20 @@ public sealed record DocumentMessage(
         output.Integer("request"u8, Request);
         output.Integer("bucket"u8, Bucket == 0 ? null : (long)Bucket);
         output.Boolean("settled"u8, IsSettled ? true : null);
+        output.Integer("session"u8, Session);
+        output.Integer("position"u8, Position);
+        output.Text("versions"u8, Versions.IsEmpty ? null : VersionNotice.Write(Versions));
+        output.Integer("epoch"u8, Epoch);
+        output.Integer("interest"u8, Interest);
+        output.Integer("limit"u8, Limit);
+        output.Integer("room"u8, Room);
+        output.Integer("answered"u8, Answered);
+        if (!Peers.IsEmpty)
+            output.Peers("peers"u8, Peers);
+        output.Boolean("eager"u8, IsEager);
+        output.Boolean("partial"u8, IsPartial ? true : null);
+        output.Boolean("queues"u8, IsQueuesOnly ? true : null);
+        output.Boolean("pending"u8, HasPending ? true : null);
         output.Close('}');
         return new(output.ToArray());
     }
@@ -100,19 +167,32 @@ public sealed record DocumentMessage(
         ImmutableArray<ulong> numbers = [], without = [];
         if (step < 0 || !TryReadNumbers(fields.Raw("numbers"), out numbers) || !TryReadNumbers(fields.Raw("without"), out without))
             fields.Refuse(RejectReason.BadValue, "the step is unknown, or numbers is not a base64url list of 64-bit integers");
-        ImmutableArray<RawJson> entries = fields.Values("entries", MaxEntries), more = fields.Values("more", MaxEntries);
-        long? now = fields.OptionalInteger("now");
-        int? request = fields.OptionalInt("request");
-        long? bucket = fields.OptionalInteger("bucket", 1, (long)AnnouncedBuckets.MaxId);
-        if (!fields.Done(out rejection))
-            return false;
-        message = new((DocumentStep)step, places, numbers, entries)
+        if (!VersionNotice.TryRead(fields.Raw("versions"), out ImmutableArray<VersionNotice> versions))
+            fields.Refuse(RejectReason.BadValue, $"versions is not a base64url list of at most {VersionNotice.MaxCount} notices");
+        ImmutableArray<RawJson> entries = fields.Values("entries", MaxEntries);
+        message = new((DocumentStep)step, places, numbers, step == (int)DocumentStep.Entries ? entries : ImmutableArray.CreateRange(entries, Unquote))
         {
-            IsCausal = fields.IsTrue("causal"), More = more, Without = without, Now = now, IsSettled = fields.IsTrue("settled"),
-            Request = request, Bucket = (ulong)(bucket ?? 0),
+            IsCausal = fields.IsTrue("causal"), More = fields.Values("more", MaxEntries), Without = without, Now = fields.OptionalInteger("now"),
+            IsSettled = fields.IsTrue("settled"), Request = fields.OptionalInt("request"),
+            Bucket = (ulong)(fields.OptionalInteger("bucket", 1, (long)AnnouncedBuckets.MaxId) ?? 0), Session = fields.OptionalInt("session"),
+            Position = fields.OptionalInteger("position", 0), Versions = versions, Epoch = fields.OptionalInt("epoch"),
+            Interest = fields.OptionalInt("interest", 0, 2), Limit = fields.OptionalInt("limit"), Room = fields.OptionalInteger("room", 0),
+            Answered = fields.OptionalInt("answered"), Peers = fields.Peers("peers", MaxPeers), IsEager = fields.OptionalBoolean("eager"),
+            IsPartial = fields.IsTrue("partial"), IsQueuesOnly = fields.IsTrue("queues"), HasPending = fields.IsTrue("pending"),
         };
-        return true;
+        return fields.Done(ref message, out rejection);
     }
+
+    /// <summary>Whether an entry stays within a frame's nesting limit in a message to one member. The deepest values do not.</summary>
+    internal static bool IsShallow(RawJson entry) =>
+        new JsonScanner(entry.Utf8.Span, ProtocolLimits.Default.MaxDepth - UnicastDepth).TryValue(depth: 0, out _);
+
+    private static RawJson Quote(RawJson entry) => IsShallow(entry) ? entry : RawJson.FromString(entry.ToString());
+
+    private static RawJson Unquote(RawJson entry) =>
+        entry.TryGetString(out string? text) && RawJson.TryParse(Encoding.UTF8.GetBytes(text), ProtocolLimits.Default, out RawJson parsed, out _)
+            ? parsed
+            : entry;
 
     private static string Write(ImmutableArray<ulong> numbers)
     {
@@ -164,4 +244,31 @@ public enum DocumentStep
 
     /// <summary>The ids of the sender's buckets, between members that keep all buckets.</summary>
     Buckets,
+
+    /// <summary>Hashes of ranges of entries. The first one opens a session between partners.</summary>
+    Compare,
+
+    /// <summary>The versions in the small ranges that differ, and the large ones to split.</summary>
+    Compared,
+
+    /// <summary>The next versions in the change log, or small entries themselves.</summary>
+    Changes,
+
+    /// <summary>The sender has fetched what it wants of some changes.</summary>
+    Ack,
+
+    /// <summary>Requests versions.</summary>
+    Fetch,
+
+    /// <summary>Those entries, or the ones that have replaced them.</summary>
+    Fetched,
+
+    /// <summary>Ends a session.</summary>
+    Close,
+
+    /// <summary>Asks whether a private document exists.</summary>
+    Find,
+
+    /// <summary>The reply to <see cref="Find"/>.</summary>
+    Found,
 }

@@ -65,6 +65,9 @@ public static class Capabilities
     /// <summary>Orders documents by causality, and confirms which of them are on its disk.</summary>
     public const string CausalDocuments = "storage/2";
 
+    /// <summary>Follows the document changes of its partners instead of floods, and knows buckets and custodians.</summary>
+    internal const string DocumentFeeds = "storage/3";
+
     /// <summary>Accepts notices that broadcasts are queued for it, or were skipped.</summary>
     public const string Backlog = "backlog/1";
 
@@ -101,5 +104,5 @@ public static class Capabilities
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds);
 }

@@ -67,6 +67,8 @@ public abstract class DocumentBench : IDisposable
     internal Document Store(SimulatedPeer peer, string name, JToken value, DocumentSpace? space = DocumentSpace.Shared) =>
         Run(() => peer.Mesh.Storage.StoreAsync(name, value, new() { Space = space }));
 
+    internal void LimitUpload(SimulatedPeer peer, long bytesPerSecond) => World.Links.LimitBandwidth(peer.Id, bytesPerSecond, null);
+
     internal bool Delete(SimulatedPeer peer, string name) => Run(() => peer.Mesh.Storage.DeleteAsync(name));
 
     internal string? Read(SimulatedPeer peer, string name) => (string?)Run(() => peer.Mesh.Storage.GetAsync(name))?.Value;

@@ -51,6 +51,7 @@ public sealed class GarbageCollectionTests : DocumentBench
             World.Advance(Second);
         }
 
+        World.Advance(Minute);      // two concurrent removals would both stay
         Assert.Equal(2, Run(() => peers[1].Mesh.Storage.Set("online").GetAsync()).Length);
         Do(() => peers[1].Mesh.Storage.Set("online").ClearAsync());
         World.Advance(3 * Minute);

@@ -55,6 +55,7 @@ public sealed class InterruptedDocumentTests : DocumentBench
         Store(peers[2], Book, "before");
         World.Advance(5 * Second);
         peers[2].Crash();
+        Array.ForEach(peers, peer => LimitUpload(peer, bytesPerSecond: 400_000));
         Run(() => Task.WhenAll(peers[..2].Select((peer, number) =>
             peer.Mesh.Storage.StoreAsync(Book, Text((char)('a' + number)), new() { Space = DocumentSpace.Shared }))));
         World.Advance(TimeSpan.FromMilliseconds(200));
@@ -79,6 +80,7 @@ public sealed class InterruptedDocumentTests : DocumentBench
         SimulatedPeer[] peers = Members(3);
         Store(peers[0], Book, Text('a'));
         World.Advance(2 * Minute);
+        LimitUpload(peers[0], bytesPerSecond: 400_000);
         Store(peers[0], Book, Text('b'));
         World.Advance(Moment);
         peers[0].Crash();

@@ -19,6 +19,7 @@ public sealed class LargeDocumentTests : DocumentBench
         World.Advance(2 * Minute);
         Assert.All(peers, peer => Assert.Equal(Text('a'), Read(peer, Book)));
 
+        LimitUpload(peers[0], bytesPerSecond: 400_000);
         Store(peers[0], Book, Text('b'));
         World.Advance(TimeSpan.FromMilliseconds(300));
         peers[0].Crash();      // before the others have all of it

@@ -48,7 +48,7 @@ internal sealed class BucketStore
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
         (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
         _horizon = new(mesh, _table, _pending, writers);
-        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
+        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
         _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
@@ -106,6 +106,7 @@ internal sealed class BucketStore
         _blocked.Sweep();
         _expiry.PurgeQueues();
         _horizon.OnLoaded();
+        Sync.OnLoaded();
         (_suppressEvents, IsLoaded) = (false, true);
         if (rows.Count > 0)
             _context.Clock.Once(this, FirstCheckAfter, CheckRows);
@@ -125,7 +126,8 @@ internal sealed class BucketStore
         switch (command)
         {
             case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;
-            case AwaitCopies m: Sync.Confirmations.Begin(replyTo, m.Members, m.Within); break;
+            case AwaitCopies m: Sync.AwaitCopies(m.Members, m.Within, replyTo.Tell); break;
+            case Get m when _names.FindElsewhere(m.Name, m.Options) is { } key: LookUp(m, key, replyTo); break;
             case IWrite m: Write(m, replyTo.Tell); break;
             default: replyTo.Tell(Read(command)); break;
         }
@@ -197,7 +199,7 @@ internal sealed class BucketStore
                 case Count m: _counters.Count(m, End); break;
                 case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
-                case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
+                case Block m: _blocked.Set(m, answer => { Sync.Resync(); End(answer); }); break;
                 case EndCompatibility: Sync.EndCompatibility(End); break;
                 case DeferredWrite m: m.Run(End); break;
                 case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
@@ -233,17 +235,34 @@ internal sealed class BucketStore
 
     private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || _horizon.IsOutdated(head)
         || (_commits.IsBehind && !head.IsDeletion)
-        || (head.Kind == DocumentKind.Note && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
+        || (head.Kind == DocumentKind.Note && !Custody.IsNote(head) && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
 
     // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>
     {
         if (_isStopped || !head.IsHeld)
             return;
+        DropQuietly(head);
+        Sync.OnLost();
+    });
+
+    private void DropQuietly(EntryHead head)
+    {
         _suppressEvents = true;
         _table.Replica.Drop(head);
         _suppressEvents = false;
-        Sync.OnLost();
+    }
+
+    private void LookUp(Get get, DhtKey key, IActorRef replyTo) => Sync.Lookups.Begin(key, get.Name, refused =>
+    {
+        try
+        {
+            replyTo.Tell(refused ?? Read(get));
+        }
+        catch (MeshException error)
+        {
+            replyTo.Tell(new MeshProtocol.Refused(error.Code, error.Message));
+        }
     });
 
     // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.

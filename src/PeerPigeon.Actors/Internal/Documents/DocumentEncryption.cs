@@ -67,7 +67,10 @@ internal sealed class DocumentEncryption
             ? !value.IsAbsent && !(LegacyDocument.TryRead(value, out LegacyDocument? legacy) && legacy.IsEncrypted)
             : _self is { } self && grants.Keys.ContainsKey(self);
         return new(
-            opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1);
+            opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1)
+        {
+            Audience = grants?.Audience,
+        };
     }
 
     /// <summary>Returns the label as it is stored and sent; in a private network, an opaque name derived from it.</summary>

@@ -12,6 +12,9 @@ internal sealed record Grants(ImmutableSortedDictionary<PeerIdentity, string> Ke
     public static Grants None { get; } = new(
         ImmutableSortedDictionary<PeerIdentity, string>.Empty, ImmutableSortedDictionary<PeerIdentity, long>.Empty);
 
+    /// <summary>The present and former readers, in lower case; null if there is only the owner.</summary>
+    public PeerId[]? Audience => Keys.Count + Changes.Count > 1 ? [.. Keys.Keys.Union(Changes.Keys).Select(reader => reader.Id)] : null;
+
     public Grants Grant(PeerIdentity reader, string key) =>
         new(Keys.SetItem(reader, key), Changes.TryGetValue(reader, out long number) ? Changes.SetItem(reader, number | 1) : Changes);
 

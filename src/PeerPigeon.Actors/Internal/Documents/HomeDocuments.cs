@@ -21,7 +21,7 @@ internal sealed class HomeDocuments
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
-        (_context, Network) = (context, network);
+        (_context, Network) = (context with { Transport = new(context, network) }, network);
         DocumentSettings settings = context.Mesh.Settings.Documents;
         (_settings, _cipher) = (settings.Buckets, context.Mesh.Ports.Networks?.Find(network));
         (_run, _cache, _capacity) = (new(context.Mesh, context.Clock, context.Random), new(settings.CacheBytes), new(settings.Store, context.Mesh.Self));

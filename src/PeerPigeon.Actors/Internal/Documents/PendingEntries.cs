@@ -28,6 +28,10 @@ internal sealed class PendingEntries
     /// <summary>The pending versions in a branch, up to a write number.</summary>
     public IEnumerable<EntryHead> In(int branch, long upTo) => _pending[branch].Where(entry => entry.Value <= upTo).Select(entry => entry.Key);
 
+    /// <summary>The pending versions that were written after one write, up to another.</summary>
+    public IEnumerable<EntryHead> Between(long after, long upTo) =>
+        _pending.SelectMany(branch => branch).Where(entry => entry.Value > after && entry.Value <= upTo).Select(entry => entry.Key);
+
     /// <summary>The places that were last written after a write, and still have any version.</summary>
     public IEnumerable<ulong> PlacesSince(long write) => _written.Where(place => place.Value > write).Select(place => place.Key);
 

@@ -75,6 +75,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
+            case SessionProtocol.OnDemandLinks m: _context.Memory.OnDemandLinks = m.Links; break;
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); IfLoaded(_home.Default.Queues!.OnMembers); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;

@@ -17,4 +17,7 @@ internal sealed record StorageContext(
 {
     /// <summary>The bucket that the components belong to. <see cref="Memory"/> has only its keepers, and <see cref="Clock"/> only its timers.</summary>
     public Bucket Bucket { get; init; } = null!;
+
+    /// <summary>Shared by all buckets of the home network.</summary>
+    public SyncTransport Transport { get; init; } = null!;
 }

@@ -9,6 +9,8 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class StorageMemory
 {
+    private Dictionary<PeerIdentity, Keeper>? _keepers;
+
     /// <summary>The known members of the home network.</summary>
     public ImmutableArray<MemberFact> Members { get; private set; } = [];
 
@@ -18,12 +20,27 @@ internal sealed class StorageMemory
     /// <summary>The latest snapshot of the home network.</summary>
     public LinkTable Links { get; private set; } = LinkTable.Empty;
 
+    /// <summary>The links to members of the home network that are not neighbours.</summary>
+    public ImmutableDictionary<PeerIdentity, LinkEntry> OnDemandLinks { get; set; } = [];
+
     /// <summary>The known members of the home network that store documents, and whether each supports causality.</summary>
     /// <remarks>Neighbours are included, because a peer whose clock is far ahead discards every member announcement as stale.</remarks>
     public ImmutableSortedDictionary<PeerId, bool> Holders { get; private set; } = ImmutableSortedDictionary<PeerId, bool>.Empty;
 
-    /// <summary>The members that are leaves.</summary>
-    public IEnumerable<PeerId> Leaves => Members.Where(member => member.Capabilities.Contains(Capabilities.Leaf)).Select(member => member.Id);
+    /// <summary>Those of them that have <c>storage/3</c>.</summary>
+    public IReadOnlyDictionary<PeerIdentity, Keeper> Keepers => _keepers ??= FindKeepers();
+
+    /// <summary>Whether one of them is of version 0.2.0 or 0.3.0.</summary>
+    public bool HasReleasedHolder { get; private set; }
+
+    /// <summary>Whether one of them does not keep the default bucket.</summary>
+    public bool HasQueuesOnlyKeeper => Keepers.Values.Any(keeper => !keeper.KeepsDefault);
+
+    /// <summary>Whether the member list has been complete since the peer joined.</summary>
+    public bool WasComplete { get; private set; }
+
+    /// <summary>Whether it has, and this peer is not a leaf that follows only some members.</summary>
+    public bool KnowsAll => WasComplete && Directory?.Coverage is null;
 
     /// <summary>Whether one of them is of version 0.2.0.</summary>
     public bool HasLegacyHolder { get; private set; }
@@ -43,24 +60,50 @@ internal sealed class StorageMemory
     public bool Set(MembersProtocol.MembersChanged changed)
     {
         (Members, Directory) = (changed.Members, changed);
+        WasComplete = changed.Directory == DirectoryState.Complete || (WasComplete && changed.Directory == DirectoryState.Pending);
         return Update();
     }
 
     public void Clear()
     {
-        (Members, Directory, Links, IsAlone) = ([], null, LinkTable.Empty, false);
+        (Members, Directory, Links, IsAlone, WasComplete) = ([], null, LinkTable.Empty, false, false);
+        OnDemandLinks = [];
         Update();
     }
 
     private bool Update()
     {
         ImmutableSortedDictionary<PeerId, bool> before = Holders;
+        (PeerId Id, bool IsCurrent, ImmutableArray<string> Capabilities)[] holders = [.. Members.Select(member => (member.Id, member.Capabilities))
+            .Concat(Links.Entries.Values.Select(link => (Id: link.Peer, Capabilities: link.Capabilities ?? [])))
+            .Select(peer => (peer.Id, IsCurrent: peer.Capabilities.Contains(Capabilities.DocumentFeeds), peer.Capabilities))
+            .Where(peer => peer.IsCurrent || peer.Capabilities.Contains(Capabilities.Documents))];
         Holders = before.Clear().SetItems(
-            Members.Select(member => (member.Id, member.Capabilities))
-                .Concat(Links.Entries.Values.Select(link => (Id: link.Peer, Capabilities: link.Capabilities ?? [])))
-                .Where(peer => peer.Capabilities.Contains(Capabilities.Documents))
-                .Select(peer => KeyValuePair.Create(peer.Id, peer.Capabilities.Contains(Capabilities.CausalDocuments))));
-        HasLegacyHolder = Holders.ContainsValue(false);
+            holders.Select(peer => KeyValuePair.Create(peer.Id, peer.IsCurrent || peer.Capabilities.Contains(Capabilities.CausalDocuments))));
+        (HasLegacyHolder, HasReleasedHolder, _keepers) = (Holders.ContainsValue(false), Array.Exists(holders, peer => !peer.IsCurrent), null);
         return Holders.Keys.Any(holder => !before.ContainsKey(holder));
+    }
+
+    // A link's hello is more recent than an announcement from before a change of version.
+    private Dictionary<PeerIdentity, Keeper> FindKeepers()
+    {
+        Dictionary<PeerIdentity, Keeper> keepers = [];
+        foreach (MemberFact member in Members.Where(member => member.Capabilities.Contains(Capabilities.DocumentFeeds)))
+        {
+            keepers[member.Id] = Keeper.Of(member.Id, member.Capabilities) with
+            {
+                HasDisk = member.Profile?.HasState == true, IsSuspected = member.IsSuspected, Incarnation = member.Incarnation,
+            };
+        }
+
+        foreach (LinkEntry link in Links.Entries.Values)
+        {
+            if (link.Capabilities is { } capabilities && capabilities.Contains(Capabilities.DocumentFeeds))
+                keepers.TryAdd(link.Peer, Keeper.Of(link.Peer, capabilities));
+            else if (link.Capabilities?.Contains(Capabilities.Documents) == true)
+                keepers.Remove(link.Peer);
+        }
+
+        return keepers;
     }
 }

@@ -6,8 +6,8 @@ namespace PeerPigeon.Actors;
 /// <param name="store">The documents.</param>
 /// <param name="sender">The sender.</param>
 /// <param name="findEndpoint">Finds the handler or subscription for a topic.</param>
-/// <param name="comparisons">Fetches missing messages from the sender.</param>
-internal sealed class DurableInbox(QueueStore store, PeerId sender, Func<string, Endpoint?> findEndpoint, ComparisonScheduler comparisons)
+/// <param name="compareWith">Fetches missing messages from the sender.</param>
+internal sealed class DurableInbox(QueueStore store, PeerId sender, Func<string, Endpoint?> findEndpoint, Action<PeerId> compareWith)
 {
     // A message that this many comparisons with its sender did not bring is lost, for example because the sender was restored from a backup.
     private const int ComparisonsUntilLost = 6;
@@ -142,7 +142,7 @@ internal sealed class DurableInbox(QueueStore store, PeerId sender, Func<string,
     private TimeSpan AskSender()
     {
         if (_clock.IsSenderPresent)
-            comparisons.ScheduleWith(sender);
+            compareWith(sender);
         return QueueStore.RetryDelay;
     }
 

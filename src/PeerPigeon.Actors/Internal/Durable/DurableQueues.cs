@@ -9,14 +9,14 @@ internal sealed class DurableQueues
     private readonly QueueStore _store;
     private readonly AddressBook _addresses;
     private readonly DurableOutbox _outbox;
-    private readonly ComparisonScheduler _comparisons;
+    private readonly Action<PeerId> _compareWith;
     private readonly SortedDictionary<PeerIdentity, DurableInbox> _inboxes = [];
     private (EndpointRegistry.Snapshot Source, TopicIndex<Endpoint> Index)? _endpoints;
     private volatile bool _hasInboxes;
 
     public DurableQueues(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, DocumentSync sync)
     {
-        (_store, _addresses, _comparisons) = (new(context, table, writers, writes), new(context, table, writers, writes), sync.Scheduler);
+        (_store, _addresses, _compareWith) = (new(context, table, writers, writes), new(context, table, writers, writes), sync.CompareWith);
         _outbox = new(_store, _addresses);
         table.DocumentChanged += OnChanged;
         sync.ClockReported += (member, time) => _inboxes.GetValueOrDefault(member)?.OnClock(time);
@@ -64,7 +64,7 @@ internal sealed class DurableQueues
         if (hasReceipt)
             _store.Next(() => DeleteSpentReceipt(key));
         if (!_inboxes.TryGetValue(key.From, out DurableInbox? inbox))
-            _inboxes[key.From] = inbox = new(_store, key.From, FindEndpoint, _comparisons);
+            _inboxes[key.From] = inbox = new(_store, key.From, FindEndpoint, _compareWith);
         inbox.Set(key, isWaiting: !hasReceipt && _store.Find(key) is { IsPrivate: true } && !_store.IsDeleted(key));
         if (inbox.IsEmpty)
             _inboxes.Remove(key.From);

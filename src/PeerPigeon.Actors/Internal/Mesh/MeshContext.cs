@@ -47,6 +47,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords, Protocol.Capabilities.Documents,
         Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.CausalDocuments, Protocol.Capabilities.Quiet,
+        Protocol.Capabilities.DocumentFeeds,
         .. Settings.NodeType switch
         {
             NodeType.Server => [Protocol.Capabilities.Server],

@@ -154,7 +154,7 @@ internal sealed class OnDemandLinks(
         context.Unwatch(link.Actor).Tell(PoisonPill.Instance);
     }
 
-    /// <summary>Tells the router and the sessions which link to use for a member.</summary>
+    /// <summary>Tells the router, the sessions and the documents which link to use for a member.</summary>
     /// <returns>Whether there is one.</returns>
     public bool Publish(PeerId peer)
     {
@@ -165,6 +165,7 @@ internal sealed class OnDemandLinks(
         SessionProtocol.OnDemandLinks snapshot = new(network, _published, peer);
         router.Tell(snapshot);
         mesh.Messaging?.Tell(snapshot);
+        mesh.Storage?.Tell(snapshot);
         return best is not null;
     }
 

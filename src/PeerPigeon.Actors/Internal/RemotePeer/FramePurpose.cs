@@ -66,9 +66,12 @@ internal static class FramePurpose
             && (content.StartsWith("session\""u8) || content.StartsWith("store\""u8) || content.StartsWith("stored\""u8)
                 || content.StartsWith("find\""u8) || content.StartsWith("found\""u8) || content.StartsWith("watch\""u8)
                 || content.StartsWith("changed\""u8)
-                || (content.StartsWith("documents\""u8) && After(content, "\"step\":\""u8).StartsWith("entries\""u8)));
+                || (content.StartsWith("documents\""u8) && CarriesEntries(After(content, "\"step\":\""u8))));
         return isOwn ? TrafficPurpose.Own : TrafficPurpose.Upkeep;
     }
+
+    private static bool CarriesEntries(ReadOnlySpan<byte> step) =>
+        step.StartsWith("entries\""u8) || step.StartsWith("changes\""u8) || step.StartsWith("fetched\""u8);
 
     // Each peer that forwards a frame appends its id to the path.
     private static bool HasOnlyOriginInPath(ReadOnlySpan<byte> frame)

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 internal static class SessionProtocol
 {
     /// <summary>A request that a network's actor passes on to the owner of its on-demand links.</summary>
-    public interface ILinkRequest : IDeadLetterSuppression;
+    public interface ILinkRequest : NetworkRouterProtocol.ICommand, IDeadLetterSuppression;
 
     /// <summary>A session packet arrived. <paramref name="Unverified"/> is its frame, unless the sender is already proven.</summary>
     public sealed record PacketReceived(NetworkName Network, PeerId From, RawJson Content, GossipFrame? Unverified, InboundFrame? Inbound)

@@ -70,17 +70,16 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
     private bool IsForThisPeer(NetworkRouterProtocol.RouteFrame route) => route.Frame is { To: { } to } frame
         && to.SameBytes(_mesh.Self) && frame.From == route.Via && frame.Subtype is Subtypes.DirectMessage or Subtypes.Ack;
 
-    // Only sessions keep a link open. Periodic traffic of records or documents would do so forever.
+    // The periodic traffic of records would keep a link open forever.
     private void OnDatagram(NetworkRouterProtocol.LinkRecordsReceived received, OnDemandLink? link)
     {
-        if (Unicast.KindOf(received.Content) != UnicastKind.Session || _mesh.Messaging is not { } sessions)
-        {
+        UnicastKind kind = Unicast.KindOf(received.Content);
+        if (kind is UnicastKind.Session or UnicastKind.Document)
+            link?.UsedAt = _links.Now;
+        if (kind == UnicastKind.Session && _mesh.Messaging is { } sessions)
+            sessions.Tell(SessionProtocol.PacketReceived.OnLink(_network, received));
+        else
             _router.Tell(received);
-            return;
-        }
-
-        link?.UsedAt = _links.Now;
-        sessions.Tell(SessionProtocol.PacketReceived.OnLink(_network, received));
     }
 
     private void OnOpen(TransferProtocol.OpenToMember open, IActorRef asker) => _awaited.Run(open.To, isRunning =>

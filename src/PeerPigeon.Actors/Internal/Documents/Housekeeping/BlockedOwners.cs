@@ -22,7 +22,7 @@ internal sealed class BlockedOwners
         table.Replica.Dropped += head => Update(head, isBlocked: false);
     }
 
-    /// <inheritdoc cref="IComparisonHost.Blocked" />
+    /// <inheritdoc cref="ISyncHost.Blocked" />
     public ImmutableArray<ulong> Prefixes { get; private set; } = [];
 
     public ImmutableArray<PeerId> Owners => [.. _notes.Keys.Select(owner => owner.Id)];

@@ -163,4 +163,8 @@ internal enum EntryTraits : byte
 /// <param name="IsReadable">Whether this peer can read the value.</param>
 /// <param name="HasOtherReaders">Whether a private document is granted to any peer.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct EntryDescription(string? Label, long Number, bool IsReadable, bool HasOtherReaders = false);
+internal readonly record struct EntryDescription(string? Label, long Number, bool IsReadable, bool HasOtherReaders = false)
+{
+    /// <inheritdoc cref="Grants.Audience" />
+    public PeerId[]? Audience { get; init; }
+}

@@ -35,6 +35,8 @@ internal sealed class EntryIndex(DocumentEncryption encryption)
             inner.Write7BitEncodedInt64(head.Description.Number);
             inner.Write(head.Description.IsReadable);
             inner.Write(head.Description.HasOtherReaders);
+            foreach (PeerId reader in head.Description.Audience ?? [])
+                inner.Write(reader.ToString());
         }));
         output.Write(description);
     });
@@ -63,7 +65,12 @@ internal sealed class EntryIndex(DocumentEncryption encryption)
         head.Description = new(
             label.Length == 0 ? null : label == head.Name ? head.Name : label, inner.Read7BitEncodedInt64(),
             inner.ReadBoolean(), inner.ReadBoolean());
-        return head;
+        List<PeerId> audience = [];
+        while (inner.BaseStream.Position < description.Length)
+            audience.Add(PeerId.Parse(inner.ReadString()));
+        head.Description = head.Description with { Audience = audience.Count > 0 ? [.. audience] : null };
+        // Version 0.3.0 did not list the readers.
+        return head.Description is { HasOtherReaders: true, Audience: null } ? null : head;
     }
 
     private static byte[] Write(Action<BinaryWriter> write)

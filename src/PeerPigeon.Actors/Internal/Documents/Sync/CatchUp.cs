@@ -1,5 +1,4 @@
 using Akka.Actor;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -10,18 +9,15 @@ namespace PeerPigeon.Actors;
 /// <param name="clock">The clock.</param>
 internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan timeout, IActorClock clock)
 {
-    // One member that has not caught up itself proves nothing; comparing with this many of them is enough.
-    private const int EnoughNewcomers = 3;
-
-    private readonly HashSet<PeerIdentity> _compared = [];
     private readonly List<IActorRef> _waiting = [];
+
+    /// <summary>Raised when <see cref="HasCompared"/> has become true.</summary>
+    public event Action? Reached;
 
     public CatchUpState State => bucket.CatchUp;
 
-    /// <summary>Whether this run has compared with a member that had caught up itself, or with several that had not.</summary>
+    /// <summary>Whether this run has compared with enough members, as <see cref="CatchUpSources"/> decides.</summary>
     public bool HasCompared { get; private set; }
-
-    public bool HasComparedWith(PeerId member) => _compared.Contains(member);
 
     /// <summary>Starts the timeout, after the documents are loaded or the peer has joined its network.</summary>
     public void Begin()
@@ -46,17 +42,11 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     /// <summary>Requires a new comparison, because an entry was lost from the disk and a missing document may therefore exist.</summary>
     public void OnLost() => HasCompared = false;
 
-    /// <inheritdoc cref="IComparisonHost.OnCompared" />
-    public void OnCompared(PeerId other, bool isOtherSettled)
+    public void OnCompared()
     {
-        if (HasCompared)
-            return;
-        _compared.Add(other);
-        if (!isOtherSettled && _compared.Count < EnoughNewcomers && !memory.Holders.Keys.All(HasComparedWith))
-            return;
         HasCompared = true;
-        _compared.Clear();
         Reach(CatchUpState.Compared);
+        Reached?.Invoke();
     }
 
     /// <summary>Answers with the state once it is not pending, or after a time.</summary>

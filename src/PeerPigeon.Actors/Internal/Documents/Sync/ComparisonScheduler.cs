@@ -2,132 +2,108 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Schedules document comparisons (anti-entropy) and selects the member to compare with.</summary>
+/// <summary>Schedules the comparisons with released members, one at a time.</summary>
 /// <remarks>
-/// It prefers neighbours, first those that may lack entries received from another member. Occasionally it picks any member, because a neighbour may
-/// withhold entries and updates spread faster that way. A peer that has not caught up compares sooner, and with members it has not tried. While
-/// nothing changes, the interval between comparisons grows to hours.
+/// This peer looks after its released neighbours, the released members whose custodian it is, and the released readers of the private documents here.
+/// It compares with all of them after a change that was not flooded, and periodically with one. While nothing changes, that interval grows to hours.
 /// </remarks>
-/// <param name="memory">Knows the members.</param>
-/// <param name="comparison">Runs the comparisons.</param>
-/// <param name="catchUp">Knows whether this peer has compared, and with whom.</param>
-/// <param name="settings">The intervals.</param>
-/// <param name="clock">The clock.</param>
-/// <param name="random">Selects members and adds jitter.</param>
-internal sealed class ComparisonScheduler(
-    StorageMemory memory, DocumentComparison comparison, CatchUp catchUp, DocumentSettings settings, IActorClock clock, Random random)
+internal sealed class ComparisonScheduler(StorageContext context, DocumentComparison comparison, Custody custody)
 {
-    private const int FarComparisons = 4, SoonerWhileBehind = 5, MaxSooner = 20;
+    private const int MaxSooner = 20;
 
     private const string Periodic = "compare";
 
     private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(4);
 
-    private readonly SortedSet<PeerId> _behind = [];      // members that may lack what is here
-
+    private readonly List<PeerId> _due = [];
+    private HashSet<PeerId> _members = [];
     private LinkTable _links = LinkTable.Empty;
     private DateTimeOffset _changedAt = DateTimeOffset.MinValue, _periodicAt = DateTimeOffset.MaxValue;
-    private bool _isStopped;
 
-    /// <summary>Schedules a comparison after a local or remote change.</summary>
-    public void Schedule()
+    private StorageMemory Memory => context.Memory;
+
+    private DocumentSettings Settings => context.Mesh.Settings.Documents;
+
+    private IActorClock Clock => context.Clock;
+
+    /// <summary>Chooses the members to look after, and compares with new ones and over new links, which may end a partition.</summary>
+    public void Review()
     {
-        // A server has hundreds of neighbours to pass a change to.
-        int sooner = Math.Max(catchUp.HasCompared ? 1 : SoonerWhileBehind, Math.Min(_behind.Count / 4, MaxSooner));
-        if (!clock.IsRunning(this))
-            clock.Once(this, settings.CompareAfter * (0.5 + random.NextDouble()) / sooner, Begin);
+        HashSet<PeerId> before = _members;
+        // Without the default bucket, this peer would have to download it to find the durable messages in it.
+        bool isActive = Memory.HasReleasedHolder && !(context.Bucket.KeepsOnlyQueues && Memory.Keepers.Values.Any(keeper => keeper.KeepsDefault));
+        HashSet<PeerId> holders = isActive ? [.. custody.OtherHolders] : [];
+        _members = !isActive ? [] : [.. Memory.Holders.Keys.Where(member => !Memory.Keepers.ContainsKey(member)).Where(member =>
+            Memory.Links.Contains(member) || holders.Contains(member.ToLowerCase())
+            || (custody.CustodiansOf(member) is var custodians && (custodians.Length == 0 || custodians.Any(context.Mesh.Self.SameBytes))))];
+        IEnumerable<PeerId> linked = Memory.Links.ChangesSince(_links).OfType<LinkChange.Opened>().Select(link => link.Entry.Peer);
+        foreach (PeerId member in isActive ? _members.Except(before).Union(linked.Where(_members.Contains)) : [])
+            ScheduleWith(member);
+        _links = Memory.Links;
+        comparison.Forget(member => !Memory.Holders.ContainsKey(member));
     }
 
     /// <summary>Returns to the short interval, because a document has changed and a member may have missed that.</summary>
     public void OnChanged()
     {
-        _changedAt = clock.Now;
-        if (_periodicAt > _changedAt + settings.CompareEvery)
-            SchedulePeriodic(settings.CompareEvery);
+        _changedAt = Clock.Now;
+        if (_members.Count > 0 && _periodicAt > _changedAt + Settings.CompareEvery)
+            SchedulePeriodic(Settings.CompareEvery);
     }
 
-    /// <summary>Schedules the next periodic comparison. The longer nothing has changed, the later it is.</summary>
-    /// <param name="isDiskBehind">Whether entries were refused until the disk catches up.</param>
-    /// <param name="hasPending">Whether local writes are still unconfirmed, for example because their flood was in flight.</param>
-    public void OnCompared(bool isDiskBehind, bool hasPending)
+    /// <summary>Compares with all members but the one that a change came from.</summary>
+    public void ScheduleAll(PeerId? except = null)
     {
-        double ticks = catchUp.HasCompared && !isDiskBehind ? Math.Min(4.0 * (clock.Now - _changedAt).Ticks, MaxInterval.Ticks) : 0;
-        TimeSpan least = hasPending && ticks > 0 ? settings.CompareAfter : settings.CompareEvery;
-        SchedulePeriodic(TimeSpan.FromTicks((long)Math.Max(ticks, least.Ticks)));
+        foreach (PeerId member in _members.Where(member => member != except))
+            ScheduleWith(member);
     }
 
-    /// <summary>Schedules a comparison over each new link, which may end a partition. A leaf begins its own.</summary>
-    public void OnLinks()
+    /// <summary>Compares with one member.</summary>
+    public void ScheduleAny()
     {
-        if (ReferenceEquals(_links, memory.Links))
-            return;
-        foreach (LinkChange.Opened link in memory.Links.ChangesSince(_links).OfType<LinkChange.Opened>())
-        {
-            if (link.Entry.Role != LinkRole.Leaf)
-                ScheduleWith(link.Entry.Peer);
-        }
-
-        _links = memory.Links;
+        if (_members.Count > 0 && _due.Count == 0)
+            ScheduleWith(_members.ElementAt(context.Random.Next(_members.Count)));
     }
 
-    /// <summary>Schedules comparisons with the other neighbours, which may also lack the entries just received from a member.</summary>
-    public void OnTaken(PeerId from)
-    {
-        _behind.UnionWith(memory.Links.Entries.Keys.Where(link => link != from));
-        Schedule();
-    }
-
-    /// <summary>Schedules a comparison with a member that lacks writes it was asked to confirm.</summary>
     public void ScheduleWith(PeerId member)
     {
-        _behind.Add(member);
+        if (!_due.Contains(member))
+            _due.Add(member);
         Schedule();
     }
 
-    /// <summary>Starts a comparison with the next member.</summary>
-    private void Begin()
+    /// <summary>A comparison has ended. The longer nothing has changed, the later the next periodic one is.</summary>
+    public void OnEnded()
     {
-        if (_isStopped || memory.Holders.IsEmpty)
-            return;
-        if (comparison.IsInProgress)
-        {
-            Schedule();
-            return;
-        }
-
-        _behind.IntersectWith(memory.Holders.Keys);
-        PeerId other = _behind.Count > 0 ? _behind.Min : Choose();
-        _behind.Remove(other);
-        SchedulePeriodic(settings.CompareEvery);      // in case it does not complete
-        comparison.Begin(other, memory.Holders[other]);
-        if (_behind.Count > 0 || catchUp.State == CatchUpState.Pending)
-            Schedule();
+        SchedulePeriodic(TimeSpan.FromTicks((long)Math.Clamp(
+            4.0 * (Clock.Now - _changedAt).Ticks, Settings.CompareEvery.Ticks, Math.Max(MaxInterval.Ticks, Settings.CompareEvery.Ticks))));
+        Schedule();
     }
 
-    /// <summary>Stops scheduling, because the members now belong to another network.</summary>
-    public void End() => _isStopped = true;
+    // A server has hundreds of neighbours to pass a change to.
+    private void Schedule()
+    {
+        int sooner = Math.Clamp(context.Bucket.State.CatchUp == CatchUpState.Pending ? 5 : _due.Count, 1, MaxSooner);
+        if (_due.Count > 0 && !comparison.IsInProgress && !Clock.IsRunning(this))
+            Clock.Once(this, Settings.CompareAfter * (0.5 + context.Random.NextDouble()) / sooner, Begin);
+    }
+
+    private void Begin()
+    {
+        _due.RemoveAll(member => !Memory.Holders.ContainsKey(member) || Memory.Keepers.ContainsKey(member));
+        if (_due is not [var member, ..])
+            return;
+        _due.RemoveAt(0);
+        comparison.Begin(member, Memory.Holders[member]);
+    }
 
     private void SchedulePeriodic(TimeSpan delay)
     {
-        if (_isStopped)
-            return;
-        _periodicAt = clock.Now + delay;
-        clock.Once(Periodic, delay, () =>
+        _periodicAt = Clock.Now + delay;
+        Clock.Once(Periodic, delay, () =>
         {
             _periodicAt = DateTimeOffset.MaxValue;
-            Begin();
+            ScheduleAny();
         });
-    }
-
-    private PeerId Choose()
-    {
-        // Leaves compare with their uplinks by themselves, and their lines may be metered.
-        PeerId[] all = [.. memory.Holders.Keys.Except(memory.Leaves)];
-        if (all.Length == 0 || !catchUp.HasCompared)
-            all = [.. memory.Holders.Keys];
-        if (!catchUp.HasCompared && Array.FindAll(all, member => !catchUp.HasComparedWith(member)) is { Length: > 0 } untried)
-            all = untried;
-        PeerId[] near = Array.FindAll(all, memory.Links.Contains);
-        return near.Length > 0 && random.Next(FarComparisons) != 0 ? near[random.Next(near.Length)] : all[random.Next(all.Length)];
     }
 }

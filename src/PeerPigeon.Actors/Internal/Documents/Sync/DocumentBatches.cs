@@ -6,8 +6,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Splits entries into batches that are small enough for any link.</summary>
 internal static class DocumentBatches
 {
-    // A batch is closed at this size. Even with one more entry and encryption, a message stays within half the frame limit.
-    private const int EnoughBytes = 48 * 1024;
+    /// <summary>A batch is closed at this size. Even with one more entry and encryption, a message stays within half the frame limit.</summary>
+    public const int EnoughBytes = 48 * 1024;
 
     /// <summary>The entries of each message, in order.</summary>
     public static IEnumerable<ImmutableArray<RawJson>> Of(IEnumerable<DocumentEntry> entries)

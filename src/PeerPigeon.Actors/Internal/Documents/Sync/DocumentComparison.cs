@@ -4,37 +4,49 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Anti-entropy for documents: compares hash trees with another member and exchanges the entries that differ.</summary>
+/// <summary>Compares hash trees with a released member, and exchanges the entries that differ.</summary>
 /// <remarks>
-/// The initiator drives the exchange step by step (<see cref="DocumentMessage"/>) and repeats it until nothing differs. The responder keeps no state
-/// except which peers it requested entries from. So a lost message causes only a delay, and unsolicited entries are ignored.
+/// The initiator drives the exchange step by step (<see cref="DocumentMessage"/>). This peer passes over the tree once, and stays at some leaves only
+/// while they bring something new, so lasting differences neither prolong a comparison nor hide others. Unsolicited entries are ignored.
 /// </remarks>
 /// <param name="table">The documents.</param>
 /// <param name="views">Provides the hash trees to compare.</param>
 /// <param name="pending">Is notified of the versions that the other member has.</param>
 /// <param name="host">Sends messages and stores received entries.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="random">Selects the starting position in the tree.</param>
+/// <param name="random">Shuffles entries.</param>
+/// <param name="onEnded">Called after each comparison that this peer began, with the member if it should be repeated.</param>
 internal sealed class DocumentComparison(
-    DocumentTable table, DocumentViews views, PendingEntries pending, IComparisonHost host, IActorClock clock, Random random)
+    DocumentTable table, DocumentViews views, PendingEntries pending, ISyncHost host, IActorClock clock, Random random, Action<PeerId?> onEnded)
 {
-    private const int Width = HashTree.Width, MaxBranches = 8, MaxVersions = 512, MaxPerLeaf = DocumentMessage.MaxNumbers / 4, MaxAskedPeers = 256;
-    private const int MaxIdleRounds = 16;
+    private const int Width = HashTree.Width, MaxBranches = 8, MaxVersions = 256, MaxPerLeaf = DocumentMessage.MaxNumbers / 4;
+    private const int MaxMembers = 4096, MaxIdleRounds = 8, MaxFailures = 5;
 
-    // The timeout doubles when an answer arrives late, as on a slow line, and halves with each completed comparison.
+    // The timeout doubles with each failure, as a slow line needs it.
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5), MaxTimeout = TimeSpan.FromSeconds(80);
 
-    private readonly SortedDictionary<PeerId, DateTimeOffset> _asked = [];
+    private readonly Dictionary<PeerId, ReleasedMember> _members = [];
     private Round? _round;
-    private TimeSpan _timeout = MinTimeout;
     private int _request;
 
-    /// <summary>Whether a comparison that we began is under way.</summary>
-    public bool IsInProgress => _round is not null && clock.Now < _round.Until;
+    /// <summary>Whether a comparison that this peer began is under way.</summary>
+    public bool IsInProgress => _round is not null;
 
-    /// <summary>Starts a comparison at a random position in the tree, so that entries one side rejects do not hide later ones.</summary>
-    public void Begin(PeerId other, bool isCausal) =>
-        StartRound(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
+    public void Begin(PeerId other, bool isCausal) => AskBranches(_round = new(other, isCausal) { Without = isCausal ? host.Blocked : [] });
+
+    /// <summary>Forgets what was refused from some members.</summary>
+    public void Forget(Func<PeerId, bool> isOutdated)
+    {
+        foreach (PeerId member in _members.Keys.Where(isOutdated).ToArray())
+            _members.Remove(member);
+    }
+
+    /// <summary>A document waits for parts, which may have been refused while it was unknown.</summary>
+    public void OnArriving(EntryHead document)
+    {
+        foreach (ReleasedMember member in _members.Values)
+            member.ForgetLeaf(DocumentStore.LeafOf(document.Place));
+    }
 
     /// <summary>Handles a comparison message from another member.</summary>
     public void On(PeerId from, DocumentMessage message)
@@ -43,25 +55,20 @@ internal sealed class DocumentComparison(
         Round? round = _round?.Other == from && _round.IsCausal == message.IsCausal && (!message.IsCausal || message.Request == _request)
             ? _round
             : null;
-        if (round is null && message is { Step: DocumentStep.Leaves or DocumentStep.Entries, Request: not null } && _asked.ContainsKey(from))
-            _timeout = TimeSpan.FromTicks(Math.Min(2 * _timeout.Ticks, MaxTimeout.Ticks));
         switch (message.Step)
         {
             case DocumentStep.Branches when message.Numbers.Length == Width: AnswerBranches(from, message); break;
-            case DocumentStep.Leaves when round is not null: OnLeaves(round, message); break;
+            case DocumentStep.Leaves when round is { Asked.Count: 0 }: OnLeaves(round, message); break;
             case DocumentStep.Versions: AnswerVersions(from, message); break;
-            case DocumentStep.Entries: OnEntries(from, round, message); break;
+            case DocumentStep.Entries: OnEntries(from, round is { Asked.Count: > 0 } ? round : null, message); break;
         }
     }
 
-    private void StartRound(Round round)
+    private void AskBranches(Round round)
     {
-        if (round != _round)
-            return;
         DocumentView view = views.For(round.IsCausal, round.Without);
-        (round.Until, round.LastWrite) = (clock.Now + _timeout, pending.LastWrite);
-        _request = (_request + 1) % int.MaxValue;
-        Send(round.Other, view, _request, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
+        round.LastWrite = pending.LastWrite;
+        Request(round, view, new(DocumentStep.Branches, [round.NextBranch], [.. view.Tree.Branches()], []));
     }
 
     private void AnswerBranches(PeerId from, DocumentMessage message)
@@ -69,10 +76,10 @@ internal sealed class DocumentComparison(
         DocumentView view = ViewFor(message);
         IReadOnlyList<ulong> local = view.Tree.Branches();
         ImmutableArray<int> differing = [.. From(message.Places.FirstOrDefault()).Where(branch => local[branch] != message.Numbers[branch])];
-        Send(from, view, message.Request, new(DocumentStep.Leaves, differing, [.. differing.Take(MaxBranches).SelectMany(view.Tree.LeavesOf)], [])
-        {
-            IsSettled = message.IsCausal && host.HasCompared,
-        });
+        DocumentMessage answer = new(DocumentStep.Leaves, differing, [.. differing.Take(MaxBranches).SelectMany(view.Tree.LeavesOf)], []);
+        // A released member does not know partial sources, and tries others only if this one is not settled.
+        bool isSettled = message.IsCausal && host.Describe(message with { IsSettled = true }, answer, from) is { IsSettled: true, IsPartial: false };
+        Send(from, view, message.Request, answer with { IsSettled = isSettled });
     }
 
     private void OnLeaves(Round round, DocumentMessage message)
@@ -81,96 +88,144 @@ internal sealed class DocumentComparison(
         if (!view.Without.SequenceEqual(round.Without) && round.Restarts++ == 0)
         {
             round.Without = view.Without;      // the other member blocks more owners, so the hashes we sent are not comparable
-            StartRound(round);
+            AskBranches(round);
             return;
         }
 
-        (round.Until, round.IsOtherSettled) = (clock.Now + _timeout, message.IsSettled || !round.IsCausal);
+        round.FirstAnswer ??= message with { IsSettled = message.IsSettled || !round.IsCausal };
         // The other member has all local entries in the branches whose hashes match.
         pending.OnShared(From(0).Except(message.Places).SelectMany(branch => pending.In(branch, round.LastWrite)).Where(view.Includes));
-        var leaves = ImmutableArray.CreateBuilder<int>();
-        var versions = ImmutableArray.CreateBuilder<ulong>();
-        for (var i = 0; i < message.Places.Length && (i + 1) * Width <= message.Numbers.Length && message.Places[i] < Width; i++)
+        int[] ahead = [.. message.Places.Where(branch => branch >= round.NextBranch && branch < Width)];
+        int count = Math.Min(message.Places.Zip(ahead).TakeWhile(pair => pair.First == pair.Second).Count(), message.Numbers.Length / Width);
+        foreach ((int index, int branch) in ahead.Take(count).Index())
         {
-            IReadOnlyList<ulong> local = view.Tree.LeavesOf(message.Places[i]);
-            foreach (int leaf in From(round.Start / Width).TakeWhile(_ => versions.Count < MaxVersions))
+            IReadOnlyList<ulong> local = view.Tree.LeavesOf(branch), remote = message.Numbers.Slice(index * Width, Width);
+            pending.OnShared(pending.In(branch, round.LastWrite)
+                .Where(head => DocumentStore.LeafOf(head.Place) % Width is var leaf && local[leaf] == remote[leaf] && view.Includes(head)));
+            foreach (int leaf in From(0).Where(leaf => local[leaf] != remote[leaf]))
             {
-                int place = (message.Places[i] * Width) + leaf;
-                if (local[leaf] == message.Numbers[(i * Width) + leaf])
-                    continue;
-                leaves.Add(place);
-                IReadOnlyList<(ulong, ulong)> held = view.InLeaf(place);
-                foreach ((ulong number, ulong version) in held.Skip(round.Start % Math.Max(1, held.Count - MaxPerLeaf + 1)).Take(MaxPerLeaf))
-                    versions.AddRange(number, version);
+                if (!MemberOf(round.Other).IsSettled((branch * Width) + leaf, local[leaf], remote[leaf]))
+                    round.Leaves.Enqueue(((branch * Width) + leaf, remote[leaf]));
             }
         }
 
-        if (leaves.Count == 0)
+        round.NextBranch = count > 0 && count < ahead.Length ? ahead.Take(count).Max() + 1 : Width;
+        Continue(round);
+    }
+
+    private void Continue(Round round)
+    {
+        DocumentView view = views.For(round.IsCausal, round.Without);
+        ReleasedMember member = MemberOf(round.Other);
+        int count = round.Asked.Sum(asked => ListOf(asked.Leaf).Count());
+        for (; count < MaxVersions && round.Asked.Count < MaxVersions && round.Leaves.TryDequeue(out (int Leaf, ulong Hash) next); round.Asked.Add(next))
+            count += ListOf(next.Leaf).Count();
+        if (round.Asked.Count > 0)
         {
-            End(round);
-            return;
+            member.AskedUntil = clock.Now + MaxTimeout;
+            IEnumerable<ulong> versions = round.Asked.SelectMany(asked => ListOf(asked.Leaf)).SelectMany(one => (ulong[])[one.Number, one.Version]);
+            Request(round, view, new(
+                DocumentStep.Versions, [.. round.Asked.Select(asked => asked.Leaf)], [.. versions.Take(DocumentMessage.MaxNumbers)], []));
+        }
+        else if (round.NextBranch < Width)
+        {
+            AskBranches(round);
+        }
+        else
+        {
+            (_round, member.Failures) = (null, member.Failures / 2);
+            clock.Cancel(this);
+            host.OnCompared(round.Other, round.FirstAnswer!);
+            onEnded(null);
         }
 
-        Ask(round.Other);
-        Send(round.Other, view, _request, new(DocumentStep.Versions, leaves.ToImmutable(), versions.ToImmutable(), []));
+        // Of a leaf that exceeds a message, each round lists another section.
+        IEnumerable<(ulong Number, ulong Version)> ListOf(int leaf)
+        {
+            (ulong Number, ulong)[] all = [.. view.InLeaf(leaf).UnionBy(member.RefusedIn(leaf), one => one.Number)];
+            return all.Length <= MaxPerLeaf ? all : all.Skip(random.Next(all.Length - MaxPerLeaf + 1)).Take(MaxPerLeaf);
+        }
     }
 
     private void AnswerVersions(PeerId from, DocumentMessage message)
     {
         DocumentView view = ViewFor(message);
+        ReleasedMember member = MemberOf(from);
         var theirs = new Dictionary<ulong, ulong>();
         for (var i = 0; i + 1 < message.Numbers.Length; i += 2)
             theirs[message.Numbers[i]] = message.Numbers[i + 1];
-        HashSet<ulong> local = [];
-        List<ulong> lacking = [];
-        var wanted = ImmutableArray.CreateBuilder<ulong>();
-        foreach ((ulong number, ulong version) in message.Places.Where(leaf => leaf < HashTree.Leaves).SelectMany(view.InLeaf))
-        {
-            local.Add(number);
-            if (theirs.TryGetValue(number, out ulong other))
-            {
-                if (other == version)
-                    continue;
-                wanted.Add(number);
-            }
-
-            lacking.Add(number);
-        }
-
-        wanted.AddRange(theirs.Keys.Where(number => !local.Contains(number) && table.Wants(number)));
-        if (wanted.Count > 0)
-            Ask(from);
-        Send(from, view, message.Request, new(DocumentStep.Entries, [], [.. wanted.Take(DocumentMessage.MaxEntries)], Pack(view, lacking)));
+        (ulong Number, ulong Version)[] local = [.. message.Places.Where(leaf => leaf < HashTree.Leaves).Distinct().SelectMany(view.InLeaf)];
+        (ulong Number, ulong Version)[] offered = [.. theirs.Select(entry => (entry.Key, entry.Value))];
+        member.Asked = [.. offered.Except(local).Where(one => table.Wants(one.Item1) && !member.HasRefused(one.Item1, one.Item2))
+            .Take(DocumentMessage.MaxEntries)];
+        if (member.Asked.Length > 0)
+            member.AskedUntil = clock.Now + MaxTimeout;
+        Send(from, view, message.Request, new(
+            DocumentStep.Entries, [], [.. member.Asked.Select(one => one.Number)], Pack(view, local.Except(offered).Select(one => one.Item1), [])));
     }
 
     private void OnEntries(PeerId from, Round? round, DocumentMessage message)
     {
-        if (!_asked.TryGetValue(from, out DateTimeOffset until) || clock.Now > until)
+        if (_members.GetValueOrDefault(from) is not { } member || clock.Now > member.AskedUntil)
             return;
-        int taken = host.Take(from, message);
+        IntakeResult result = host.Take(from, message, EntrySource.Released);
+        int news = result.Taken + result.Refused.Count(head => message.IsCausal
+            ? member.Refuse(head.Number, head.Id)
+            : member.Refuse(head.Place, head.Fingerprint));
         if (round is null)
+        {
+            // A malformed entry has no number, so it is known only as the answer to a request.
+            foreach ((ulong number, ulong version) in news == 0 && result.Invalid > 0 ? member.Asked : [])
+                member.Refuse(number, version);
             return;
-        round.Until = clock.Now + _timeout;
+        }
+
         DocumentView view = views.For(round.IsCausal, round.Without);
-        ImmutableArray<RawJson> entries = Pack(view, message.Numbers);
+        ImmutableArray<RawJson> entries = Pack(view, message.Numbers.Where(number => !round.Sent.Contains(number)), round.Sent);
         if (!entries.IsEmpty)
             Send(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
-        // Without this check, entries that one side rejects for lack of space would be exchanged forever.
-        bool madeProgress = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
-        round.LastWanted = message.Numbers;
-        // A round also brings nothing if another member has sent the same meanwhile, so catching up needs several such rounds.
-        round.IdleRounds = madeProgress ? 0 : round.IdleRounds + 1;
-        round.Start = madeProgress ? round.Start : random.Next();
-        if (round.IdleRounds < (host.HasCompared ? 1 : MaxIdleRounds))
-            clock.Once("compare-on", TimeSpan.Zero, () => StartRound(round));
-        else
-            End(round);
+        // A full message may have left out entries, even if all that it had were known.
+        bool isFull = message.Entries.Length == DocumentMessage.MaxEntries || message.Entries.Sum(one => one.Utf8.Length) >= DocumentBatches.EnoughBytes;
+        round.IdleRounds = news > 0 || !entries.IsEmpty ? 0 : round.IdleRounds + 1;
+        if (round.IdleRounds > (isFull ? MaxIdleRounds : 0))
+            Settle(round, view, member, message.Numbers);
+        Continue(round);
     }
 
-    private void End(Round round)
+    private void Settle(Round round, DocumentView view, ReleasedMember member, ImmutableArray<ulong> stillWanted)
     {
-        (_round, _timeout) = (null, TimeSpan.FromTicks(Math.Max(_timeout.Ticks / 2, MinTimeout.Ticks)));
-        host.OnCompared(round.Other, round.IsOtherSettled);
+        foreach ((int leaf, ulong remote) in round.Asked)
+        {
+            member.Settle(leaf, view.Tree.LeavesOf(leaf / Width)[leaf % Width], remote);
+            pending.OnShared(pending.In(leaf / Width, round.LastWrite).Where(head => DocumentStore.LeafOf(head.Place) == leaf && view.Includes(head)
+                && round.IsCausal && stillWanted.Length < DocumentMessage.MaxEntries && !stillWanted.Contains(head.Number)));
+        }
+
+        round.Asked.Clear();
+        round.Sent.Clear();
+        round.IdleRounds = 0;
+    }
+
+    private void Request(Round round, DocumentView view, DocumentMessage message)
+    {
+        ReleasedMember member = MemberOf(round.Other);
+        Send(round.Other, view, _request = (_request + 1) % int.MaxValue, message);
+        clock.Once(this, TimeSpan.FromTicks(Math.Min(MinTimeout.Ticks << Math.Min(member.Failures, MaxFailures), MaxTimeout.Ticks)), () =>
+        {
+            _round = null;
+            if (round.FirstAnswer is null)
+                host.OnUnreachable(round.Other);
+            onEnded(++member.Failures < MaxFailures ? round.Other : null);
+        });
+    }
+
+    private ReleasedMember MemberOf(PeerId peer)
+    {
+        if (_members.TryGetValue(peer, out ReleasedMember? member))
+            return member;
+        if (_members.Count >= MaxMembers)
+            _members.Clear();
+        return _members[peer] = new();
     }
 
     // Both sides leave out the owners that either of them blocks.
@@ -185,67 +240,56 @@ internal sealed class DocumentComparison(
     private static IEnumerable<int> From(int first) => Enumerable.Range(0, Width).Select(step => (int)(((uint)first + (uint)step) % Width));
 
     // Returns as many entries as fit into one message. A document precedes its parts, which are rejected without it.
-    private ImmutableArray<RawJson> Pack(DocumentView view, IEnumerable<ulong> numbers)
+    private ImmutableArray<RawJson> Pack(DocumentView view, IEnumerable<ulong> numbers, HashSet<ulong> packed)
     {
         EntryHead[] heads = [.. view.Find(numbers).OrderBy(head => head.Kind == DocumentKind.Part).ThenBy(_ => random.Next())];
         HashSet<EntryHead> included = [];
-        return DocumentBatches.Of(heads.SelectMany(WithDocument).Select(table.Cache.Find).OfType<ProvenEntry>()
-            .Select(found => view.IsCausal ? found.Entry : found.Entry.With(found.Entry.Signature, causality: null))).FirstOrDefault([]);
+        List<EntryHead> loaded = [];
+        ImmutableArray<RawJson> entries = DocumentBatches.Of(heads.SelectMany(WithDocument).SelectMany(Load)).FirstOrDefault([]);
+        packed.UnionWith(loaded.Take(entries.Length).Select(view.NumberOf));
+        return entries;
+
+        IEnumerable<DocumentEntry> Load(EntryHead head)
+        {
+            // A released member would drop the whole message for an entry that is nested too deeply. Only floods can carry that.
+            if (table.Cache.Find(head)?.Entry is not { } entry || !DocumentMessage.IsShallow(entry.Encode()))
+                return [];
+            loaded.Add(head);
+            return [view.IsCausal ? entry : entry.With(entry.Signature, causality: null)];
+        }
 
         IEnumerable<EntryHead> WithDocument(EntryHead head) =>
             table.ArrivingWith(head) is { } document && included.Add(document) ? [document, head] : [head];
     }
 
-    private void Ask(PeerId peer)
-    {
-        if (_asked.Count >= MaxAskedPeers)
-            _asked.Clear();
-        _asked[peer] = clock.Now + MaxTimeout;
-    }
-
-    // A comparison that this peer initiated. Start is the position in the tree to examine first.
-    private sealed class Round(PeerId other, bool isCausal, int start)
+    // A comparison that this peer initiated.
+    private sealed class Round(PeerId other, bool isCausal)
     {
         public PeerId Other => other;
 
         public bool IsCausal => isCausal;
 
-        public int Start { get; set; } = start;
-
-        /// <summary>Rounds in a row that exchanged nothing new.</summary>
-        public int IdleRounds { get; set; }
-
         public required ImmutableArray<ulong> Without { get; set; }
 
         public int Restarts { get; set; }
 
-        public DateTimeOffset Until { get; set; }
+        public DocumentMessage? FirstAnswer { get; set; }
 
-        public bool IsOtherSettled { get; set; }
+        public int NextBranch { get; set; }
 
-        public ImmutableArray<ulong> LastWanted { get; set; } = [];
+        /// <summary>The leaves that differ, with the other member's hashes.</summary>
+        public Queue<(int Leaf, ulong Hash)> Leaves { get; } = [];
+
+        /// <summary>Those of them that are being compared.</summary>
+        public List<(int Leaf, ulong Hash)> Asked { get; } = [];
+
+        /// <summary>The entries of those leaves that the other member was sent.</summary>
+        public HashSet<ulong> Sent { get; } = [];
+
+        /// <summary>Requests in a row that brought nothing new.</summary>
+        public int IdleRounds { get; set; }
 
         /// <summary>The last write that the hashes included.</summary>
         public long LastWrite { get; set; }
     }
-}
-
-/// <summary>The services that a <see cref="DocumentComparison"/> needs from the local peer.</summary>
-internal interface IComparisonHost
-{
-    /// <summary>The owners that this peer blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</summary>
-    ImmutableArray<ulong> Blocked { get; }
-
-    /// <inheritdoc cref="CatchUp.HasCompared" />
-    bool HasCompared { get; }
-
-    void Send(PeerId to, DocumentMessage message);
-
-    /// <returns>The number of entries in the message that were new.</returns>
-    int Take(PeerId from, DocumentMessage message);
-
-    /// <summary>A comparison that this peer began has found nothing more to exchange.</summary>
-    /// <param name="other">The other member.</param>
-    /// <param name="isOtherSettled">Whether that member had caught up itself.</param>
-    void OnCompared(PeerId other, bool isOtherSettled);
 }

@@ -1,73 +1,214 @@
-using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Validates and stores entries received from other members.</summary>
-/// <param name="mesh">Checks signatures, and counts.</param>
+/// <summary>Decides which announced versions to fetch, and validates and stores the entries that other members send.</summary>
+/// <param name="context">Checks signatures, counts, and gets a warning at most once an hour when the store is full.</param>
 /// <param name="table">The documents.</param>
 /// <param name="pending">Is notified of the versions that other members have.</param>
+/// <param name="refused">Remembers what was refused.</param>
+/// <param name="custody">Knows which private documents belong here.</param>
 /// <param name="isUnwanted">Whether this peer would drop an entry anyway.</param>
+/// <param name="isDiskBehind">Whether only deletions are accepted until the disk has caught up.</param>
 /// <param name="clocks">Is notified of entries with future timestamps.</param>
-/// <param name="log">Gets a warning, at most once an hour, when the store is full.</param>
-/// <param name="clock">The clock.</param>
 internal sealed class DocumentIntake(
-    MeshContext mesh, DocumentTable table, PendingEntries pending, Func<EntryHead, bool> isUnwanted, ClockWarnings clocks, ILoggingAdapter log,
-    IActorClock clock)
+    StorageContext context, DocumentTable table, PendingEntries pending, RefusedEntries refused, Custody custody, Func<EntryHead, bool> isUnwanted,
+    Func<bool> isDiskBehind, ClockWarnings clocks)
 {
-    private static readonly TimeSpan FullWarningInterval = TimeSpan.FromHours(1);
+    // A disk that is behind for longer has probably failed, and deletions must not wait for it.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10), FullWarningInterval = TimeSpan.FromHours(1);
 
+    private readonly SortedSet<ulong> _incomplete = [];
     private DateTimeOffset _lastFullWarning = DateTimeOffset.MinValue;
+    private DateTimeOffset? _behindSince;
+
+    /// <summary>Raised for a private version that replaces a public one, which some member still holds.</summary>
+    public event Action<EntryHead>? PublicVersionLost;
 
     /// <summary>The rules that validate entries.</summary>
-    public DocumentRules Rules { get; } = new(table.Network) { MaxValueBytes = (int)mesh.Settings.Documents.ValueBytes };
+    public DocumentRules Rules { get; } = new(table.Network) { MaxValueBytes = (int)context.Mesh.Settings.Documents.ValueBytes };
+
+    /// <summary>The places of the documents that lack parts.</summary>
+    public IEnumerable<ulong> Incomplete => _incomplete;
+
+    /// <summary>The free bytes of a full store; null if it has refused nothing.</summary>
+    public long? Room => !refused.IsFull ? null : Capacity.FreeEntries > 0 ? Math.Max(0, Capacity.FreeBytes) : 0;
+
+    /// <summary>Whether to fetch nothing until the disk has caught up.</summary>
+    public bool IsPaused => Clock.Now - (_behindSince = isDiskBehind() ? _behindSince ?? Clock.Now : null) < MaxPause;
+
+    private Capacity Capacity => table.Replica.Capacity;
+
+    private IActorClock Clock => context.Clock;
+
+    /// <summary>Looks for stored documents that have lost parts.</summary>
+    public void FindIncomplete() => _incomplete.UnionWith(table.Entries.All.Where(LacksParts).Select(head => head.Place));
+
+    /// <summary>The places of the parts that the versions of a document lack, latest version first.</summary>
+    public IEnumerable<(ulong Place, EntryHead Document)> MissingParts(ulong place) => !_incomplete.Contains(place) ? []
+        : VersionsAt(place).Where(LacksParts).SelectMany(document => (document.Entry ?? table.Cache.Find(document)) is { Entry.Key: var key }
+            ? DocumentParts.PlacesOf(key, document.Time, document.Writer, document.Parts).Where(part => WantsPart(part, document))
+                .Select(part => (part, document))
+            : []);
+
+    public bool WantsPart(ulong place, EntryHead document) => table.Entries.At(place).Count == 0
+        && (document.IsHeld || table.Arriving(document.Place).Contains(document)) && !refused.Contains(place, id: 0)
+        && !refused.Contains(document.Place, document.Id) && !IsRefusedByDisk(isDeletion: false);
+
+    /// <summary>Whether to fetch an announced version from a member.</summary>
+    public bool Wants(VersionNotice version, PeerId from)
+    {
+        if (VersionsAt(version.Place).Any(head => head.Id == version.Id) || refused.Contains(version.Place, version.Id, from)
+            || IsRefusedByDisk(version.IsExempt))
+            return false;
+        if (refused.MayFit(version))
+            return true;
+        OnRefused(RecordVerdict.Full);
+        return false;
+    }
+
+    /// <summary>An answer for these versions had invalid entries. Other members may still have genuine ones.</summary>
+    public void OnInvalid(IEnumerable<VersionNotice> versions, PeerId from)
+    {
+        foreach (VersionNotice version in versions.Where(version => version.Id != 0))
+            refused.Add(version.Place, version.Id, from);
+    }
 
     /// <summary>Stores the new entries of a message.</summary>
-    /// <returns>The number of entries stored.</returns>
-    public int Take(DocumentMessage message)
+    public IntakeResult Take(DocumentMessage message, EntrySource source)
     {
-        var taken = 0;
+        IntakeResult result = new();
         // Version 0.2.0 orders only by time, so apply its limit on future timestamps to its messages.
-        DocumentRules rules = message.IsCausal ? Rules with { MaxAhead = TimeSpan.MaxValue } : Rules;
+        DocumentRules rules = message.IsCausal || source == EntrySource.Partner ? Rules with { MaxAhead = TimeSpan.MaxValue } : Rules;
         foreach (RawJson json in message.Entries.Concat(message.More))
         {
-            if (!DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
-                || (EntryHead.Of(new(entry, RecordProof.Unsigned)) is var head && !DocumentReplica.IsWellFormed(head, entry.Key)))
-                mesh.Counters.Drop(DropReason.DhtMalformed);
-            else if (IsNew(head) && Take(head, entry, rules))
-                taken++;
+            if (DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
+                && EntryHead.Of(new(entry, RecordProof.Unsigned)) is var head && DocumentReplica.IsWellFormed(head, entry.Key))
+            {
+                result.Add(head, Take(head, entry, rules, source));
+                continue;
+            }
+
+            context.Mesh.Counters.Drop(DropReason.DhtMalformed);
+            result.Add(head: null, RecordVerdict.Forged);
         }
 
-        if (taken > 0)
+        if (result.Taken > 0)
             table.Abandon(static _ => false);
-        return taken;
+        _incomplete.RemoveWhere(place => table.Arriving(place).Count == 0 && !table.Entries.At(place).Any(LacksParts));
+        return result;
     }
 
-    // Avoids verifying the signature of an entry that is already stored or would lose.
-    private bool IsNew(EntryHead head)
+    private IEnumerable<EntryHead> VersionsAt(ulong place) => table.Arriving(place).Concat(table.Entries.At(place));
+
+    private bool LacksParts(EntryHead head) => head.Parts > 0 && table.PartsOf(head).Count() < head.Parts;
+
+    private bool IsRefusedByDisk(bool isDeletion)
+    {
+        if (isDeletion || !isDiskBehind())
+            return false;
+        refused.OnDiskBehind();
+        return true;
+    }
+
+    // The signature is verified last, because most entries that are refused need no check.
+    private RecordVerdict Take(EntryHead head, DocumentEntry entry, DocumentRules rules, EntrySource source)
     {
         pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
-        return !isUnwanted(head) && table.Replica.Replaces(head) is not null && table.Wants(head);
-    }
-
-    private bool Take(EntryHead head, DocumentEntry entry, DocumentRules rules)
-    {
-        head.Entry = new(entry, mesh.Ports.Verifier.Prove(entry));
-        RecordVerdict verdict = rules.Judge(head.Entry, held: null, clock.Now);
+        if (VersionsAt(head.Place).Any(held => held.Id == head.Id))
+            return RecordVerdict.Same;
+        if (IsRefusedByDisk(head.IsDeletion))
+            return RecordVerdict.Full;
+        if (isUnwanted(head) || (context.Bucket.KeepsOnlyQueues && !OfferedEntries.IsForQueues(head)) || table.Replica.Replaces(head) is null)
+            return OnOlder(head);
+        if (!table.Wants(head) || (source != EntrySource.Partner && Custody.Covers(head) && !Accepts(head)))
+            return RecordVerdict.Expired;
+        head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
+        RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.Now);
         if (verdict == RecordVerdict.Accept)
-            verdict = table.Take(head, clock.Now);
-        if (verdict != RecordVerdict.Accept)
-            mesh.Counters.Documents.Refuse(verdict);
+            verdict = table.Take(head, Clock.Now);
+        if (verdict == RecordVerdict.Accept && head.Parts > 0)
+            _incomplete.Add(head.Place);
         if (verdict == RecordVerdict.TooFarAhead)
             clocks.Compare(head.Writer, head.Time);
-        if (verdict == RecordVerdict.Full && clock.Now - _lastFullWarning >= FullWarningInterval)
-        {
-            _lastFullWarning = clock.Now;
-            MeshLog.DocumentsFull.To(log);
-        }
+        if (verdict == RecordVerdict.Full)
+            OnFull(head);
+        if (verdict != RecordVerdict.Accept)
+            OnRefused(verdict);
+        return verdict;
+    }
 
-        return verdict == RecordVerdict.Accept;
+    private bool Accepts(EntryHead head)
+    {
+        table.Describe(head);
+        return custody.Accepts(head, isPlaceHeld: table.Entries.At(head.Place).Count > 0);
+    }
+
+    private RecordVerdict OnOlder(EntryHead head)
+    {
+        refused.Add(head.Place, head.Id);
+        if (head is { Kind: DocumentKind.Document, IsPrivate: false, IsDeleted: false } && !table.Replica.Origins.IsDead(head)
+            && table.Entries.At(head.Place).FirstOrDefault(Custody.Covers) is { } hidden && custody.MarkFormerlyPublic(head.Place))
+            PublicVersionLost?.Invoke(hidden);
+        return RecordVerdict.Older;
+    }
+
+    // The other parts of its document would be refused too.
+    private void OnFull(EntryHead head)
+    {
+        refused.OnFull(head);
+        if (table.ArrivingWith(head) is { } document)
+            refused.Add(document.Place, document.Id);
+    }
+
+    private void OnRefused(RecordVerdict verdict)
+    {
+        context.Mesh.Counters.Documents.Refuse(verdict);
+        if (verdict != RecordVerdict.Full || Clock.Now - _lastFullWarning < FullWarningInterval)
+            return;
+        _lastFullWarning = Clock.Now;
+        MeshLog.DocumentsFull.To(context.Log);
+    }
+}
+
+/// <summary>The way by which entries arrive.</summary>
+internal enum EntrySource
+{
+    Partner,
+
+    /// <summary>A comparison with a released member.</summary>
+    Released,
+
+    Flood,
+}
+
+/// <summary>What became of the entries of a message.</summary>
+internal sealed class IntakeResult
+{
+    public int Taken { get; private set; }
+
+    /// <summary>The entries that were stored already, or have been replaced.</summary>
+    public int Known { get; private set; }
+
+    /// <summary>The entries that were malformed, forged or too large.</summary>
+    public int Invalid { get; private set; }
+
+    /// <summary>The well-formed entries that are not stored.</summary>
+    public List<EntryHead> Refused { get; } = [];
+
+    /// <summary>The documents that now wait for their parts.</summary>
+    public List<EntryHead> Arriving { get; } = [];
+
+    public void Add(EntryHead? head, RecordVerdict verdict)
+    {
+        Taken += verdict == RecordVerdict.Accept ? 1 : 0;
+        Known += verdict is RecordVerdict.Same or RecordVerdict.Older ? 1 : 0;
+        Invalid += verdict is RecordVerdict.Forged or RecordVerdict.NotOwner or RecordVerdict.ForeignNetwork or RecordVerdict.TooLarge ? 1 : 0;
+        if (head is not null && !verdict.IsHeld())
+            Refused.Add(head);
+        else if (head is { IsHeld: false, Parts: > 0 } && verdict == RecordVerdict.Accept)
+            Arriving.Add(head);
     }
 }

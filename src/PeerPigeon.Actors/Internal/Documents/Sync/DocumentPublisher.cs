@@ -1,40 +1,55 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Floods local writes to all members, batching those that are made close together.</summary>
-/// <param name="bucket">The bucket. Only the default one is flooded.</param>
-/// <param name="networks">Forwards to the network's router.</param>
-/// <param name="clock">The clock.</param>
-/// <param name="onPublished">Called after each flood, since a member may have missed it.</param>
-internal sealed class DocumentPublisher(Bucket bucket, IActorRef networks, IActorClock clock, Action onPublished)
+/// <summary>Floods local writes while there are released members, which do not follow changes. Comparisons carry what exceeds its rate.</summary>
+/// <param name="context">Knows the members, and reaches the router.</param>
+/// <param name="onPublished">Called after each flood, with whether entries were left out.</param>
+internal sealed class DocumentPublisher(StorageContext context, Action<bool> onPublished)
 {
-    private readonly List<DocumentEntry> _unpublished = [];
+    // A flood has no back-pressure, so it stays well below the rate of a slow line.
+    private const int BytesPerSecond = 8 * 1024, BurstBytes = 256 * 1024;
 
-    /// <summary>Queues an entry for the next flood.</summary>
-    public void Add(DocumentEntry entry)
+    private readonly List<DocumentEntry> _unpublished = [];
+    private readonly RateLimit _rate = new(BytesPerSecond, BurstBytes);
+    private bool _isDue, _hasLeftOut;
+
+    public bool IsNeeded => context.Bucket.IsDefault && context.Memory.HasReleasedHolder;
+
+    /// <summary>Queues an entry for the next flood. Members fetch parts at their own pace.</summary>
+    /// <returns>Whether it is flooded.</returns>
+    public bool Add(DocumentEntry entry)
     {
-        if (_unpublished.Count == 0)
-            clock.Next(Flush);
-        _unpublished.Add(entry);
+        if (!IsNeeded)
+            return false;
+        if (!_isDue)
+            context.Clock.Next(Flush);
+        bool isFlooded = entry.Kind != DocumentKind.Part && _rate.TryTake(DocumentStore.SizeOf(entry), context.Clock.Now);
+        (_isDue, _hasLeftOut) = (true, _hasLeftOut || !isFlooded);
+        if (isFlooded)
+            _unpublished.Add(entry);
+        return isFlooded;
     }
 
     private void Flush()
     {
-        foreach (IGrouping<bool, DocumentEntry> kinds in _unpublished.Where(_ => bucket.IsDefault).GroupBy(entry => entry.Kind > DocumentKind.Part).OrderBy(kinds => kinds.Key))
+        foreach (IGrouping<bool, DocumentEntry> kinds in _unpublished.GroupBy(entry => entry.Kind > DocumentKind.Part).OrderBy(kinds => kinds.Key))
         {
             foreach (ImmutableArray<RawJson> entries in DocumentBatches.Of(kinds))
             {
                 DocumentMessage message =
                     new(DocumentStep.Entries, [], [], kinds.Key ? [] : entries) { IsCausal = true, More = kinds.Key ? entries : [] };
-                networks.Tell(
-                    new NetworkProtocol.ToRouter(bucket.Home, new NetworkRouterProtocol.Flood(Subtypes.Document, message.Encode())), ActorRefs.NoSender);
+                NetworkRouterProtocol.Flood flood = new(Subtypes.Document, message.Encode());
+                context.Networks.Tell(new NetworkProtocol.ToRouter(context.Bucket.Home, flood), ActorRefs.NoSender);
             }
         }
 
         _unpublished.Clear();
-        onPublished();
+        bool hasLeftOut = _hasLeftOut;
+        (_isDue, _hasLeftOut) = (false, false);
+        onPublished(hasLeftOut);
     }
 }

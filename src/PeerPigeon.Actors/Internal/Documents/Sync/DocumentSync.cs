@@ -1,45 +1,66 @@
 using System.Collections.Immutable;
-using Akka.Actor;
+using System.Globalization;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Replicates the documents of one network: coordinates gossip, comparisons and write confirmations.</summary>
-internal sealed class DocumentSync : IComparisonHost
+/// <summary>Replicates the documents of one bucket: connects the table to the partners, the released members and the confirmations.</summary>
+internal sealed class DocumentSync : ISyncHost
 {
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromHours(4), ReviewDelay = TimeSpan.FromMilliseconds(200);
+
     private readonly StorageContext _context;
     private readonly DocumentTable _table;
     private readonly PendingEntries _pending;
     private readonly Writers _writers;
     private readonly BlockedOwners _blocked;
-    private readonly Func<bool> _isDiskBehind;
-    private readonly DocumentViews _views;
-    private readonly DocumentIntake _intake;
-    private readonly DocumentComparison _comparison;
-    private readonly DocumentPublisher _publisher;
     private readonly ClockWarnings _clocks;
-    private readonly LegacyMembers _legacy;
+    private readonly DocumentViews _views;
+    private readonly UnreliableMembers _unreliable;
+    private readonly Custody _custody;
+    private readonly RefusedEntries _refused;
+    private readonly DocumentIntake _intake;
+    private readonly Partners _partners;
+    private readonly PartnerSelection _selection;
+    private readonly CopyQueries _queries;
+    private readonly PendingChecks _pendingChecks;
+    private readonly SurplusCopies _surplus;
+    private readonly CatchUpSources _sources;
     private readonly ReaderRepair _readers;
-    private bool _isStopped;
+    private readonly DocumentComparison _comparison;
+    private readonly ComparisonScheduler _scheduler;
+    private readonly DocumentPublisher _publisher;
+    private (PeerId From, EntrySource Source)? _receiving;
+    private LinkTable _links = LinkTable.Empty;
+    private bool _isReviewDue, _isLoaded;
 
     public DocumentSync(
         StorageContext context, DocumentTable table, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
-        BlockedOwners blocked, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind, Action<IWrite, Action<object>> enqueue)
+        BlockedOwners blocked, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind, Action<IWrite, Action<object>> enqueue,
+        Action<EntryHead> release)
     {
-        (_context, _table, _pending, _writers, CatchUp, _blocked, _isDiskBehind) = (context, table, pending, writers, catchUp, blocked, isDiskBehind);
+        (_context, _table, _pending, _writers, CatchUp, _blocked) = (context, table, pending, writers, catchUp, blocked);
         (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
-        (_views, _clocks) = (new(table), new(mesh, context.Log, clock));
-        _intake = new(mesh, table, pending, isUnwanted, _clocks, context.Log, clock);
-        _comparison = new(table, _views, pending, this, clock, context.Random);
-        Scheduler = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents, clock, context.Random);
-        Confirmations = new(
-            table, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Send, Scheduler.ScheduleWith, clock, context.Random);
-        _publisher = new(context.Bucket, context.Networks, clock, Scheduler.Schedule);
-        _legacy = new(mesh, table, context.Memory, _views.IsOffered, _publisher.Add, clock);
+        (_views, _clocks, _unreliable) = (new(table), new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
+        (_custody, _refused, _queries) = (new(context, table, _unreliable), new(table, isDiskBehind, clock), new(context, table, pending, this));
+        _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
+        OfferedEntries offered = new(table, _views, _custody);
+        _partners = new(new(context, table, offered, _views, _intake, new(table.Entries), pending, Send), this);
+        (_selection, _pendingChecks) = (new(context, _unreliable, _custody), new(pending, offered, _queries));
+        (_surplus, _sources) = (new(context, table, _custody, _queries, _partners, release), new(context, table, catchUp, _custody, CompareWith));
+        _comparison = new(table, _views, pending, this, clock, context.Random, OnReleasedEnded);
+        (_scheduler, _publisher) = (new(context, _comparison, _custody), new(context, OnFlooded));
+        (Confirmations, Lookups) = (new(context, table, pending, _queries, _custody, CompareWith), new(context, table, _custody, this, CompareWith));
+        Legacy = new(mesh, table, context.Memory, _views.IsOffered, entry => _publisher.Add(entry), clock);
         _readers = new(table, _views, writes, enqueue, OnReleased);
-        table.Replica.Changed += (_, after) => OnChanged(after);
+        table.Replica.Changed += OnChanged;
+        _custody.Changed += ReviewSoon;
+        _custody.Entitled += member => _partners.Find(member)?.Outgoing?.Reset();
+        _intake.PublicVersionLost += head => _partners.Announce(head, source: null, isFlooded: false);
+        _refused.BecamePartial += OnStatusChanged;
+        _refused.RoomAppeared += Resync;
     }
 
     /// <summary>Raised with the wall clock that a member reports during a comparison.</summary>
@@ -50,29 +71,38 @@ internal sealed class DocumentSync : IComparisonHost
 
     public CatchUp CatchUp { get; }
 
-    public ComparisonScheduler Scheduler { get; }
-
     public WriteConfirmations Confirmations { get; }
+
+    public PrivateLookups Lookups { get; }
+
+    public LegacyMembers Legacy { get; }
 
     /// <inheritdoc cref="DocumentIntake.Rules" />
     public DocumentRules Rules => _intake.Rules;
 
     /// <inheritdoc cref="LegacyMembers.AreAny" />
-    public bool HasLegacyMembers => _legacy.AreAny;
+    public bool HasLegacyMembers => Legacy.AreAny;
 
-    public LegacyMembers Legacy => _legacy;
+    ImmutableArray<ulong> ISyncHost.Blocked => _blocked.Prefixes;
 
-    ImmutableArray<ulong> IComparisonHost.Blocked => _blocked.Prefixes;
+    private bool IsPartial => _refused.IsPartial || !_blocked.Prefixes.IsEmpty;
 
-    bool IComparisonHost.HasCompared => CatchUp.HasCompared;
+    /// <summary>The entries of earlier runs are in the table.</summary>
+    public void OnLoaded()
+    {
+        _isLoaded = true;
+        _intake.FindIncomplete();
+        _sources.OnLoaded();
+        CatchUp.Reached += OnCaughtUp;
+        _context.Clock.Every(nameof(Probe), ProbeInterval * (1 + (_context.Random.NextDouble() / 8)), Probe);
+    }
 
     /// <summary>Publishes local writes after they were added to the table.</summary>
     public void OnWritten(IReadOnlyList<EntryHead> heads)
     {
         foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Note))
             OnPending(head);
-        // Members fetch parts at their own pace.
-        foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Part && _views.IsOffered(head)))
+        foreach (EntryHead head in heads.Where(head => _views.IsOffered(head) && head is not { Kind: DocumentKind.Note, Item.Length: > 0 }))
             _publisher.Add(head.Entry!.Entry);
     }
 
@@ -87,20 +117,67 @@ internal sealed class DocumentSync : IComparisonHost
     /// <summary>The members or links have changed, or time has passed.</summary>
     public void OnMembers(bool isAnyNew)
     {
-        _legacy.Review(_writers);
-        Scheduler.OnLinks();
-        if (isAnyNew)
-            Scheduler.Schedule();
+        Legacy.Review(_writers);
+        bool hasNewLinks = !ReferenceEquals(_links, _context.Memory.Links);
+        _links = _context.Memory.Links;
+        _unreliable.Forget((_, isSilent) => isSilent && hasNewLinks && isAnyNew);
+        _partners.OnMembers();
+        if (hasNewLinks || !CatchUp.HasCompared)
+            ReviewSoon();
+        else if (!_context.Clock.IsRunning(nameof(Review)))
+            _context.Clock.Once(nameof(Review), ReviewDelay, Review);
+        if (hasNewLinks && isAnyNew)
+            _sources.OnNewPath();
     }
 
     /// <inheritdoc cref="LegacyMembers.EndCompatibility" />
-    public void EndCompatibility(Action<object> end) => _legacy.EndCompatibility(_writers, end);
+    public void EndCompatibility(Action<object> end) => Legacy.EndCompatibility(_writers, end);
+
+    /// <summary>Waits for copies of this peer's writes. If its private documents need more custodians for that, they keep them.</summary>
+    public void AwaitCopies(int members, TimeSpan within, Action<object> reply)
+    {
+        PeerId self = _context.Mesh.Self;
+        if (_custody.Holds(self) && Math.Min(members, Custody.MaxCopies) is var copies && copies > _custody.CopiesOf(self))
+        {
+            DhtKey key = DhtKey.Owned(_table.Network, self, Custody.CopiesLabel);
+            EntryHead note = _writers.Entries.Make(Custody.CopiesLabel, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+                key, RawJson.From(1), self, Math.Max(_writers.Run.Now, 0), kind: DocumentKind.Note, item: copies.ToString(CultureInfo.InvariantCulture)));
+            _writers.Entries.Write(Custody.CopiesLabel, [note], deleted: [], static _ => { });
+        }
+
+        Confirmations.Begin(reply, members, within);
+    }
+
+    /// <summary>Fetches what a member has and this peer lacks.</summary>
+    public void CompareWith(PeerId member)
+    {
+        if (_context.Memory.Holders.ContainsKey(member) && !_context.Memory.Keepers.ContainsKey(member))
+            _scheduler.ScheduleWith(member);
+        else
+            _partners.CompareOnce(member);
+    }
+
+    /// <summary>Compares with all partners again, because this peer now accepts other versions than before.</summary>
+    public void Resync()
+    {
+        _refused.Clear();
+        _comparison.Forget(static _ => true);
+        _partners.CompareAll();
+        _scheduler.ScheduleAll();
+        OnStatusChanged();
+    }
 
     /// <summary>An entry was lost from the disk.</summary>
     public void OnLost()
     {
         CatchUp.OnLost();
-        Scheduler.Schedule();
+        _sources.Reset();
+        _queries.OnLost();
+        _context.Clock.Once(nameof(OnLost), ReviewDelay, () =>
+        {
+            _intake.FindIncomplete();
+            Resync();
+        });
     }
 
     /// <summary>Handles flooded entries. Each is signed by its writer, so the frame's signature is not checked.</summary>
@@ -109,7 +186,7 @@ internal sealed class DocumentSync : IComparisonHost
         if (!DocumentMessage.TryRead(received.Frame.Content, out DocumentMessage? message, out _))
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
         else if (rateLimiter.TryTake(received.Via, message.Entries.Length + message.More.Length, out _))
-            _intake.Take(message);
+            Take(received.Via, message, EntrySource.Flood);
         else
             _context.Mesh.Counters.Drop(DropReason.DhtBusy);
     }
@@ -123,81 +200,162 @@ internal sealed class DocumentSync : IComparisonHost
             ClockReported?.Invoke(from, now);
         }
 
-        if (message.Step is DocumentStep.Confirm or DocumentStep.Confirmed)
-            Confirmations.On(from, message);
-        else
-            _comparison.On(from, message);
+        _unreliable.OnHeard(from, message.Step is DocumentStep.Compared or DocumentStep.Changes ? message.IsPartial : null);
+        switch (message.Step)
+        {
+            case <= DocumentStep.Entries: _comparison.On(from, message); break;
+            case DocumentStep.Confirm or DocumentStep.Confirmed: _queries.On(from, message); break;
+            case DocumentStep.Find or DocumentStep.Found: Lookups.On(from, message); break;
+            default: _partners.On(from, message); break;
+        }
     }
 
     public void End(MeshProtocol.Refused refused)
     {
-        _isStopped = true;
-        Scheduler.End();
+        _partners.End();
         CatchUp.End(refused);
         Confirmations.End(refused);
+        Lookups.End(refused);
     }
 
-    public void Send(PeerId to, DocumentMessage message)
+    public void Send(PeerId to, DocumentMessage message) => _context.Transport.Send(to, message with
     {
-        long? now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves } ? _writers.Run.Now : null;
-        Unicast datagram = new(to, UnicastKind.Document, (message with { Now = now, Bucket = _context.Bucket.Id }).Encode());
-        _context.Networks.Tell(new NetworkProtocol.ToRouter(_table.Home, datagram), ActorRefs.NoSender);
+        Bucket = _context.Bucket.Id,
+        Now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves }
+            or { Step: DocumentStep.Compare or DocumentStep.Compared, Epoch: not null } ? _writers.Run.Now : null,
+        IsSettled = message.IsSettled || (message is { Step: DocumentStep.Compare, Interest: not null } && CatchUp.HasCompared),
+        IsPartial = message.Step is DocumentStep.Compared or DocumentStep.Changes && IsPartial,
+    });
+
+    DocumentMessage ISyncHost.Describe(DocumentMessage request, DocumentMessage answer, PeerId requester) => answer with
+    {
+        IsSettled = _sources.IsSettled && !_partners.IsBehind, IsPartial = IsPartial, IsQueuesOnly = _context.Bucket.KeepsOnlyQueues,
+        HasPending = _pending.Count > 0,
+        Peers = !request.IsSettled && _context.Transport.Network.KnowsAll ? [.. _custody.CustodiansOf(requester)] : [],
+    };
+
+    public IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source)
+    {
+        _receiving = (from, source);
+        IntakeResult result = _intake.Take(message, source);
+        _receiving = null;
+        result.Arriving.ForEach(_comparison.OnArriving);
+        if (result.Taken == 0)
+            return result;
+        CatchUp.OnProgress();
+        // A flood reaches the released members too, unless it has parts, or members without the default bucket lie in between.
+        if (source != EntrySource.Flood || result.Arriving.Count > 0 || _context.Memory.HasQueuesOnlyKeeper)
+            _scheduler.ScheduleAll(except: source == EntrySource.Flood ? null : from);
+        return result;
     }
 
-    int IComparisonHost.Take(PeerId from, DocumentMessage message)
+    void ISyncHost.OnCompared(PeerId member, DocumentMessage firstAnswer)
     {
-        int taken = _intake.Take(message);
-        if (taken > 0)
-        {
-            Scheduler.OnTaken(from);
-            CatchUp.OnProgress();
-        }
-
-        return taken;
-    }
-
-    void IComparisonHost.OnCompared(PeerId other, bool isOtherSettled)
-    {
-        // Entries were refused until the disk has caught up, so there may be more.
-        if (!_isDiskBehind())
-        {
-            CatchUp.OnCompared(other, isOtherSettled);
-            Compared?.Invoke(other);
-        }
-
-        Scheduler.OnCompared(_isDiskBehind(), hasPending: _pending.Count > 0);
+        // Entries were refused until the disk has caught up, and then this peer compares again.
+        if (_refused.IsWaitingForDisk)
+            return;
+        _sources.OnCompared(member, firstAnswer, _refused.IsFull);
+        Compared?.Invoke(member);
         if (CatchUp.HasCompared)
             _readers.RepairAll();
-        else if (!_isDiskBehind())
-            Scheduler.Schedule();
+    }
+
+    void ISyncHost.OnIdle(Partner partner) => _pendingChecks.OnIdle(partner);
+
+    void ISyncHost.OnUnreachable(PeerId member)
+    {
+        if (_context.Transport.Network.Links.Count > 0)
+            _unreliable.OnSilent(member);
+        _sources.OnUnreachable(member);
+    }
+
+    // The last step may have been the completion of the member list, and not a comparison.
+    private void OnCaughtUp() => _context.Clock.Next(() =>
+    {
+        if (!CatchUp.HasCompared)
+            return;
+        _readers.RepairAll();
+        Compared?.Invoke(_context.Mesh.Self);
+    });
+
+    private void OnStatusChanged()
+    {
+        _partners.OnStatusChanged();
+        ReviewSoon();
+    }
+
+    private void OnFlooded(bool hasLeftOut)
+    {
+        if (hasLeftOut || _context.Memory.HasQueuesOnlyKeeper || _context.Bucket.KeepsOnlyQueues)
+            _scheduler.ScheduleAll();
+        else
+            _scheduler.ScheduleAny();
+    }
+
+    private void OnReleasedEnded(PeerId? unanswered)
+    {
+        if (unanswered is { } member)
+            _scheduler.ScheduleWith(member);
+        _scheduler.OnEnded();
+    }
+
+    private void ReviewSoon()
+    {
+        if (_isReviewDue || !_isLoaded)
+            return;
+        _isReviewDue = true;
+        _context.Clock.Next(Review);
+    }
+
+    private void Review()
+    {
+        _isReviewDue = false;
+        if (_custody.Review())
+        {
+            _comparison.Forget(static _ => true);
+            _scheduler.ScheduleAll();
+        }
+
+        _partners.SetInterests(_selection.Choose(IsPartial));
+        _scheduler.Review();
+        _sources.Review();
+        _surplus.Review();
+    }
+
+    // A comparison with any keeper also finds what all partners withhold.
+    private void Probe()
+    {
+        _unreliable.Forget((member, _) => _partners.Find(member) is null);
+        _partners.ProbeAll();
+        Review();
+        Keeper[] others = [.. _context.Memory.Keepers.Values.Where(keeper => !keeper.IsLeaf && _partners.Find(keeper.Id) is null)];
+        if (others.Length > 0 && !IsPartial && _context.Mesh.Settings.NodeType != NodeType.Leaf)
+            _partners.CompareOnce(others[_context.Random.Next(others.Length)].Id);
     }
 
     // Treat it as a new write, because a running comparison has not offered it.
     private void OnReleased(EntryHead head)
     {
         _pending.Add(head);
-        Scheduler.Schedule();
+        _partners.Announce(head, source: null, isFlooded: false);
+        _scheduler.ScheduleAll();
     }
 
-    // Deferred, because both actions write and the table is in the middle of a change.
-    private void OnChanged(IReadOnlyList<EntryHead> versions)
+    // The reviews are deferred, because they write and the table is in the middle of a change.
+    private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> versions)
     {
+        bool isFlooded = _receiving is { } receiving ? receiving.Source == EntrySource.Flood : _publisher.IsNeeded;
+        foreach (EntryHead added in _isLoaded ? versions.Where(head => !before.Contains(head)) : [])
+            _partners.Announce(added, _receiving?.Source == EntrySource.Partner ? _receiving?.From : null, isFlooded && added.Parts == 0);
         if (versions is not [{ Kind: DocumentKind.Note }])
-            Scheduler.OnChanged();
-        if (_legacy.OnChanged(versions))
-            Later(() => _legacy.Review(_writers));
-        if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head is { IsPrivate: true, IsQueued: false })
-            && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
+            _scheduler.OnChanged();
+        if (Legacy.OnChanged(versions))
+            _context.Clock.Next(() => Legacy.Review(_writers));
+        if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(Custody.Covers) && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
         {
             _readers.MarkForCheck(first.Place);
             if (CatchUp.HasCompared)
-                Later(_readers.RepairAll);
+                _context.Clock.Next(_readers.RepairAll);
         }
     }
-
-    private void Later(Action then) => _context.Clock.Next(() =>
-    {
-        if (!_isStopped)
-            then();
-    });
 }

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Caches the views of the entries used in comparisons: all versions, or only the one per place that version 0.2.0 keeps.</summary>
+/// <summary>Caches the views of the entries used in comparisons with released members: all versions, or the one per place that 0.2.0 keeps.</summary>
 internal sealed class DocumentViews
 {
     // Members that block different owners need a view each; one that was dropped is computed again.
@@ -25,6 +25,13 @@ internal sealed class DocumentViews
             Invalidate(head);
         };
     }
+
+    /// <summary>Raised with a leaf whose offered versions have changed.</summary>
+    public event Action<int>? Invalidated;
+
+    /// <summary>Whether a version belongs to one of some owners, which are given as sorted prefixes.</summary>
+    public static bool IsOfOwner(EntryHead head, ImmutableArray<ulong> owners) =>
+        !owners.IsEmpty && head.Owner is { } owner && owners.BinarySearch(PrefixOf(owner)) >= 0;
 
     /// <summary>The id prefix that represents an owner in <see cref="DocumentMessage.Without"/>.</summary>
     public static ulong PrefixOf(PeerId owner)
@@ -61,12 +68,14 @@ internal sealed class DocumentViews
     }
 
     /// <summary>Whether other members may have a version.</summary>
-    public bool IsOffered(EntryHead head) => !BlockedOwners.IsNote(head) && !AddressBook.IsNote(head) && !_withheld.Contains(head);
+    public bool IsOffered(EntryHead head) =>
+        (head.Kind != DocumentKind.Note || LegacyMembers.IsNote(head) || Custody.IsNote(head)) && (_withheld.Count == 0 || !_withheld.Contains(head));
 
     private void Invalidate(EntryHead head)
     {
         foreach (DocumentView view in _views)
             view.Tree.Invalidate(DocumentStore.LeafOf(head.Place));
+        Invalidated?.Invoke(DocumentStore.LeafOf(head.Place));
     }
 }
 
@@ -88,9 +97,9 @@ internal sealed class DocumentView(DocumentTable table, bool isCausal, Immutable
 
     /// <summary>Whether a member whose hashes are the same has this version, or has no use for it.</summary>
     public bool Includes(EntryHead head) =>
-        isOffered(head) && (without.IsEmpty || head.Owner is not { } owner || without.BinarySearch(DocumentViews.PrefixOf(owner)) < 0);
+        isOffered(head) && head is not { Kind: DocumentKind.Note, Item.Length: > 0 } && !DocumentViews.IsOfOwner(head, without);
 
-    private ulong NumberOf(EntryHead head) => isCausal ? head.Number : head.Place;
+    public ulong NumberOf(EntryHead head) => isCausal ? head.Number : head.Place;
 
     private IEnumerable<EntryHead> HeadsIn(int leaf)
     {

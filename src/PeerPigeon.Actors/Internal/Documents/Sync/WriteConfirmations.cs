@@ -1,159 +1,193 @@
-using System.Collections.Immutable;
-using Akka.Actor;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Waits until other members confirm that this peer's writes are on their disks, and answers their confirmation requests.</summary>
+/// <summary>Waits until other members confirm that this peer's writes, of this run and of earlier ones, are on their disks now.</summary>
 /// <remarks>
-/// A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor.
+/// A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor. Every wait asks
+/// again, but only for later writes if the member has lost nothing since it last confirmed.
 /// </remarks>
+/// <param name="context">Knows the members.</param>
 /// <param name="table">The documents.</param>
-/// <param name="pending">Knows what was written here.</param>
-/// <param name="memory">Knows the members.</param>
-/// <param name="isDurable">Whether this peer has a disk.</param>
-/// <param name="send">Sends a message to a member.</param>
-/// <param name="onLacking">Called for a member that gossip has not delivered the writes to.</param>
-/// <param name="clock">The clock.</param>
-/// <param name="random">Chooses members.</param>
+/// <param name="pending">Knows what was written in this run.</param>
+/// <param name="queries">Asks the members.</param>
+/// <param name="custody">Knows who gets private documents.</param>
+/// <param name="compareWithReleased">Called for a released member that lacks the writes.</param>
 internal sealed class WriteConfirmations(
-    DocumentTable table, PendingEntries pending, StorageMemory memory, bool isDurable, Action<PeerId, DocumentMessage> send, Action<PeerId> onLacking,
-    IActorClock clock, Random random)
+    StorageContext context, DocumentTable table, PendingEntries pending, CopyQueries queries, Custody custody, Action<PeerId> compareWithReleased)
 {
-    // Extra members to ask beyond the required number, and rounds to wait for gossip to deliver the writes.
+    // Extra members to ask beyond the required number, and rounds in which the writes should reach the neighbours by themselves.
     private const int Spare = 3, RoundsOfGossip = 4;
 
-    // Keeps a request near 6 kB, which a slow line carries before it is repeated.
-    private const int PlacesPerRequest = 512;
-
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(10), MaxDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RecruitAfter = TimeSpan.FromSeconds(5), ConfirmationLifetime = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<int, Wait> _waits = [];
-    private readonly Dictionary<int, long> _confirmed = [];      // by number of members: the last write that this many have confirmed
-    private int _nextId = random.Next(1 << 20);
+    private readonly List<Wait> _waits = [];
+    private readonly TwoGenerationDictionary<PeerIdentity, (long Epoch, long LastWrite)> _confirmed = new(1024);
+
+    private StorageMemory Memory => context.Memory;
+
+    private IActorClock Clock => context.Clock;
 
     /// <summary>Answers with <see cref="StorageProtocol.Done"/>, or refuses after a time.</summary>
-    public void Begin(IActorRef replyTo, int members, TimeSpan within)
+    /// <param name="reply">Gets the answer.</param>
+    /// <param name="members">The number of copies.</param>
+    /// <param name="within">The time limit.</param>
+    /// <param name="everything">Whether to wait for other members' entries too.</param>
+    public void Begin(Action<object> reply, int members, TimeSpan within, bool everything = false)
     {
-        long since = _confirmed.Where(known => known.Key >= members).Select(known => known.Value).DefaultIfEmpty().Max();
-        Wait wait = new(_nextId = (_nextId + 1) % (1 << 20), replyTo, members, pending.LastWrite, [.. pending.PlacesSince(since)]);
-        if (wait.Places.IsEmpty)
+        Wait wait = new(reply, members, pending.LastWrite, everything) { ProgressAt = Clock.Now };
+        if (!PlacesOf(wait, since: null).Any())
         {
-            replyTo.Tell(new StorageProtocol.Done());
+            reply(new StorageProtocol.Done());
             return;
         }
 
-        _waits[wait.Id] = wait;
-        clock.Once(replyTo, within, () => End(wait, new MeshProtocol.Refused(
+        _waits.Add(wait);
+        Clock.Once(wait.Copies, within, () => End(wait, new MeshProtocol.Refused(
             MeshErrors.NotAcknowledged,
-            $"{wait.Copies} of {members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
+            $"{wait.Copies.Count(copy => copy.Value.Remaining.Count == 0 && copy.Value.ConfirmedAt is not null && IsPresent(copy.Key))} of {members} "
+            + $"other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
             + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate")));
         AskAll(wait);
     }
 
-    /// <summary>Handles a confirmation request or response from another member.</summary>
-    public void On(PeerId from, DocumentMessage message)
-    {
-        if (message.Step == DocumentStep.Confirm)
-            send(from,
-                message with { Step = DocumentStep.Confirmed, Numbers = isDurable ? [.. OnDisk(message.Numbers)] : [], IsSettled = isDurable });
-        else if (message.Request is { } id && _waits.TryGetValue(id, out Wait? wait)
-            && wait.Remaining.TryGetValue(from, out SortedSet<ulong>? places))
-            OnConfirmed(wait, from, places, message);
-    }
-
     public void End(MeshProtocol.Refused refused)
     {
-        foreach (Wait wait in _waits.Values.ToArray())
+        foreach (Wait wait in _waits.ToArray())
             End(wait, refused);
     }
 
-    private IEnumerable<ulong> OnDisk(ImmutableArray<ulong> numbers) => numbers.GroupBy(DocumentStore.LeafOf)
-        .SelectMany(leaf => table.Entries.InLeaf(leaf.Key).Where(head => head.IsOnDisk).Select(NumberOf).Intersect(leaf));
+    private IEnumerable<ulong> PlacesOf(Wait wait, long? since) => since is { } write ? pending.PlacesSince(write)
+        : pending.PlacesSince(0).Concat(table.Entries.All
+            .Where(head => (wait.IsEverything || head.Writer.SameBytes(context.Mesh.Self)) && head is { Kind: not DocumentKind.Note, IsExpired: false })
+            .Select(head => head.Place));
 
-    // Unlike the number in a comparison, it tells two versions without causality apart.
-    private static ulong NumberOf(EntryHead head) => EntryHead.InLeafOf(head.Place, head.Id);
+    private bool IsPresent(PeerIdentity member) =>
+        Memory.Keepers.GetValueOrDefault(member) is { } keeper ? !keeper.IsSuspected : Memory.Holders.ContainsKey(member.Id);
+
+    private bool IsConfirmed(Wait wait, PeerIdentity member) => wait.Copies.GetValueOrDefault(member) is { Remaining.Count: 0, ConfirmedAt: { } at }
+        && Clock.Now - at < ConfirmationLifetime && IsPresent(member);
 
     private void AskAll(Wait wait)
     {
-        // Neighbours come first; later rounds pick among all members.
-        IEnumerable<PeerId> members = memory.Holders.Where(member => member.Value && !wait.WithoutDisk.Contains(member.Key))
-            .Select(member => member.Key).Where(member => wait.Remaining.GetValueOrDefault(member) is not { Count: 0 })
-            .OrderBy(member => wait.Round < RoundsOfGossip && !memory.Links.Contains(member)).ThenBy(_ => random.Next());
-        foreach (PeerId member in members.Take(wait.Members - wait.Copies + Spare).ToArray())
+        PeerId[] custodians = custody.Holds(context.Mesh.Self) ? custody.CustodiansOf(context.Mesh.Self) : [];
+        // First come the members that are known to get the writes, then neighbours. Later rounds pick among all members.
+        PeerId[] members = [.. Memory.Holders.Where(member => member.Value).Select(member => member.Key)
+            .Where(member => !wait.WithoutDisk.Contains(member) && !IsConfirmed(wait, member))
+            .OrderBy(member => wait.Copies.GetValueOrDefault(member) is { Remaining.Count: 0 } ? 0
+                : custodians.Contains(member.ToLowerCase()) || wait.Recruits.Contains(member) ? 1
+                : Memory.Keepers.GetValueOrDefault(member) is { KeepsDefault: false } && context.Bucket.IsDefault ? 4
+                : wait.Round < RoundsOfGossip && Memory.Links.Contains(member) ? 2
+                : 3)
+            .ThenBy(_ => context.Random.Next())];
+        int missing = wait.Members - wait.Copies.Keys.Count(member => IsConfirmed(wait, member));
+        foreach (PeerId member in members.Take(missing + Math.Max(Spare, wait.Recruits.Count + 1)))
             Ask(wait, member);
-        clock.Once(wait, TimeSpan.FromTicks(Math.Min(MaxDelay.Ticks, FirstDelay.Ticks << Math.Min(wait.Round++, 10))), () => AskAll(wait));
+        if (Clock.Now - wait.ProgressAt >= RecruitAfter)
+            Recruit(wait, members.Where(member => !custodians.Contains(member.ToLowerCase())));
+        Clock.Once(wait, TimeSpan.FromTicks(Math.Min(MaxDelay.Ticks, FirstDelay.Ticks << Math.Min(wait.Round++, 10))), () => AskAll(wait));
+    }
+
+    // The usual path has stalled, for example at a full disk, so one more member gets the writes directly.
+    private void Recruit(Wait wait, IEnumerable<PeerId> members)
+    {
+        wait.ProgressAt = Clock.Now;
+        foreach (PeerId member in members.Where(member => Memory.Keepers.GetValueOrDefault(member) is { HasDisk: true }
+            && wait.Copies.GetValueOrDefault(member) is not { Remaining.Count: 0 } && !wait.Recruits.Contains(member)).Take(1))
+        {
+            wait.Recruits.Add(member);
+            custody.Recruit(member);
+        }
     }
 
     private void Ask(Wait wait, PeerId member)
     {
-        if (clock.Now < wait.Unanswered.GetValueOrDefault(member))
+        if (!wait.Copies.TryGetValue(member, out Copy? copy))
+        {
+            bool isKnown = _confirmed.TryGetValue(member, out (long Epoch, long LastWrite) known) && !wait.IsEverything;
+            wait.Copies[member] = copy = new([.. PlacesOf(wait, isKnown ? known.LastWrite : null)]) { Epoch = isKnown ? known.Epoch : null };
+        }
+
+        if (copy.IsAsked)
             return;
-        wait.Unanswered[member] = clock.Now + RequestTimeout;
-        if (!wait.Remaining.TryGetValue(member, out SortedSet<ulong>? places))
-            wait.Remaining[member] = places = [.. wait.Places];
-        ImmutableArray<ulong> numbers =
-            [.. places.Take(PlacesPerRequest).SelectMany(table.Entries.At).Select(NumberOf).Take(DocumentMessage.MaxNumbers)];
-        send(member, new(DocumentStep.Confirm, [], numbers, []) { IsCausal = true, Request = wait.Id });
+        copy.IsAsked = true;
+        queries.Ask(member, copy.Remaining, isDiskNeeded: true, report =>
+        {
+            copy.IsAsked = false;
+            if (report is not null && _waits.Contains(wait))
+                OnReport(wait, member, copy, report);
+        });
     }
 
-    private void OnConfirmed(Wait wait, PeerId member, SortedSet<ulong> places, DocumentMessage message)
+    private void OnReport(Wait wait, PeerId member, Copy copy, CopyReport report)
     {
-        wait.Unanswered.Remove(member);
-        if (!message.IsSettled)
+        if (!report.HasDisk)
         {
             wait.WithoutDisk.Add(member);
             return;
         }
 
-        HashSet<ulong> confirmed = [.. message.Numbers];
-        ulong[] done =
-            [.. places.Take(PlacesPerRequest).Where(place => table.Entries.At(place).All(head => confirmed.Contains(NumberOf(head))))];
-        places.ExceptWith(done);
-        pending.OnShared(done.SelectMany(table.Entries.At));
-        if (wait.Copies >= wait.Members)
-        {
-            _confirmed[wait.Members] = Math.Max(wait.LastWrite, _confirmed.GetValueOrDefault(wait.Members));
+        // A released member that restarts has a new incarnation, and may have a new disk.
+        long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation ?? -wait.LastWrite;
+        bool hasLost = copy.Epoch is not null && copy.Epoch != epoch;
+        if (hasLost)
+            copy.Remaining.UnionWith(PlacesOf(wait, since: null));
+        copy.Remaining.ExceptWith(report.Places);
+        (copy.Epoch, copy.ConfirmedAt) = (epoch, Clock.Now);
+        if (report.Places.Length > 0)
+            wait.ProgressAt = Clock.Now;
+        if (copy.Remaining.Count == 0)
+            _confirmed.Set(member, (epoch, wait.LastWrite));
+        if (wait.Copies.Keys.Count(one => IsConfirmed(wait, one)) >= wait.Members)
             End(wait, new StorageProtocol.Done());
-        }
-        else if (places.Count > 0 && done.Length > 0)
+        else if (copy.Remaining.Count > 0 && (hasLost || report.Places.Length > 0))
             Ask(wait, member);
-        else if (places.Count > 0 && wait.Round > RoundsOfGossip)
-            onLacking(member);
+        else if (copy.Remaining.Count > 0 && wait.Round > RoundsOfGossip && !Memory.Keepers.ContainsKey(member))
+            compareWithReleased(member);
     }
 
     private void End(Wait wait, object answer)
     {
-        clock.Cancel(wait);
-        clock.Cancel(wait.ReplyTo);
-        if (_waits.Remove(wait.Id))
-            wait.ReplyTo.Tell(answer);
+        Clock.Cancel(wait);
+        Clock.Cancel(wait.Copies);
+        if (!_waits.Remove(wait))
+            return;
+        wait.Recruits.ForEach(custody.Dismiss);
+        wait.Reply(answer);
     }
 
-    private sealed class Wait(int id, IActorRef replyTo, int members, long lastWrite, ImmutableArray<ulong> places)
+    private sealed class Wait(Action<object> reply, int members, long lastWrite, bool isEverything)
     {
-        public int Id => id;
-
-        public IActorRef ReplyTo => replyTo;
+        public Action<object> Reply => reply;
 
         public int Members => members;
 
         public long LastWrite => lastWrite;
 
-        public ImmutableArray<ulong> Places => places;
+        public bool IsEverything => isEverything;
 
         public int Round { get; set; }
 
-        /// <summary>For each member that was asked, the places that it has not confirmed.</summary>
-        public Dictionary<PeerIdentity, SortedSet<ulong>> Remaining { get; } = [];
+        public DateTimeOffset ProgressAt { get; set; }
 
-        /// <summary>For each member with an outstanding request, when it may be repeated.</summary>
-        public Dictionary<PeerIdentity, DateTimeOffset> Unanswered { get; } = [];
+        public Dictionary<PeerIdentity, Copy> Copies { get; } = [];
 
         public HashSet<PeerIdentity> WithoutDisk { get; } = [];
 
-        public int Copies => Remaining.Count(member => member.Value.Count == 0);
+        public List<PeerId> Recruits { get; } = [];
+    }
+
+    /// <summary>The state of one member's copy.</summary>
+    /// <param name="remaining">The places that it has not confirmed.</param>
+    private sealed class Copy(SortedSet<ulong> remaining)
+    {
+        public SortedSet<ulong> Remaining => remaining;
+
+        public long? Epoch { get; set; }
+
+        public DateTimeOffset? ConfirmedAt { get; set; }
+
+        public bool IsAsked { get; set; }
     }
 }

@@ -32,6 +32,14 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
             .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentMapper.SpaceOf(held) == space));
     }
 
+    /// <summary>The key of another owner's private document that a read may mean, if nothing of that name is stored here.</summary>
+    /// <exception cref="MeshException">The name is invalid.</exception>
+    public DhtKey? FindElsewhere(string name, DocumentOptions options) =>
+        options.Space is null or DocumentSpace.Private && Parse(name) is { IsFrozen: false } parsed && (parsed.Owner ?? options.Owner) is { } owner
+        && !MayWrite(owner) && !QueueKey.IsReserved(parsed.Label) && Find(name, options.Owner) is null
+            ? table.KeyOf(parsed.Label, owner, isFrozen: false)
+            : null;
+
     /// <summary>Parses a name given by the application.</summary>
     /// <exception cref="MeshException">The name is invalid.</exception>
     public DhtKey Parse(string name) =>

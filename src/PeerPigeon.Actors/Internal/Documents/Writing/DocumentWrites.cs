@@ -217,7 +217,7 @@ internal sealed class DocumentWrites(
                 stamp.Life, grants is not null, parts: parts.Count, past: stamp.Past));
             document.Description = new(
                 label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
-                IsReadable: true, grants?.Keys.Count > 1);
+                IsReadable: true, grants?.Keys.Count > 1) { Audience = grants?.Audience };
             // Reply with the version that was written, even if another one has replaced it by then.
             written = new(DocumentMapper.Of(table.Home, document.Entry!, new(label, "", value) { Grants = grants }));
             return [.. parts, document];

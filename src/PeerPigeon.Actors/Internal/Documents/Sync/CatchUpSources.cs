@@ -1,0 +1,120 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Chooses the members that a starting peer compares with, and decides when that is enough.</summary>
+/// <remarks>
+/// One complete source is enough. Newcomers and full stores prove nothing, so without one the peer waits for the member list, and compares with the
+/// keepers that most likely have the data. It also needs its own custodians, because no other member has its private documents.
+/// </remarks>
+/// <param name="context">Knows the members.</param>
+/// <param name="table">The documents.</param>
+/// <param name="catchUp">Holds the result.</param>
+/// <param name="custody">Knows the custodians.</param>
+/// <param name="compareWith">Starts a comparison.</param>
+internal sealed class CatchUpSources(StorageContext context, DocumentTable table, CatchUp catchUp, Custody custody, Action<PeerId> compareWith)
+{
+    private const int MinCandidates = 3, MaxCandidates = 16;
+
+    private readonly Dictionary<PeerIdentity, Source> _sources = [];
+    private readonly DateTimeOffset _startedAt = context.Clock.Now;
+    private PeerId[]? _referred;
+    private bool _isEstablished;
+
+    private enum Source
+    {
+        Asked,
+        Unreachable,
+        Partial,
+        Newcomer,
+        Complete,
+    }
+
+    /// <summary>Whether this peer has caught up, and not only with members that know as little as it did.</summary>
+    public bool IsSettled => (catchUp.HasCompared || (catchUp.State == CatchUpState.Alone && Memory.Holders.Count <= 1))
+        && (_isEstablished = _isEstablished || (context.Clock.Now - _startedAt >= context.Mesh.Settings.Documents.CatchUpTimeout && HasData));
+
+    private StorageMemory Memory => context.Memory;
+
+    private bool HasData => table.Entries.All.Any(head => head is { Kind: not DocumentKind.Note, Causality: null or { IsProvisional: false } });
+
+    /// <summary>The documents of earlier runs have been loaded.</summary>
+    public void OnLoaded() => _isEstablished = HasData;
+
+    /// <summary>Forgets the comparisons so far, because an entry was lost.</summary>
+    public void Reset() => _sources.Clear();
+
+    /// <param name="member">The member.</param>
+    /// <param name="answer">Its first answer, which says what it is worth as a source.</param>
+    /// <param name="isFull">Whether this peer has no room for what a partial source lacks.</param>
+    public void OnCompared(PeerId member, DocumentMessage answer, bool isFull)
+    {
+        bool isPartial = (answer.IsPartial && !isFull) || (answer.IsQueuesOnly && !context.Bucket.KeepsOnlyQueues);
+        _isEstablished |= !isPartial && answer.IsSettled;
+        if (catchUp.HasCompared || (isPartial && answer.IsQueuesOnly))
+            return;
+        _sources[member] = isPartial ? Source.Partial : answer.IsSettled ? Source.Complete : Source.Newcomer;
+        if (!answer.Peers.IsEmpty)
+            _referred ??= [.. answer.Peers];
+        Review();
+    }
+
+    public void OnUnreachable(PeerId member)
+    {
+        if (catchUp.HasCompared || _sources.GetValueOrDefault(member) != Source.Asked)
+            return;
+        _sources[member] = Source.Unreachable;
+        Review();
+    }
+
+    /// <summary>Gives the members that did not answer another chance.</summary>
+    public void OnNewPath()
+    {
+        foreach ((PeerIdentity member, _) in _sources.Where(source => source.Value <= Source.Unreachable).ToArray())
+            _sources.Remove(member);
+        Review();
+    }
+
+    /// <summary>Asks the members that are still needed, or reports that the peer has caught up.</summary>
+    public void Review()
+    {
+        if (catchUp.HasCompared || context.Transport.Network.Links.Count == 0)
+            return;
+        bool isListed = context.Transport.Network.WasComplete, hasAny = _sources.Values.Any(source => source > Source.Unreachable);
+        bool hasComplete = _sources.ContainsValue(Source.Complete);
+        // Neighbours are compared with anyway.
+        if (!hasAny && !isListed && Memory.Links.Count > 0)
+            return;
+        PeerId[] candidates = hasComplete ? [] : Candidates();
+        if (_referred?.All(custodian => _sources.GetValueOrDefault(custodian) == Source.Unreachable) == true)
+            _referred = null;
+        PeerId[]? custodians = context.Bucket.KeepsOnlyQueues || context.Mesh.Ports.Key is null ? []
+            : _referred ?? (isListed ? custody.CustodiansOf(context.Mesh.Self) : null);
+        PeerId[] needed = [.. candidates.Concat(custodians ?? [])];
+        foreach (PeerId member in needed.Where(member => _sources.TryAdd(member, Source.Asked)))
+            compareWith(member);
+        if ((hasComplete || (isListed && hasAny)) && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
+            && (custodians.Length == 0 || custodians.Any(custodian => _sources[custodian] != Source.Unreachable)))
+        {
+            (_referred, _isEstablished) = (null, _isEstablished || hasComplete);
+            _sources.Clear();
+            catchUp.OnCompared();
+        }
+    }
+
+    // Servers come first, then the members that have been running longest. Each that is of no use is replaced by the next.
+    // Leaves may have metered lines.
+    private PeerId[] Candidates()
+    {
+        Dictionary<PeerIdentity, long> starts = Memory.Members.DistinctBy(member => (PeerIdentity)member.Id)
+            .ToDictionary(member => (PeerIdentity)member.Id, member => member.Incarnation);
+        int useless = _sources.Values.Count(source => source is Source.Unreachable or Source.Partial);
+        bool areAllLeaves = Memory.Holders.Keys.All(member => Memory.Keepers.GetValueOrDefault(member) is { IsLeaf: true });
+        return [.. Memory.Holders.Keys.Select(member => (Id: member, Keeper: Memory.Keepers.GetValueOrDefault(member)))
+            .Where(one => one.Keeper?.IsLeaf != true || areAllLeaves || Memory.Links.Contains(one.Id))
+            .Where(one => one.Keeper?.KeepsDefault != false || !context.Bucket.IsDefault || context.Bucket.KeepsOnlyQueues)
+            .Where(one => one.Keeper is not null || !context.Bucket.KeepsOnlyQueues || !Memory.Keepers.Values.Any(keeper => keeper.KeepsDefault))
+            .OrderBy(one => (one.Keeper?.IsServer != true, one.Keeper?.IsLeaf == true, starts.GetValueOrDefault(one.Id, long.MaxValue)))
+            .Take(Math.Min(MinCandidates + useless, MaxCandidates)).Select(one => one.Id)];
+    }
+}

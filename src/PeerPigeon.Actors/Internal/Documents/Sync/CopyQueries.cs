@@ -1,0 +1,112 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Asks members which versions they have stored, and answers that question for others.</summary>
+internal sealed class CopyQueries
+{
+    // Keeps a request near 6 kB, which a slow line carries before it is repeated.
+    private const int NumbersPerRequest = 512;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private readonly StorageContext _context;
+    private readonly DocumentTable _table;
+    private readonly PendingEntries _pending;
+    private readonly ISyncHost _host;
+    private readonly Dictionary<int, (PeerId Member, Action<DocumentMessage?> Then)> _requests = [];
+    private int _lastId, _epoch;
+
+    public CopyQueries(StorageContext context, DocumentTable table, PendingEntries pending, ISyncHost host)
+    {
+        (_context, _table, _pending, _host) = (context, table, pending, host);
+        (_lastId, _epoch) = (context.Random.Next(1 << 20), context.Random.Next(1 << 30));
+        table.Replica.Changed += (before, after) =>
+        {
+            if (after.All(before.Contains) && before.Any(head => head is { IsHeld: false, IsExpired: false, Kind: not DocumentKind.Part }
+                && !table.Replica.Origins.IsDead(head)))
+                OnLost();
+        };
+    }
+
+    /// <summary>Invalidates what this peer has confirmed, because it has dropped a version that nothing replaces.</summary>
+    public void OnLost() => _epoch = (_epoch + 1) % (1 << 30);
+
+    /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="places">The places.</param>
+    /// <param name="isDiskNeeded">Whether a copy in memory does not count.</param>
+    /// <param name="then">Gets the answer, or null after a timeout.</param>
+    public void Ask(PeerId member, IEnumerable<ulong> places, bool isDiskNeeded, Action<CopyReport?> then)
+    {
+        var count = 0;
+        (ulong Place, EntryHead[] Heads)[] asked = [.. places.Select(place => (place, _table.Entries.At(place).Where(head => !head.IsExpired).ToArray()))
+            .TakeWhile(one => (count += Math.Max(1, one.Item2.Length)) - one.Item2.Length <= NumbersPerRequest)];
+        int id = _lastId = (_lastId + 1) % (1 << 20);
+        _requests[id] = (member, answer => then(answer is null ? null : Report(asked, answer)));
+        _host.Send(member, new(DocumentStep.Confirm, [], [.. asked.SelectMany(one => one.Heads).Select(NumberOf).Take(DocumentMessage.MaxNumbers)], [])
+        {
+            IsCausal = true, Request = id, HasPending = !isDiskNeeded,
+        });
+        _context.Clock.Once((this, id), Timeout, () => End(id, answer: null));
+    }
+
+    /// <summary>Asks for any number of places, and calls back with those that were confirmed before the first timeout.</summary>
+    public void AskAll(PeerId member, ulong[] places, bool isDiskNeeded, Action<HashSet<ulong>> then)
+    {
+        HashSet<ulong> confirmed = [];
+        AskFrom(0);
+
+        void AskFrom(int first) => Ask(member, places.Skip(first), isDiskNeeded, report =>
+        {
+            confirmed.UnionWith(report?.Places ?? []);
+            if (report is null || first + report.Asked >= places.Length)
+                then(confirmed);
+            else
+                AskFrom(first + report.Asked);
+        });
+    }
+
+    public void On(PeerId from, DocumentMessage message)
+    {
+        if (message.Step == DocumentStep.Confirm)
+            _host.Send(from, Answer(message));
+        else if (message.Request is { } id && _requests.TryGetValue(id, out (PeerId Member, Action<DocumentMessage?>) request) && request.Member.SameBytes(from))
+            End(id, message);
+    }
+
+    // Unlike the number in a comparison with a released member, it tells two versions without causality apart.
+    private static ulong NumberOf(EntryHead head) => EntryHead.InLeafOf(head.Place, head.Id);
+
+    private DocumentMessage Answer(DocumentMessage request)
+    {
+        bool hasDisk = _context.Mesh.HasState;
+        IEnumerable<ulong> stored = request.Numbers.GroupBy(DocumentStore.LeafOf).SelectMany(leaf => _table.Entries.InLeaf(leaf.Key)
+            .Where(head => request.HasPending || (hasDisk && head.IsOnDisk)).Select(NumberOf).Intersect(leaf));
+        return new(DocumentStep.Confirmed, [], [.. stored], []) { IsCausal = true, Request = request.Request, IsSettled = hasDisk, Epoch = _epoch };
+    }
+
+    private CopyReport Report((ulong Place, EntryHead[] Heads)[] asked, DocumentMessage answer)
+    {
+        HashSet<ulong> numbers = [.. answer.Numbers];
+        _pending.OnShared(asked.SelectMany(one => one.Heads).Where(head => numbers.Contains(NumberOf(head))));
+        return new(
+            asked.Length, [.. asked.Where(one => one.Heads.All(head => numbers.Contains(NumberOf(head)))).Select(one => one.Place)], answer.IsSettled,
+            answer.Epoch);
+    }
+
+    private void End(int id, DocumentMessage? answer)
+    {
+        _context.Clock.Cancel((this, id));
+        if (_requests.Remove(id, out (PeerId, Action<DocumentMessage?> Then) request))
+            request.Then(answer);
+    }
+}
+
+/// <summary>A member's answer to a <see cref="CopyQueries"/> request.</summary>
+/// <param name="Asked">The number of places in the request.</param>
+/// <param name="Places">Those of which it has all versions.</param>
+/// <param name="HasDisk">Whether it has a state directory.</param>
+/// <param name="Epoch">Changes when it restarts or loses a version. Released members send none.</param>
+internal sealed record CopyReport(int Asked, ulong[] Places, bool HasDisk, int? Epoch);

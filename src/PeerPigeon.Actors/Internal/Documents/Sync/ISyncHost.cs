@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The services that the exchanges with partners and with released members need from the local peer.</summary>
+internal interface ISyncHost
+{
+    /// <summary>The owners that this peer blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</summary>
+    ImmutableArray<ulong> Blocked { get; }
+
+    void Send(PeerId to, DocumentMessage message);
+
+    /// <summary>Adds to an answer what this peer is worth as a source.</summary>
+    DocumentMessage Describe(DocumentMessage request, DocumentMessage answer, PeerId requester);
+
+    /// <summary>Stores the entries of a message.</summary>
+    IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source);
+
+    /// <summary>This peer has fetched all that it accepts of what a member had when it sent its first answer.</summary>
+    void OnCompared(PeerId member, DocumentMessage firstAnswer);
+
+    /// <summary>A partner has fetched all that it accepts of what this peer has announced.</summary>
+    void OnIdle(Partner partner);
+
+    void OnUnreachable(PeerId member);
+}

@@ -1,0 +1,106 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Decides which versions a partner is offered, and hashes them by range. Parts are left out: they are fetched with their document.</summary>
+internal sealed class OfferedEntries
+{
+    private readonly DocumentTable _table;
+    private readonly DocumentViews _views;
+    private readonly Custody _custody;
+    private readonly Dictionary<int, LeafSummary> _leaves = [];
+
+    public OfferedEntries(DocumentTable table, DocumentViews views, Custody custody)
+    {
+        (_table, _views, _custody) = (table, views, custody);
+        views.Invalidated += leaf => _leaves.Remove(leaf);
+    }
+
+    /// <summary>Whether every member holds it, for durable messages. The removals of messages look like those of other owned documents.</summary>
+    public static bool IsForQueues(EntryHead head) => head.Traits.HasFlag(EntryTraits.Owned)
+        && (head.Kind == DocumentKind.Removal || QueueKey.IsReserved(head.Name.AsSpan(PeerId.TextLength + 2)));
+
+    public bool Offers(EntryHead head, PartnerFilter filter) => IsListed(head) && (!filter.IsQueuesOnly || IsForQueues(head))
+        && (!Custody.Covers(head) || _custody.IsEntitled(filter.Member, head)) && !DocumentViews.IsOfOwner(head, filter.Without);
+
+    /// <summary>The offered versions in a range.</summary>
+    public IEnumerable<EntryHead> In(PlaceRange range, PartnerFilter filter) =>
+        LeavesOf(range).SelectMany(_table.Entries.InLeaf).Where(head => range.Contains(head.Place) && Offers(head, filter));
+
+    public VersionNotice NoticeOf(EntryHead head) =>
+        new(head.Place, head.Id, head.Size + _table.PartsOf(head).Sum(part => part.Size), head.IsDeletion || head.IsQueued);
+
+    /// <summary>The hash and the number of the versions in a range. The hash is 0 if there are none.</summary>
+    /// <param name="range">The range.</param>
+    /// <param name="filter">Selects the versions. Blocked owners are not left out, so that the hashes of leaves can be shared by all partners.</param>
+    public (ulong Hash, int Count) Summarize(PlaceRange range, PartnerFilter filter)
+    {
+        filter = filter with { Without = [] };
+        if (DocumentStore.LeafOf(range.First) == DocumentStore.LeafOf(range.Last))
+            return Summarize(In(range, filter));
+        List<ulong> hashes = [];
+        var total = 0;
+        foreach (int leaf in LeavesOf(range))
+        {
+            LeafSummary known = SummaryOf(leaf);
+            (ulong hash, int count) = filter.IsQueuesOnly ? known.Queues : Add(known.Queues, known.Common);
+            if (known.HasPrivate)
+                (hash, count) = Add((hash, count), Summarize(_table.Entries.InLeaf(leaf).Where(head => Custody.Covers(head) && Offers(head, filter))));
+            total += count;
+            if (count > 0)
+                hashes.Add(hash);
+        }
+
+        return (HashOf(hashes), total);
+    }
+
+    private static (ulong Hash, int Count) Add((ulong Hash, int Count) left, (ulong Hash, int Count) right) =>
+        (unchecked(left.Hash + right.Hash), left.Count + right.Count);
+
+    private static (ulong Hash, int Count) Summarize(IEnumerable<EntryHead> heads)
+    {
+        List<ulong> ids = [.. heads.Select(head => head.Id)];
+        return (HashOf(ids), ids.Count);
+    }
+
+    private static ulong HashOf(List<ulong> numbers)
+    {
+        byte[] bytes = new byte[numbers.Count * sizeof(ulong)];
+        for (var i = 0; i < numbers.Count; i++)
+            BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(i * sizeof(ulong)), numbers[i]);
+        return numbers.Count == 0 ? 0 : BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(bytes));
+    }
+
+    private bool IsListed(EntryHead head) => head.Kind != DocumentKind.Part && _views.IsOffered(head);
+
+    private IEnumerable<int> LeavesOf(PlaceRange range)
+    {
+        for (int leaf = DocumentStore.LeafOf(range.First), last = DocumentStore.LeafOf(range.Last); leaf <= last; leaf++)
+        {
+            if (_table.Entries.InLeaf(leaf).Count > 0)
+                yield return leaf;
+        }
+    }
+
+    private LeafSummary SummaryOf(int leaf)
+    {
+        if (_leaves.TryGetValue(leaf, out LeafSummary? known))
+            return known;
+        EntryHead[] heads = [.. _table.Entries.InLeaf(leaf).Where(IsListed)];
+        return _leaves[leaf] = new(
+            Summarize(heads.Where(IsForQueues)), Summarize(heads.Where(head => !IsForQueues(head) && !Custody.Covers(head))),
+            Array.Exists(heads, Custody.Covers));
+    }
+
+    private sealed record LeafSummary((ulong Hash, int Count) Queues, (ulong Hash, int Count) Common, bool HasPrivate);
+}
+
+/// <summary>What a partner accepts.</summary>
+/// <param name="Member">The partner, which gets only the private documents that it is entitled to.</param>
+/// <param name="IsQueuesOnly">Whether it holds only durable messages.</param>
+/// <param name="Without">The owners that it blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</param>
+internal sealed record PartnerFilter(PeerId Member, bool IsQueuesOnly, ImmutableArray<ulong> Without);

@@ -1,0 +1,292 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Keeps the exchanges with the members that have <c>storage/3</c>, and passes their messages to them.</summary>
+/// <remarks>Changes flow in both directions while either end has an interest.</remarks>
+internal sealed class Partners : IPartnerHost
+{
+    private const int MaxPartners = 8192, FailuresUntilSilent = 2, FailuresUntilDropped = 3;
+
+    private static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(10);
+
+    private readonly SyncComponents _sync;
+    private readonly ISyncHost _host;
+    private readonly SortedDictionary<PeerIdentity, Partner> _partners = [];
+    private readonly TwoGenerationDictionary<PeerIdentity, bool> _abandoned = new(MaxPartners);      // they may still wait for changes
+    private LinkTable _links = LinkTable.Empty;
+    private bool _isStopped;
+
+    public Partners(SyncComponents sync, ISyncHost host) => (_sync, _host) = (sync, host);
+
+    /// <summary>Whether a comparison has found versions that have not arrived yet.</summary>
+    public bool IsBehind => _partners.Values.Any(partner => partner.Incoming?.IsBehind == true);
+
+    ImmutableArray<ulong> IPartnerHost.Blocked => _host.Blocked;
+
+    private StorageMemory Memory => _sync.Context.Memory;
+
+    public Partner? Find(PeerId member) => _partners.GetValueOrDefault(member);
+
+    /// <summary>Sets the members that this peer wants as partners.</summary>
+    public void SetInterests(IReadOnlyDictionary<PeerIdentity, PartnerInterest> interests)
+    {
+        foreach (PeerIdentity member in _partners.Keys.Union(interests.Keys).ToArray())
+        {
+            Partner partner = Add(Memory.Keepers.GetValueOrDefault(member)?.Id ?? member.Id);
+            (PartnerInterest before, long? incarnation) = (partner.Interest, partner.Incarnation);
+            (partner.Interest, partner.Incarnation) = (interests.GetValueOrDefault(member), Memory.Keepers.GetValueOrDefault(member)?.Incarnation);
+            bool hasRestarted = incarnation is not null && partner.Incarnation > incarnation;
+            if (partner.Interest > before)
+                partner.Outgoing?.Hurry();
+            if (!Settle(partner) && (partner.Interest != before || hasRestarted))
+                partner.Incoming?.Probe(isLost: hasRestarted);
+        }
+    }
+
+    /// <summary>The members or links have changed. Both ends of a link that closes start again, if they still have an interest.</summary>
+    public void OnMembers()
+    {
+        foreach (LinkChange change in ReferenceEquals(_links, Memory.Links) ? [] : Memory.Links.ChangesSince(_links))
+        {
+            if (Find(change.Entry.Peer) is not { } partner)
+                continue;
+            if (change is LinkChange.Closed)
+                Remove(partner);
+            if (change is not LinkChange.Opened)
+                continue;
+            partner.Outgoing?.Hurry();
+            partner.Incoming?.Probe(isLost: true);
+        }
+
+        _links = Memory.Links;
+        foreach (Keeper keeper in _abandoned.Count == 0 ? [] : Memory.Keepers.Values.Where(one => _abandoned.TryGetValue(one.Id, out _)))
+            CompareOnce(keeper.Id);
+    }
+
+    /// <summary>Compares with a member, unless a comparison is running.</summary>
+    public void CompareOnce(PeerId member)
+    {
+        Partner partner = Add(member);
+        partner.IsComparingOnce = true;
+        if (!Settle(partner) && partner.Incoming is { IsComparing: false } incoming)
+            incoming.Compare();
+    }
+
+    /// <summary>Compares with all partners again, because this peer would now accept what it has passed over.</summary>
+    public void CompareAll()
+    {
+        foreach (Partner partner in _partners.Values.ToArray())
+            partner.Incoming?.Compare();
+    }
+
+    /// <summary>Checks that the partners still have their sessions. Nothing else is sent while nothing changes.</summary>
+    public void ProbeAll()
+    {
+        foreach (Partner partner in _partners.Values.ToArray())
+        {
+            if (!Settle(partner))
+                partner.Incoming?.Probe(isLost: false);
+        }
+    }
+
+    public void OnStatusChanged()
+    {
+        foreach (Partner partner in _partners.Values)
+            partner.Outgoing?.OnStatusChanged();
+    }
+
+    /// <summary>Announces a version to the partners that may have it.</summary>
+    public void Announce(EntryHead head, PeerId? source, bool isFlooded)
+    {
+        if (_partners.Count == 0 || head.Kind == DocumentKind.Part)
+            return;
+        ChangeLog.Change change = _sync.Log.Add(head, source, isFlooded);
+        foreach (Partner partner in _partners.Values)
+            partner.Outgoing?.OnChange(change, head);
+    }
+
+    public void On(PeerId from, DocumentMessage message)
+    {
+        bool isOpening = message is { Step: DocumentStep.Compare, Interest: not null, Numbers.IsEmpty: false };
+        Partner? partner = isOpening && _partners.Count < MaxPartners ? Add(from) : Find(from);
+        partner?.HeardAt = _sync.Clock.Now;
+        if (message.Session is not { } session)
+            return;
+        if (message.Step is DocumentStep.Compared or DocumentStep.Changes or DocumentStep.Fetched)
+        {
+            if (partner?.Incoming is { } incoming && incoming.Session == session)
+                OnAnswer(partner, incoming, message);
+            else if (message is { Step: DocumentStep.Changes })
+                _sync.Send(from, new(DocumentStep.Close, [], [], []) { Session = session });
+            return;
+        }
+
+        if (isOpening && partner is not null && partner.Outgoing?.Session != session)
+            StartSession(partner, session, message);
+        if (partner?.Outgoing is { } outgoing && outgoing.Session == session && (!outgoing.IsReset || message.Step == DocumentStep.Close))
+            OnRequest(partner, outgoing, message);
+        else if (message.Step != DocumentStep.Close)
+            _sync.Send(from, new(DocumentStep.Changes, [], [], []) { Session = session });
+    }
+
+    public void End()
+    {
+        _isStopped = true;
+        foreach (Partner partner in _partners.Values.ToArray())
+            Remove(partner);
+    }
+
+    IntakeResult IPartnerHost.Take(Partner partner, DocumentMessage message) => _host.Take(partner.Id, message, EntrySource.Partner);
+
+    void IPartnerHost.OnCompared(Partner partner, DocumentMessage firstAnswer)
+    {
+        partner.IsComparingOnce = false;
+        Settle(partner);
+        _host.OnCompared(partner.Id, firstAnswer);
+    }
+
+    public void OnSilent(Partner partner, int failures)
+    {
+        if (failures >= FailuresUntilDropped && (partner.MutualInterest == PartnerInterest.None || !Memory.Keepers.ContainsKey(partner.Id)))
+        {
+            if (partner.TheirInterest != PartnerInterest.None)
+                _abandoned.Set(partner.Id, true);
+            Remove(partner);
+        }
+
+        if (failures == FailuresUntilSilent && partner.HeardAt + TimeSpan.FromSeconds(FailuresUntilSilent) < _sync.Clock.Now)
+            _host.OnUnreachable(partner.Id);
+    }
+
+    private void StartSession(Partner partner, int session, DocumentMessage open)
+    {
+        partner.Outgoing?.End();
+        partner.Outgoing = new(partner, session, _sync, failures => OnSilent(partner, failures))
+        {
+            Filter = new(partner.Id, open.IsQueuesOnly, [.. open.Without.Order()]),
+        };
+    }
+
+    private void OnRequest(Partner partner, OutgoingChanges outgoing, DocumentMessage request)
+    {
+        switch (request.Step)
+        {
+            case DocumentStep.Compare:
+                DocumentMessage answer = RangeComparison.Answer(request, _sync.Offered, outgoing.Filter) with { Session = outgoing.Session };
+                _sync.Send(partner.Id, request.Interest is null ? answer : _host.Describe(request, answer, partner.Id) with { Epoch = partner.Epoch });
+                if (request.Interest is { } interest)
+                    OnInterest(partner, (PartnerInterest)interest, request.Epoch);
+                break;
+            case DocumentStep.Fetch:
+                _sync.Context.Transport.Upload(partner.Id, _sync.Context.Bucket.Id, request.Versions.Sum(version => (long)version.Size), () =>
+                {
+                    if (partner.Outgoing == outgoing)
+                        _sync.Send(partner.Id, Fetch(request));
+                });
+                break;
+            case DocumentStep.Ack:
+                partner.IsLazy = !request.IsEager ?? partner.IsLazy;
+                if (request.Position is { } position)
+                    outgoing.OnAck(position);
+                if (request.IsSettled)
+                    _host.OnIdle(partner);
+                break;
+            case DocumentStep.Close:
+                outgoing.End();
+                (partner.Outgoing, partner.TheirInterest) = (null, PartnerInterest.None);
+                Settle(partner);
+                break;
+        }
+    }
+
+    private void OnInterest(Partner partner, PartnerInterest interest, int? epoch)
+    {
+        (PartnerInterest before, int? known) = (partner.MutualInterest, partner.TheirEpoch);
+        (partner.TheirInterest, partner.TheirEpoch) = (interest, epoch);
+        if (partner.MutualInterest > before)
+            partner.Outgoing?.Hurry();
+        if (!Settle(partner) && known is not null && known != epoch)
+            partner.Incoming?.Compare();
+    }
+
+    private void OnAnswer(Partner partner, IncomingChanges incoming, DocumentMessage answer)
+    {
+        partner.TheirEpoch = answer.Epoch ?? partner.TheirEpoch;
+        partner.Outgoing?.OnAnnounced(answer.Step == DocumentStep.Changes ? answer.Versions : []);
+        if (answer.Step == DocumentStep.Compared)
+            incoming.OnCompared(answer);
+        else if (answer.Step == DocumentStep.Fetched)
+            incoming.OnFetched(answer);
+        else if (answer.Position is { } position)
+            incoming.OnChanges(answer, position);
+        else
+            incoming.Compare();
+    }
+
+    private DocumentMessage Fetch(DocumentMessage request)
+    {
+        List<RawJson> entries = [];
+        var answered = 0;
+        for (long bytes = 0; answered < request.Versions.Length && bytes < DocumentBatches.EnoughBytes; answered++)
+        {
+            DocumentEntry[] found =
+                [.. CurrentOf(request.Versions[answered]).Select(_sync.Table.Cache.Find).OfType<Core.ProvenEntry>().Select(one => one.Entry)];
+            ImmutableArray<RawJson> batch = DocumentBatches.Of(found).FirstOrDefault([]);
+            long size = batch.Sum(entry => entry.Utf8.Length);
+            if (entries.Count > 0 && (entries.Count + batch.Length > DocumentMessage.MaxEntries || bytes + size > DocumentBatches.EnoughBytes))
+                break;
+            entries.AddRange(batch);
+            bytes += size;
+        }
+
+        return new(DocumentStep.Fetched, [], [], [.. entries]) { Session = request.Session, Request = request.Request, Answered = answered };
+    }
+
+    // The latest version stands in for one that was replaced. Otherwise a slow partner would get none while the writes go on.
+    private IEnumerable<EntryHead> CurrentOf(VersionNotice version)
+    {
+        EntryHead[] held = [.. _sync.Table.Entries.At(version.Place).Where(_sync.Views.IsOffered)];
+        return version.Id == 0 ? held : held.OrderByDescending(head => head.Id == version.Id).ThenByDescending(head => head.Time).Take(1);
+    }
+
+    private Partner Add(PeerId member)
+    {
+        if (_partners.TryGetValue(member, out Partner? partner))
+            return partner;
+        _abandoned.Young.Remove(member);
+        _abandoned.Old.Remove(member);
+        return _partners[member] = new(member, _sync.Context.Random.Next(1 << 30)) { HeardAt = _sync.Clock.Now };
+    }
+
+    /// <summary>Starts or stops following a partner, as the interests require.</summary>
+    /// <returns>Whether it did either.</returns>
+    private bool Settle(Partner partner)
+    {
+        bool isFollowed = (partner.MutualInterest != PartnerInterest.None || partner.IsComparingOnce) && !_isStopped;
+        bool isChanged = isFollowed != (partner.Incoming is not null);
+        if (isChanged && isFollowed)
+        {
+            (partner.Incoming = new(partner, _sync, this)).Compare();
+        }
+        else if (isChanged)
+        {
+            _sync.Send(partner.Id, new(DocumentStep.Close, [], [], []) { Session = partner.Incoming!.Session });
+            partner.Incoming.End();
+            partner.Incoming = null;
+        }
+
+        if (!isFollowed && (partner.Outgoing is null || _sync.Clock.Now - partner.HeardAt > ForgetAfter))
+            Remove(partner);
+        return isChanged;
+    }
+
+    private void Remove(Partner partner)
+    {
+        partner.Incoming?.End();
+        partner.Outgoing?.End();
+        (partner.Incoming, partner.Outgoing) = (null, null);
+        _partners.Remove(partner.Id);
+    }
+}

@@ -1,0 +1,35 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>Asks idle partners, one at a time, whether they have stored the pending writes. An acknowledgement also covers refused ones.</summary>
+internal sealed class PendingChecks(PendingEntries pending, OfferedEntries offered, CopyQueries queries)
+{
+    private readonly List<Partner> _idle = [];
+    private bool _isAsking;
+
+    public void OnIdle(Partner partner)
+    {
+        if (pending.Count > 0 && !_idle.Contains(partner))
+            _idle.Add(partner);
+        Next();
+    }
+
+    private void Next()
+    {
+        for (; !_isAsking && _idle is [var partner, ..]; _idle.RemoveAt(0))
+        {
+            if (partner.Outgoing is not { } outgoing)
+                continue;
+            ulong[] places = [.. pending.Between(outgoing.CheckedWrite, outgoing.LastWrite)
+                .Where(head => head.Kind == Protocol.DocumentKind.Part || offered.Offers(head, outgoing.Filter)).Select(head => head.Place).Distinct()];
+            long last = outgoing.LastWrite;
+            _isAsking = places.Length > 0;
+            if (!_isAsking)
+                continue;
+            queries.AskAll(partner.Id, places, isDiskNeeded: false, _ =>
+            {
+                (_isAsking, outgoing.CheckedWrite) = (false, last);
+                Next();
+            });
+        }
+    }
+}

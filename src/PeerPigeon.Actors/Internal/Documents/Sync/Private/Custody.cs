@@ -1,0 +1,219 @@
+using System.Globalization;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Decides who holds a private document: its owner, its present and former readers, and the owner's custodians.</summary>
+/// <remarks>
+/// Custodians are chosen by rendezvous hashing, so members agree on them without messages. Former readers get later versions, because only those
+/// replace the one that they can read.
+/// </remarks>
+internal sealed class Custody
+{
+    /// <summary>The label of the note by which an owner asks for more custodians. Its item is their number.</summary>
+    public const string CopiesLabel = "copies";
+
+    public const int DefaultCopies = 3, MaxCopies = 64;
+
+    /// <summary>After an upgrade this peer holds the documents of all owners, and compares with the custodians of only this many at a time.</summary>
+    public const int MaxHandovers = 4;
+
+    // Further keepers stand in for at most this many unreliable custodians.
+    private const int MaxSubstitutes = 6;
+
+    private const int MaxDeclined = 4096;
+
+    private readonly StorageContext _context;
+    private readonly UnreliableMembers _unreliable;
+    private readonly SortedDictionary<PeerIdentity, Holding> _holdings = [];
+    private readonly Dictionary<PeerIdentity, int> _copies = [];
+    private readonly HashSet<ulong> _formerlyPublic = [];
+    private readonly HashSet<PeerIdentity> _declined = [];
+    private readonly List<PeerId> _recruits = [];
+
+    public Custody(StorageContext context, DocumentTable table, UnreliableMembers unreliable)
+    {
+        (_context, _unreliable) = (context, unreliable);
+        table.Replica.Added += OnAdded;
+        table.Replica.Dropped += OnDropped;
+        table.Replica.Changed += OnChanged;
+    }
+
+    /// <summary>Raised when <see cref="Review"/> is due, because there may be other holders.</summary>
+    public event Action? Changed;
+
+    /// <summary>Raised for a member that is now entitled to documents that were not announced to it.</summary>
+    public event Action<PeerId>? Entitled;
+
+    /// <summary>The members that stand in for custodians that do not confirm this peer's writes.</summary>
+    public IReadOnlyList<PeerId> Recruits => _recruits;
+
+    /// <summary>The members with which this peer has to exchange private documents.</summary>
+    public IEnumerable<PeerId> OtherHolders => _holdings.Values.Where(IsResponsible)
+        .SelectMany(holding => holding.Custodians.Concat(holding.Readers).Append(holding.Owner))
+        .Concat(_holdings.Values.Where(holding => holding.Readers.Contains(Self)).Concat(Surplus.Take(MaxHandovers)).SelectMany(one => one.Custodians))
+        .Where(member => !member.SameBytes(Self));
+
+    /// <summary>The owners of documents that this peer need not hold, first those whose handover was tried least.</summary>
+    public IEnumerable<Holding> Surplus => _holdings.Values.Where(holding => !IsResponsible(holding) && holding.Heads.Any(IsSurplus))
+        .OrderBy(holding => holding.Handovers);
+
+    private PeerId Self => _context.Mesh.Self.ToLowerCase();
+
+    /// <summary>Whether it is a private document. Durable messages are private too, but every member holds them.</summary>
+    public static bool Covers(EntryHead head) =>
+        head is { IsPrivate: true, Kind: DocumentKind.Document, IsDeleted: false, IsQueued: false } && head.Traits.HasFlag(EntryTraits.Owned);
+
+    public static bool IsNote(EntryHead head) => CopiesOf(head) is not null;
+
+    /// <summary>Whether a member is the owner of a private document, or has ever been its reader.</summary>
+    public static bool Concerns(PeerId member, EntryHead head) =>
+        head.Description.Audience?.Contains(member.ToLowerCase()) == true || head.Owner!.Value.SameBytes(member);
+
+    public int CopiesOf(PeerId owner) => _copies.GetValueOrDefault(owner, DefaultCopies);
+
+    public bool Holds(PeerId owner) => _holdings.ContainsKey(owner);
+
+    public bool IsEntitled(PeerId member, EntryHead head) => head.Owner!.Value is var owner
+        && (CustodiansOf(owner).Contains(member.ToLowerCase()) || Concerns(member, head) || _formerlyPublic.Contains(head.Place)
+            || (_recruits.Count > 0 && owner.SameBytes(Self) && _recruits.Contains(member.ToLowerCase())));
+
+    public bool IsSurplus(EntryHead head) => !IsEntitled(Self, head);
+
+    /// <summary>Whether to store a private document from a released member, which sends them to all.</summary>
+    /// <param name="head">The version, with its description.</param>
+    /// <param name="isPlaceHeld">Whether it may replace a version that is held here.</param>
+    public bool Accepts(EntryHead head, bool isPlaceHeld)
+    {
+        if (isPlaceHeld || !IsSurplus(head) || CustodiansOf(head.Owner!.Value).Length == 0)
+            return true;
+        if (_declined.Count < MaxDeclined)
+            _declined.Add(head.Owner!.Value);
+        return false;
+    }
+
+    /// <summary>An owner's custodians, best first, and possibly this peer among them. An unreliable one is listed, but does not count.</summary>
+    public PeerId[] CustodiansOf(PeerId owner) => _holdings.GetValueOrDefault(owner)?.Custodians ?? Choose(owner);
+
+    /// <summary>Those of an owner's custodians that can be counted on.</summary>
+    public IEnumerable<PeerId> ReliableCustodiansOf(PeerId owner) =>
+        CustodiansOf(owner).Where(member => _context.Memory.Keepers.GetValueOrDefault(member) is { } keeper && !_unreliable.Contains(keeper));
+
+    /// <summary>Offers this peer's private documents to one more member.</summary>
+    public void Recruit(PeerId member)
+    {
+        _recruits.Add(member.ToLowerCase());
+        if (Holds(Self))
+            Entitled?.Invoke(member);
+        Changed?.Invoke();
+    }
+
+    public void Dismiss(PeerId member)
+    {
+        _recruits.Remove(member.ToLowerCase());
+        Changed?.Invoke();
+    }
+
+    /// <summary>An attempt to release the surplus has ended, so it is the turn of other owners.</summary>
+    public void OnHandedOver() => Changed?.Invoke();
+
+    /// <summary>Offers the private versions in a place to all members, because some hold a public version that they replace.</summary>
+    /// <returns>Whether they were not offered before.</returns>
+    public bool MarkFormerlyPublic(ulong place) => _formerlyPublic.Add(place);
+
+    /// <summary>Chooses the custodians again.</summary>
+    /// <returns>Whether this peer has become a custodian of documents that it has declined.</returns>
+    public bool Review()
+    {
+        foreach (Holding holding in _holdings.Values)
+        {
+            PeerId[] before = holding.Custodians;
+            holding.Custodians = Choose(holding.Owner);
+            foreach (PeerId member in holding.Custodians.Except(before))
+                Entitled?.Invoke(member);
+        }
+
+        return _declined.RemoveWhere(owner => CustodiansOf(owner.Id) is var custodians && (custodians.Length == 0 || custodians.Contains(Self))) > 0;
+    }
+
+    private static int? CopiesOf(EntryHead head) =>
+        head is { Kind: DocumentKind.Note, IsFrozen: false, Owner: not null } && head.Name.AsSpan(PeerId.TextLength + 2) is CopiesLabel
+        && int.TryParse(head.Item, NumberStyles.None, CultureInfo.InvariantCulture, out int copies) && copies is > DefaultCopies and <= MaxCopies
+        && head.Item[0] != '0'
+            ? copies
+            : null;
+
+    private bool IsResponsible(Holding holding) => holding.Owner == Self || holding.Custodians.Contains(Self);
+
+    private PeerId[] Choose(PeerId owner)
+    {
+        (ulong key, int copies) = (DocumentViews.PrefixOf(owner), CopiesOf(owner));
+        Keeper self = Keeper.Of(_context.Mesh) with { KeepsDefault = !_context.Bucket.KeepsOnlyQueues };
+        IEnumerable<Keeper> ranked = _context.Memory.Keepers.Values.Append(self)
+            .Where(keeper => !keeper.IsLeaf && (keeper.KeepsDefault || !_context.Bucket.IsDefault) && !keeper.Id.SameBytes(owner))
+            .OrderBy(keeper => (!keeper.HasDisk, !keeper.IsServer, keeper.WeightFor(key))).Take(copies + MaxSubstitutes);
+        return [.. ranked.TakeWhile(keeper => _unreliable.Contains(keeper) ? copies > 0 : copies-- > 0).Select(keeper => keeper.Id.ToLowerCase())];
+    }
+
+    private void OnAdded(EntryHead head)
+    {
+        if (CopiesOf(head) is { } copies && copies > CopiesOf(head.Owner!.Value))
+        {
+            _copies[head.Owner!.Value] = copies;
+            Changed?.Invoke();
+        }
+
+        if (!Covers(head))
+            return;
+        PeerId owner = head.Owner!.Value.ToLowerCase();
+        if (!_holdings.TryGetValue(owner, out Holding? holding))
+            _holdings[owner] = holding = new(owner) { Custodians = Choose(owner) };
+        int readers = holding.Readers.Count;
+        holding.Heads.Add(head);
+        holding.Readers.UnionWith(head.Description.Audience ?? []);
+        if (holding.Heads.Count == 1 || holding.Readers.Count > readers || !IsResponsible(holding))
+            Changed?.Invoke();
+    }
+
+    private void OnDropped(EntryHead head)
+    {
+        if (Covers(head))
+            _holdings[head.Owner!.Value].Heads.Remove(head);
+        else if (IsNote(head))
+            _copies.Remove(head.Owner!.Value);
+    }
+
+    // A writer of version 0.3.0 makes a public document private without a removal, so only the private version removes the public one.
+    private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        if (after.FirstOrDefault(Covers) is { } hidden)
+        {
+            if (before.Any(head => head is { IsPrivate: false, IsDeleted: false } && SharesOrigin(head, hidden)))
+                _formerlyPublic.Add(hidden.Place);
+        }
+        else if (before.FirstOrDefault(Covers) is { } gone)
+        {
+            _formerlyPublic.Remove(gone.Place);
+            if (_holdings.GetValueOrDefault(gone.Owner!.Value) is { Heads.Count: 0 } && _holdings.Remove(gone.Owner!.Value))
+                Changed?.Invoke();
+        }
+
+        static bool SharesOrigin(EntryHead one, EntryHead other) =>
+            one.Causality is null || other.Causality is null || one.Causality.Origins.Intersect(other.Causality.Origins).Any();
+    }
+
+    /// <summary>The private documents of one owner that this peer holds.</summary>
+    internal sealed class Holding(PeerId owner)
+    {
+        public PeerId Owner => owner;
+
+        public required PeerId[] Custodians { get; set; }
+
+        public HashSet<EntryHead> Heads { get; } = [];
+
+        public HashSet<PeerId> Readers { get; } = [];
+
+        /// <summary>How often it was their turn to be handed over.</summary>
+        public int Handovers { get; set; }
+    }
+}

@@ -1,0 +1,97 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Remembers why versions were refused, so that they are not fetched again until they could be accepted.</summary>
+/// <remarks>Of the versions that do not fit, it needs only the smallest, because their sizes are announced.</remarks>
+/// <param name="table">The documents.</param>
+/// <param name="isDiskBehind">Whether entries are refused until the disk has caught up.</param>
+/// <param name="clock">The clock.</param>
+internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehind, IActorClock clock)
+{
+    private const int MaxVersions = 32_768;
+
+    // A store that stays near its limit has room after each deletion, so it compares less and less often.
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromMinutes(10);
+
+    private TwoGenerationDictionary<(ulong Place, ulong Id, ulong Member), bool> _versions = new(MaxVersions);
+    private long? _bytesNeeded, _queueBytes;
+    private TimeSpan _pause;
+    private DateTimeOffset _retriedAt;
+
+    /// <summary>Raised when <see cref="IsPartial"/> has become true.</summary>
+    public event Action? BecamePartial;
+
+    /// <summary>Raised when a refused version may fit.</summary>
+    public event Action? RoomAppeared;
+
+    /// <summary>Whether this peer lacks versions that it would accept with more room.</summary>
+    public bool IsPartial => IsFull || _queueBytes is not null || IsWaitingForDisk;
+
+    public bool IsFull => _bytesNeeded is not null;
+
+    public bool IsWaitingForDisk { get; private set; }
+
+    private Capacity Capacity => table.Replica.Capacity;
+
+    /// <param name="place">The place.</param>
+    /// <param name="id">The version.</param>
+    /// <param name="member">The member that offers it.</param>
+    public bool Contains(ulong place, ulong id, PeerId? member = null) => _versions.Count > 0
+        && (_versions.TryGetValue((place, id, 0), out _) || (member is { } one && _versions.TryGetValue((place, id, DocumentViews.PrefixOf(one)), out _)));
+
+    /// <param name="place">The place.</param>
+    /// <param name="id">The version.</param>
+    /// <param name="member">The member that sent an invalid copy; null if no copy would be accepted.</param>
+    public void Add(ulong place, ulong id, PeerId? member = null) => _versions.Set((place, id, member is { } one ? DocumentViews.PrefixOf(one) : 0), true);
+
+    /// <summary>Whether an announced version may fit. If not, this peer waits for room.</summary>
+    public bool MayFit(VersionNotice version)
+    {
+        IReadOnlyList<EntryHead> held = table.Entries.At(version.Place);
+        long bytes = version.Size - held.Sum(head => (long)head.Size + table.PartsOf(head).Sum(part => part.Size));
+        if (version.IsExempt || ((bytes <= 0 || bytes <= Capacity.FreeBytes) && (held.Count > 0 || Capacity.FreeEntries > 0)))
+            return true;
+        Note(() => _bytesNeeded = Math.Min(bytes, _bytesNeeded ?? long.MaxValue));
+        return false;
+    }
+
+    public void OnFull(EntryHead head) => Note(() =>
+    {
+        Add(head.Place, head.Kind == DocumentKind.Part ? 0 : head.Id);
+        if (head.IsQueued)
+            _queueBytes = table.Entries.QueueBytes;
+        else
+            _bytesNeeded = Math.Min(Capacity.FreeEntries <= 0 ? head.Size : Math.Max(head.Size, Capacity.FreeBytes + 1), _bytesNeeded ?? long.MaxValue);
+    });
+
+    public void OnDiskBehind() => Note(() => IsWaitingForDisk = true);
+
+    public void Clear()
+    {
+        (_versions, _bytesNeeded, _queueBytes, IsWaitingForDisk) = (new(MaxVersions), null, null, false);
+        clock.Cancel(this);
+    }
+
+    private void Note(Action change)
+    {
+        bool wasPartial = IsPartial;
+        change();
+        if (wasPartial)
+            return;
+        // Polled, because room also appears through other buckets.
+        clock.Every(this, CheckInterval, Check);
+        BecamePartial?.Invoke();
+    }
+
+    private void Check()
+    {
+        TimeSpan since = clock.Now - _retriedAt;
+        bool hasRoom = (_bytesNeeded <= Capacity.FreeBytes && Capacity.FreeEntries > 0) || table.Entries.QueueBytes < _queueBytes;
+        if (isDiskBehind() || !(IsWaitingForDisk || (hasRoom && since >= _pause)))
+            return;
+        _pause = since > 4 * _pause ? CheckInterval : TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, MaxPause.Ticks));
+        _retriedAt = clock.Now;
+        RoomAppeared?.Invoke();
+    }
+}

@@ -1,0 +1,156 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Carries the synchronization of all buckets, and paces it so that messages and requests do not queue behind it.</summary>
+/// <remarks>
+/// A member has one request outstanding per partner, whose size follows the queueing delay, as in LEDBAT. It answers only a few partners at a time,
+/// because their requests together could fill its line.
+/// </remarks>
+/// <param name="context">Has all members and links.</param>
+/// <param name="home">The home network.</param>
+internal sealed class SyncTransport(StorageContext context, NetworkName home)
+{
+    private const int MinBudget = 2 * 1024, FirstBudget = 8 * 1024, MaxBudget = 48 * 1024, MaxUploads = 4, MaxPeers = 4096;
+
+    // More than this is not worth routing through other members.
+    private const int LinkBytes = 8 * 1024;
+
+    private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(150), UploadPoll = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxUploadTime = TimeSpan.FromSeconds(4), LinkWait = TimeSpan.FromSeconds(3), LinkRetry = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<PeerIdentity, Path> _paths = [];
+    private readonly OrderedDictionary<(PeerId Peer, ulong Bucket), Action> _waitingUploads = [];
+    private readonly List<(PeerId Peer, DateTimeOffset At)> _uploads = [];
+
+    /// <summary>All members and links, whatever buckets they keep.</summary>
+    public StorageMemory Network => context.Memory;
+
+    private IActorClock Clock => context.Clock;
+
+    public void Send(PeerId to, DocumentMessage message)
+    {
+        RawJson payload = message.Encode();
+        Tell(new Unicast(to, UnicastKind.Document, payload) { NeedsSearch = message.IsRepeated });
+        if (message.Step is DocumentStep.Changes or DocumentStep.Fetched or DocumentStep.Compared && LinkTo(to) is null)
+            Demand(to, payload.Utf8.Length, isUrgent: false);
+    }
+
+    /// <summary>Whether to wait a moment before fetching this much, because a link to the member is being opened.</summary>
+    public bool AwaitsLink(PeerId member, long bytes)
+    {
+        if (bytes < LinkBytes || LinkTo(member) is not null || context.Mesh.Settings.Messaging.Links == 0 || context.Mesh.Ports.Key is null)
+            return false;
+        Path path = PathTo(member);
+        if (Clock.Now - path.AskedAt > LinkRetry)
+            path.AskedAt = Clock.Now;
+        Demand(member, bytes: 0, isUrgent: true);
+        return Clock.Now - path.AskedAt < LinkWait;
+    }
+
+    /// <summary>Queues a request to a member.</summary>
+    /// <param name="member">The member.</param>
+    /// <param name="tryRequest">Called with the number of bytes to ask for. If it returns true, <see cref="EndDownload"/> must follow.</param>
+    public void Download(PeerId member, Func<int, bool> tryRequest)
+    {
+        Path path = PathTo(member);
+        path.Waiting.Enqueue(tryRequest);
+        Next(path);
+    }
+
+    public void EndDownload(PeerId member)
+    {
+        Path path = PathTo(member);
+        path.IsBusy = false;
+        Next(path);
+    }
+
+    /// <summary>Adjusts the size of requests to the time that an answer took.</summary>
+    public void OnAnswer(PeerId member, int bytes, TimeSpan roundTrip)
+    {
+        Path path = PathTo(member);
+        object? link = LinkTo(member);
+        if (link != path.Link || roundTrip < path.RoundTrip)
+            (path.Link, path.RoundTrip) = (link, roundTrip);
+        TimeSpan delay = roundTrip - path.RoundTrip;
+        double budget = delay > TargetDelay ? Math.Min(bytes, path.Budget) * (TargetDelay / delay)
+            : 2 * delay < TargetDelay ? Math.Max(path.Budget, 2.0 * Math.Min(bytes, path.Budget))
+            : path.Budget;
+        path.Budget = (int)Math.Clamp(budget, MinBudget, MaxBudget);
+    }
+
+    /// <summary>Answers a request for this many bytes when the line has room. It replaces the member's earlier request for the bucket.</summary>
+    public void Upload(PeerId member, ulong bucket, long bytes, Action answer)
+    {
+        _uploads.RemoveAll(upload => upload.Peer == member);
+        if (bytes <= MinBudget && _waitingUploads.Count == 0)
+            answer();
+        else if (_waitingUploads.Count < MaxPeers)
+            _waitingUploads[(member, bucket)] = answer;
+        StartUploads();
+    }
+
+    private static void Next(Path path)
+    {
+        while (!path.IsBusy && path.Waiting.TryDequeue(out Func<int, bool>? tryRequest))
+            path.IsBusy = tryRequest(path.Budget);
+    }
+
+    // An answer takes a moment to reach its link, and then counts until the link has sent it.
+    private void StartUploads()
+    {
+        _uploads.RemoveAll(upload =>
+            Clock.Now - upload.At is var age && (age >= MaxUploadTime || (age >= UploadPoll && LinkTo(upload.Peer) is not { UnsentBytes: > 0 })));
+        while (_uploads.Count < MaxUploads && _waitingUploads.Count > 0)
+        {
+            ((PeerId member, _), Action answer) = _waitingUploads.GetAt(0);
+            _waitingUploads.RemoveAt(0);
+            _uploads.Add((member, Clock.Now));
+            answer();
+        }
+
+        if (_waitingUploads.Count > 0 && !Clock.IsRunning(this))
+            Clock.Once(this, UploadPoll, StartUploads);
+    }
+
+    private ILink? LinkTo(PeerId member) => (Network.Links.Find(member) ?? Network.OnDemandLinks.GetValueOrDefault(member))?.Link;
+
+    private void Demand(PeerId member, int bytes, bool isUrgent)
+    {
+        if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Now - DateTimeOffset.UnixEpoch))
+            Tell(new SessionProtocol.LinkWanted(member, HasTunnel: false));
+    }
+
+    private void Tell(NetworkRouterProtocol.ICommand command) => context.Networks.Tell(new NetworkProtocol.ToRouter(home, command), ActorRefs.NoSender);
+
+    private Path PathTo(PeerId member)
+    {
+        if (_paths.TryGetValue(member, out Path? path))
+            return path;
+        if (_paths.Count >= MaxPeers)
+        {
+            foreach (PeerIdentity idle in _paths.Where(known => !known.Value.IsBusy).Select(known => known.Key).ToArray())
+                _paths.Remove(idle);
+        }
+
+        return _paths[member] = new(new(context.Mesh.Settings.Messaging.LinkIdle));
+    }
+
+    private sealed record Path(LinkDemand Demand)
+    {
+        public Queue<Func<int, bool>> Waiting { get; } = [];
+
+        public bool IsBusy { get; set; }
+
+        public int Budget { get; set; } = FirstBudget;
+
+        /// <summary>The shortest round trip on <see cref="Link"/>.</summary>
+        public TimeSpan RoundTrip { get; set; } = TimeSpan.MaxValue;
+
+        public object? Link { get; set; }
+
+        public DateTimeOffset AskedAt { get; set; }
+    }
+}
