@@ -37,7 +37,7 @@ public sealed record DocumentMessage(
     private const int UnicastDepth = 4;
 
     private static readonly JsonFieldNames Names = new(
-        "step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request", "bucket", "session", "position", "versions",
+        "step", "places", "numbers", "entries", "causal", "more", "without", "now", "forgotten", "settled", "request", "bucket", "session", "position", "versions",
         "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending");
 
     private static readonly string[] Steps =
@@ -57,6 +57,9 @@ public sealed record DocumentMessage(
 
     /// <summary>The sender's clock, in milliseconds since 1970.</summary>
     internal long? Now { get; init; }
+
+    /// <summary>The time of the latest deletion that the sender has purged.</summary>
+    internal long? Forgotten { get; init; }
 
     /// <summary>The id of the bucket; 0 for the default one.</summary>
     internal ulong Bucket { get; init; }
@@ -130,6 +133,7 @@ public sealed record DocumentMessage(
         if (!Without.IsEmpty)
             output.Text("without"u8, Write(Without));
         output.Integer("now"u8, Now);
+        output.Integer("forgotten"u8, Forgotten);
         output.Integer("request"u8, Request);
         output.Integer("bucket"u8, Bucket == 0 ? null : (long)Bucket);
         output.Boolean("settled"u8, IsSettled ? true : null);
@@ -173,6 +177,7 @@ public sealed record DocumentMessage(
         message = new((DocumentStep)step, places, numbers, step == (int)DocumentStep.Entries ? entries : ImmutableArray.CreateRange(entries, Unquote))
         {
             IsCausal = fields.IsTrue("causal"), More = fields.Values("more", MaxEntries), Without = without, Now = fields.OptionalInteger("now"),
+            Forgotten = fields.OptionalInteger("forgotten"),
             IsSettled = fields.IsTrue("settled"), Request = fields.OptionalInt("request"),
             Bucket = (ulong)(fields.OptionalInteger("bucket", 1, (long)AnnouncedBuckets.MaxId) ?? 0), Session = fields.OptionalInt("session"),
             Position = fields.OptionalInteger("position", 0), Versions = versions, Epoch = fields.OptionalInt("epoch"),

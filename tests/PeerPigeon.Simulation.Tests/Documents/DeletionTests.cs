@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>How long members remember deletions: removals forever, and the tombstones of version 0.2.0 until their space is needed.</summary>
+/// <summary>How long members remember deletions: for a year, and then until their space is needed.</summary>
 public sealed class DeletionTests : DocumentBench
 {
     public DeletionTests() : base("peerpigeon.storage.bytes = 1 MiB")
@@ -26,6 +26,29 @@ public sealed class DeletionTests : DocumentBench
         World.Advance(2 * Minute);
 
         Assert.All(peers, peer => Assert.Equal(["kept"], Names(peer)));
+    }
+
+    [Fact]
+    public void Member_that_has_missed_a_purged_deletion_discards_its_copies_and_keeps_its_unsent_writes()
+    {
+        SimulatedPeer[] peers = Members(2);
+        Store(peers[1], "kept", new string('x', 600_000));
+        Store(peers[1], "deleted", 1);
+        World.Advance(Minute);
+        RestartOffline(peers[0]);
+        World.Advance(Minute);
+        Assert.True(Delete(peers[1], "deleted"));
+        Store(peers[0], "unsent", 1);
+        SimulatedPeer witness = Members(1)[0];
+
+        peers[0].ClockSkew = peers[1].ClockSkew = witness.ClockSkew = 400 * Day;
+        witness.Crash();
+        Restart(peers[1]);
+        World.Advance(Minute);
+        Assert.DoesNotContain(peers[1].Disk.Entries, row => row.Slot.Kind == DocumentKind.Removal);
+        Visit(peers[0]);
+
+        Assert.All(peers, peer => Assert.Equal(["kept", "unsent"], Names(peer)));
     }
 
     [Theory]

@@ -132,6 +132,12 @@ public static class MeshLog
         new(1505, nameof(DocumentsFull)), LogLevel.WarningLevel,
         "Documents of other members are missing here, because the store is full (storage.documents, storage.bytes): delete some, or raise the limit at every member");
 
+    /// <summary>This peer was away for longer than the others remember deletions (<c>storage.deletions-kept</c>).</summary>
+    /// <remarks>No action is needed. Its own unsent writes are kept.</remarks>
+    public static readonly LogLine DocumentsOutdated = new(
+        new(1509, nameof(DocumentsOutdated)), LogLevel.WarningLevel,
+        "This peer was away for longer than deletions are remembered; {Count} shared entries are discarded, and fetched again if they still exist");
+
     /// <summary>Documents that an earlier version stored no longer match their signatures.</summary>
     /// <remarks>Check the disk.</remarks>
     public static readonly LogLine DocumentsDamaged = new(
@@ -277,7 +283,8 @@ public static class MeshLog
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, RecordsNotDurable, ShardLost,
-        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, HubJoined, HubLost, IdInUse,
+        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsOutdated,
+        DocumentsDamaged, DocumentsOrphaned, ClockDiffers, HubJoined, HubLost, IdInUse,
         HubRefused, WaitingForOthers,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed,

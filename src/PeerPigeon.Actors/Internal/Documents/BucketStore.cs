@@ -48,7 +48,7 @@ internal sealed class BucketStore
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
         (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
         _horizon = new(mesh, _table, _pending, writers);
-        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
+        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
         _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
@@ -69,7 +69,6 @@ internal sealed class BucketStore
         _table.Replica.Dropped += _commits.OnDropped;
         _table.Replica.Changed += _pending.OnChanged;
         _table.Replica.Changed += _counterUpkeep.OnChanged;
-        _table.Replica.Changed += new LegacyCopies(mesh, _table, writers, clock).OnChanged;
         _table.Replica.Changed += NotifyItemChanged;
         _table.DocumentChanged += NotifyDocumentChanged;
         _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);

@@ -86,7 +86,7 @@ internal sealed class DocumentExpiry
             EntryHead head = _table.Entries.At(next.Place).First(held => held.Id == next.Id);
             if (next.Due <= head.Causality!.Expires)
                 Expire(head);
-            else if (!head.Causality.IsOutlived)
+            else if (!MustBeDeleted(head))
                 _table.Replica.Drop(head);
             else if (head.Owner is null || head.Writer.SameBytes(_mesh.Self))
                 DeleteIfAgreed(head);
@@ -96,11 +96,15 @@ internal sealed class DocumentExpiry
             Schedule();
     }
 
+    // Version 0.2.0 returns a document without its expiry, and so does a copy that was made for it.
+    private bool MustBeDeleted(EntryHead head) => head.Causality!.IsOutlived || (head.Owner is null
+        && (_writers.Removals.HasLegacyMembers || _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false })));
+
     private void Expire(EntryHead head)
     {
         // Members delete at different times, so that usually only one has to.
-        long spread = head.Causality!.IsOutlived ? (long)((head.Id ^ _writers.Run.Replica) % KeptMilliseconds) : 0;
-        SetDue(head, head.Causality.Expires + KeptMilliseconds + spread);
+        long spread = MustBeDeleted(head) ? (long)((head.Id ^ _writers.Run.Replica) % KeptMilliseconds) : 0;
+        SetDue(head, head.Causality!.Expires + KeptMilliseconds + spread);
         _table.Expire(head);
         // Deleting a durable message would record it as handled.
         if (head.Writer.SameBytes(_mesh.Self) && QueueKey.Of(head) is not { IsReceipt: false })

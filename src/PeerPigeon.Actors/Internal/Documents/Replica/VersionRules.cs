@@ -131,6 +131,10 @@ internal static class VersionRules
         if (legacy.IsStripped && origins.HasRemovalSince(legacy.Owner!.Value, legacy.Time)
             && !causal.Exists(other => other.Lineage == legacy.Lineage))
             return false;
+        // A later history in a higher life was begun after a deletion, whose tombstone may be gone.
+        if (!legacy.IsDeleted && legacy.Owner is null
+            && causal.Exists(other => other.Causality is { IsProvisional: false } later && later.Since > legacy.Life && other.Time > legacy.Time))
+            return false;
         // Peers of version 0.2.0 hold the highest-ranking version, so keep it: the next write must outrank it.
         return legacy.IsDeleted || !causal.Exists(other => Covers(other, legacy)) || causal.TrueForAll(other => CompareAsLegacy(legacy, other) > 0);
     }

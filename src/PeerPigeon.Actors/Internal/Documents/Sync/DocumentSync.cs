@@ -16,6 +16,7 @@ internal sealed class DocumentSync : ISyncHost
     private readonly PendingEntries _pending;
     private readonly Writers _writers;
     private readonly BlockedOwners _blocked;
+    private readonly DeletionHorizon _horizon;
     private readonly ClockWarnings _clocks;
     private readonly DocumentViews _views;
     private readonly UnreliableMembers _unreliable;
@@ -38,10 +39,11 @@ internal sealed class DocumentSync : ISyncHost
 
     public DocumentSync(
         StorageContext context, DocumentTable table, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
-        BlockedOwners blocked, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind, Action<IWrite, Action<object>> enqueue,
-        Action<EntryHead> release)
+        BlockedOwners blocked, DeletionHorizon horizon, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind,
+        Action<IWrite, Action<object>> enqueue, Action<EntryHead> release)
     {
         (_context, _table, _pending, _writers, CatchUp, _blocked) = (context, table, pending, writers, catchUp, blocked);
+        _horizon = horizon;
         (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
         (_views, _clocks, _unreliable) = (new(table), new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
         (_custody, _refused, _queries) = (new(context, table, _unreliable), new(table, isDiskBehind, clock), new(context, table, pending, this));
@@ -53,9 +55,11 @@ internal sealed class DocumentSync : ISyncHost
         _comparison = new(table, _views, pending, this, clock, context.Random, OnReleasedEnded);
         (_scheduler, _publisher) = (new(context, _comparison, _custody), new(context, OnFlooded));
         (Confirmations, Lookups) = (new(context, table, pending, _queries, _custody, CompareWith), new(context, table, _custody, this, CompareWith));
-        Legacy = new(mesh, table, context.Memory, _views.IsOffered, entry => _publisher.Add(entry), clock);
+        LegacyCopies copies = new(mesh, table, writers, _views.IsOffered, entry => _publisher.Add(entry), clock);
+        Legacy = new(mesh, table, context.Memory, copies, clock);
         _readers = new(table, _views, writes, enqueue, OnReleased);
         table.Replica.Changed += OnChanged;
+        table.Replica.Changed += copies.OnChanged;
         _custody.Changed += ReviewSoon;
         _custody.Entitled += member => _partners.Find(member)?.Outgoing?.Reset();
         _intake.PublicVersionLost += head => _partners.Announce(head, source: null, isFlooded: false);
@@ -200,6 +204,12 @@ internal sealed class DocumentSync : ISyncHost
             ClockReported?.Invoke(from, now);
         }
 
+        if (message.Forgotten is { } forgotten && _horizon.OnReported(forgotten) is > 0 and var discarded)
+        {
+            MeshLog.DocumentsOutdated.To(_context.Log, discarded);
+            OnLost();
+        }
+
         _unreliable.OnHeard(from, message.Step is DocumentStep.Compared or DocumentStep.Changes ? message.IsPartial : null);
         switch (message.Step)
         {
@@ -218,14 +228,19 @@ internal sealed class DocumentSync : ISyncHost
         Lookups.End(refused);
     }
 
-    public void Send(PeerId to, DocumentMessage message) => _context.Transport.Send(to, message with
+    public void Send(PeerId to, DocumentMessage message)
     {
-        Bucket = _context.Bucket.Id,
-        Now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves }
-            or { Step: DocumentStep.Compare or DocumentStep.Compared, Epoch: not null } ? _writers.Run.Now : null,
-        IsSettled = message.IsSettled || (message is { Step: DocumentStep.Compare, Interest: not null } && CatchUp.HasCompared),
-        IsPartial = message.Step is DocumentStep.Compared or DocumentStep.Changes && IsPartial,
-    });
+        bool isStart = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves }
+            or { Step: DocumentStep.Compare or DocumentStep.Compared, Epoch: not null };
+        _context.Transport.Send(to, message with
+        {
+            Bucket = _context.Bucket.Id,
+            Now = isStart ? _writers.Run.Now : null,
+            Forgotten = isStart && _horizon.Forgotten > 0 ? _horizon.Forgotten : null,
+            IsSettled = message.IsSettled || (message is { Step: DocumentStep.Compare, Interest: not null } && CatchUp.HasCompared),
+            IsPartial = message.Step is DocumentStep.Compared or DocumentStep.Changes && IsPartial,
+        });
+    }
 
     DocumentMessage ISyncHost.Describe(DocumentMessage request, DocumentMessage answer, PeerId requester) => answer with
     {

@@ -2,20 +2,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Keeps members of version 0.2.0 consistent with newer ones. They store one version per entry, chosen by life and time.</summary>
+/// <summary>Tracks whether members of version 0.2.0 are in the network or may return, which turns compatibility mode on.</summary>
 /// <remarks>
-/// If they would choose a different version than the causal winner, they get a copy of the winner with a higher life. Every member creates the same
-/// copy. A replicated note for each such member records when it was last seen, so that members that never meet it also write tombstones. The note
-/// is cancelled when the member is upgraded or retired. Version 0.3.0 writes one note without an id, which only an operator can cancel.
+/// A replicated note for each such member records when it was last seen, so that members that never meet it also write tombstones. The note is
+/// cancelled when the member is upgraded or retired. Version 0.3.0 writes one note without an id, which only an operator can cancel.
 /// </remarks>
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
 /// <param name="memory">Knows the members.</param>
-/// <param name="isOffered">Whether others may have a version.</param>
-/// <param name="publish">Publishes an entry to the other members.</param>
+/// <param name="copies">Makes the entries that such members need.</param>
 /// <param name="clock">The time.</param>
-internal sealed class LegacyMembers(
-    MeshContext mesh, DocumentTable table, StorageMemory memory, Func<EntryHead, bool> isOffered, Action<DocumentEntry> publish, IActorClock clock)
+internal sealed class LegacyMembers(MeshContext mesh, DocumentTable table, StorageMemory memory, LegacyCopies copies, IActorClock clock)
 {
     private const string Label = "legacy-members";
     private const int MaxNotes = 256;
@@ -58,7 +55,7 @@ internal sealed class LegacyMembers(
         if (_wereAny && !wereAny)
             _changed.UnionWith(table.Entries.All.Where(head => head.Causality is not null).Select(head => head.Place));
         for (; _changed.Count > 0; _changed.Remove(_changed.Min))
-            Repair(_changed.Min, writers);
+            copies.Repair(_changed.Min);
     }
 
     /// <summary>Declares that all such members have been upgraded or retired, and replies with whether any was noted.</summary>
@@ -119,44 +116,4 @@ internal sealed class LegacyMembers(
                 kind: DocumentKind.Note, item: note.Item))),
         ],
         deleted: [], then);
-
-    private void Repair(ulong place, Writers writers)
-    {
-        EntryHead[] held = [.. table.Entries.At(place).Where(isOffered)];
-        if (held is [{ Kind: DocumentKind.Cleared } marker])
-            DeleteSum(marker);
-        else if (held is [{ IsRegister: true }, _, ..] && VersionRules.Visible(held) is [var winner, ..]
-            && VersionRules.LegacyWinner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
-            Copy(winner, top.Life + 1, writers);
-    }
-
-    private void Copy(EntryHead winner, long life, Writers writers)
-    {
-        bool isOwn = mesh.Ports.Key?.Id.SameBytes(winner.Owner ?? winner.Writer) == true;
-        if ((winner.Owner is not null && !isOwn) || table.Cache.Find(winner)?.Entry is not { } entry
-            || entry.Value.Utf8.Length > mesh.Settings.Documents.ValueBytes)
-            return;
-        DocumentEntry copy = DocumentEntry.Create(
-            entry.Key, entry.Value, entry.Writer, entry.Time, life, entry.IsPrivate, entry.Kind, entry.Item, entry.Parts, entry.Past);
-        EntryHead head = isOwn ? writers.Entries.Make(winner.Name, causality: null, () => copy) : EntryHead.Of(new(copy, RecordProof.Unsigned));
-        head.Description = winner.Description;
-        Add(head);
-    }
-
-    // Version 0.2.0 has no cleared markers. A sum that has grown since it was cleared cannot be corrected for it.
-    private void DeleteSum(EntryHead marker)
-    {
-        DhtKey key = DhtKey.Plain(table.Network, marker.Name);
-        if (CounterShare.Of(table, marker) is { IsCleared: true, Latest: var sum })
-            Add(EntryHead.Of(new(
-                DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item),
-                RecordProof.Unsigned)));
-    }
-
-    private void Add(EntryHead head)
-    {
-        DocumentEntry entry = head.Entry!.Entry;
-        if (table.Replica.Add(head))
-            publish(entry);
-    }
 }

@@ -24,6 +24,9 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
     /// <summary>Chooses the origins that removals end.</summary>
     public OwnOrigins Origins { get; } = new(mesh, table.Replica.Origins, run);
 
+    /// <summary>Whether members of version 0.2.0 may have a copy.</summary>
+    public bool HasLegacyMembers => hasLegacyMembers();
+
     /// <summary>Deletes versions of one document, map, set or counter.</summary>
     /// <param name="name">Its name, for error messages.</param>
     /// <param name="key">Its key.</param>
