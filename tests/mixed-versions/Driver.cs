@@ -1,8 +1,10 @@
-// A peer that reads one JSON command a line and answers each. run.py builds it against two versions, so it uses only the API of 0.2.0.
+// A peer that reads one JSON command a line and answers each. It is built against two versions, so it uses only the API of 0.2.0,
+// or with RECORDS_ONLY that of 0.1.0.
 using Akka.Hosting;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
 builder.Services.AddLogging();
@@ -16,7 +18,6 @@ builder.Services.AddAkka("driver", akka => akka
 using IHost host = builder.Build();
 await host.StartAsync();
 IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
-IMeshStorage storage = peer.Storage;
 while (await Console.In.ReadLineAsync() is { } line)
 {
     JArray command = JArray.Parse(line);
@@ -34,11 +35,25 @@ await host.StopAsync();
 
 async Task<JObject> RunAsync(string verb, string name, JToken value)
 {
+    switch (verb)
+    {
+        case "connect": await peer.ConnectAsync(); return [];
+        case "disconnect": await peer.DisconnectAsync(); return [];
+        case "id": return new() { ["id"] = peer.GetStatus().PeerId.ToString() };
+        case "traffic": return new() { ["bytes"] = peer.GetPeers().Sum(link => link.BytesOut) };
+        case "record": await peer.Dht.PutAsync(name, value); return [];
+        case "lookup": return new() { ["value"] = (await peer.Dht.GetAsync(name))?.Value };
+    }
+
+#if RECORDS_ONLY
+    return new() { ["refused"] = "this version has no documents" };
+#else
+    IMeshStorage storage = peer.Storage;
     StoreOptions shared = new() { Space = DocumentSpace.Shared };
     await (verb switch
     {
-        "connect" => peer.ConnectAsync(),
-        "disconnect" => peer.DisconnectAsync(),
+        "keep" => storage.StoreAsync(name, value, new() { Space = DocumentSpace.Private }),
+        "grant" => storage.GrantAsync(name, PeerId.Parse(((string)value!).TrimEnd('.'))),
         "put" => storage.StoreAsync(name, value, shared),
         "create" => storage.StoreAsync(name, value, shared with { IfVersion = "" }),
         "publish" => storage.StoreAsync(name, value, new() { Space = DocumentSpace.Public }),
@@ -51,16 +66,15 @@ async Task<JObject> RunAsync(string verb, string name, JToken value)
         "clear" => name == "map" ? storage.Map(name).ClearAsync() : name == "set" ? storage.Set(name).ClearAsync() : storage.Counter(name).ClearAsync(),
         _ => Task.CompletedTask,
     });
-    if (verb == "traffic")
-        return new() { ["bytes"] = peer.GetPeers().Sum(link => link.BytesOut) };
     JObject all = [];
     if (verb != "read")
         return all;
-    foreach (DocumentInfo listed in (await storage.ListAsync()).Documents)
+    foreach (DocumentInfo listed in (await storage.ListAsync()).Documents.Where(document => document.IsReadable))
         all[listed.Name] = (await storage.GetAsync(listed.Name))?.Value.ToString().TrimEnd('.');
     foreach ((string field, JToken held) in await storage.Map("map").GetAsync())
         all[$"map {field}"] = held.ToString().TrimEnd('.');
     all["set"] = new JArray(await storage.Set("set").GetAsync());
     all["counter"] = await storage.Counter("counter").GetAsync();
     return all;
+#endif
 }

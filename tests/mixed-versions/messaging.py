@@ -8,20 +8,10 @@ OLD and NEW are directories with a built pigeon.dll. Exit 0: every request is an
 import itertools
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 
-from peers import HANG_GUARD, PADDING, Peer, build, start_hub, stop_all
+from peers import PADDING, Peer, build, start_hub, stop_all, until
 
 MESSAGES = 50
-
-
-def until(is_so: Callable[[], bool], what: str) -> None:
-    deadline = time.monotonic() + HANG_GUARD
-    while not is_so():
-        if time.monotonic() > deadline:
-            sys.exit(f"FAIL {what}")
-        time.sleep(0.2)
 
 
 def exchange(sender: Peer, receiver: Peer) -> None:

@@ -6,6 +6,9 @@ import os
 import re
 import shutil
 import subprocess
+import sys
+import time
+from collections.abc import Callable
 from typing import Any
 
 HANG_GUARD = 120
@@ -20,10 +23,31 @@ def stop_all() -> None:
         processes.pop().kill()
 
 
-def start_hub(binaries: str) -> str:
+def until(is_so: Callable[[], bool], what: str | Callable[[], str]) -> None:
+    deadline = time.monotonic() + HANG_GUARD
+    while not is_so():
+        if time.monotonic() > deadline:
+            sys.exit(f"FAIL {what if isinstance(what, str) else what()}")
+        time.sleep(0.2)
+
+
+def expect_quiet(*group: "Peer") -> None:
+    quiet_windows = 0
+    for _ in range(10):
+        before = [peer("traffic")["bytes"] for peer in group]
+        time.sleep(2)
+        grown = [peer("traffic")["bytes"] - earlier for peer, earlier in zip(group, before)]
+        quiet_windows = quiet_windows + 1 if max(grown) < len(PADDING) else 0
+        if quiet_windows == 4:
+            print("ok   no value is transferred any more", flush=True)
+            return
+    sys.exit(f"FAIL values are still transferred: {grown} bytes in 2 s")
+
+
+def start_hub(binaries: str, port: int = 0) -> str:
     """Starts a version's hub, and returns its URL."""
     processes.append(server := subprocess.Popen(
-        ["dotnet", f"{binaries}/pigeon.dll", "hub", "--listen", "http://127.0.0.1:0", "--json"], stdout=subprocess.PIPE, text=True))
+        ["dotnet", f"{binaries}/pigeon.dll", "hub", "--listen", f"http://127.0.0.1:{port}", "--json"], stdout=subprocess.PIPE, text=True))
     return "ws://" + next(found.group() for line in server.stdout or [] if (found := re.search(r"127\.0\.0\.1:\d+", line)))
 
 
@@ -32,7 +56,7 @@ def build(binaries: str, into: str, driver: str, symbol: str = "DRIVER") -> list
     shutil.copytree(binaries, into)
     root = os.path.dirname(os.path.realpath(shutil.which("dotnet") or "dotnet"))
     references = glob.glob(f"{root}/packs/Microsoft.*.App.Ref/10.*/ref/net10.0/*.dll") + glob.glob(f"{into}/PeerPigeon.*.dll")
-    references += [f"{into}/{name}.dll" for name in ("Akka", "Akka.Hosting", "Newtonsoft.Json")]
+    references += [path for name in ("Akka", "Akka.Hosting", "Newtonsoft.Json") for path in glob.glob(f"{into}/{name}.dll")]
     with open(f"{into}/Usings.cs", "w", encoding="utf-8") as usings:
         for name in ("System", "System.Linq", "System.Threading.Tasks", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting"):
             usings.write(f"global using {name};\n")

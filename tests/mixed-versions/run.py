@@ -11,7 +11,7 @@ import tempfile
 import time
 from typing import Any
 
-from peers import HANG_GUARD, PADDING, Peer, build, start_hub, stop_all
+from peers import HANG_GUARD, PADDING, Peer, build, expect_quiet, start_hub, stop_all
 
 AHEAD = "+320"  # 0.2.0 refuses what is more than 300 s ahead, until its time has come
 
@@ -32,19 +32,6 @@ def meet(*group: Peer, step: str, expected: dict[str, Any] | None = None) -> Non
         if agreed - began > HANG_GUARD:
             sys.exit(f"FAIL {step}: expected {expected}\n" + "\n".join(f"{peer.name}: {read}" for peer, read in zip(group, reads)))
     print(f"ok   {step}", flush=True)
-
-
-def expect_quiet(*group: Peer) -> None:
-    for _ in range(10):
-        before = [peer("traffic")["bytes"] for peer in group]
-        time.sleep(2)
-        grown = [peer("traffic")["bytes"] - earlier for peer, earlier in zip(group, before)]
-        quiet_windows.append(max(grown) < len(PADDING))
-        if quiet_windows[-4:] == [True] * 4:
-            quiet_windows.clear()
-            print("ok   no value is transferred any more", flush=True)
-            return
-    sys.exit(f"FAIL values are still transferred: {grown} bytes in 2 s")
 
 
 def act(peer: Peer, chance: random.Random, number: int) -> None:
@@ -94,7 +81,6 @@ def play(old: list[str], new: list[str], hub: str, root: str, seed: int, rounds:
 
 
 everybody: list[Peer] = []
-quiet_windows: list[bool] = []
 if len(sys.argv) < 3:
     sys.exit(__doc__)
 with tempfile.TemporaryDirectory() as directory:
