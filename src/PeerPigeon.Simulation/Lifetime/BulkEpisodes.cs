@@ -2,9 +2,9 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The episodes of <see cref="LifetimeScenario"/> with documents that not every device stores: too many of them, or private ones.</summary>
+/// <summary>The episodes of <see cref="LifetimeScenario"/> with documents outside the model: bulk data, and private ones.</summary>
 /// <remarks>The model does not know which device has them, so each episode checks its documents itself and deletes them at its end.</remarks>
-internal sealed class BulkEpisodes(DeviceFleet fleet, QuietChecks quiet)
+internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietChecks quiet)
 {
     private const string Prefix = "bulk/";
 
@@ -21,11 +21,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, QuietChecks quiet)
         fleet.Meet();
         string value = new('x', fleet.Pick([8_000, 20_000, 40_000]));
         foreach (Device device in all[..2])
-        {
-            for (int bytes = fleet.Random.Next(550_000, 750_000); bytes > 0; bytes -= value.Length + 700)
-                fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++_written}", value, Workload.Shared));
-        }
-
+            FillHalf(device, value);
         fleet.Meet(all[..3]);
         fleet.Restart(fleet.Pick(all[..3]));
         fleet.Meet(all[..3]);
@@ -36,13 +32,43 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, QuietChecks quiet)
         DeleteAll(all[0]);
         fleet.Meet(all);
         fleet.World.Advance(5 * DeviceFleet.Minute);
-        string[] left = Names(all[1]);
-        ViolationException.ThrowUnless(
-            all.All(device => Names(device).SequenceEqual(left, StringComparer.Ordinal)), ModelChecks.MatchesModel,
-            "devices that have room again do not fetch the documents that they had refused");
+        ExpectNames(all, Names(all[1]));
         DeleteAll(all[1]);
         fleet.Synchronize();
-        ExpectNone(all);
+        ExpectNames(all, []);
+    }
+
+    /// <summary>A device is away for longer than half-full stores remember deletions. It must not bring back what was deleted meanwhile.</summary>
+    public void OutlastDeletions()
+    {
+        Device[] all = [.. fleet.Regulars];
+        Device away = fleet.Pick(all[1..]);
+        Device[] present = [.. all.Where(device => device != away)];
+        fleet.Meet(all);
+        FillHalf(fleet.Server, new('x', 40_000));
+        fleet.Synchronize();
+        fleet.World.Advance(2 * DeviceFleet.Minute);      // until every writer has learned that its writes have a copy
+        fleet.Stop(away);
+        fleet.Call(() => fleet.Server.Storage.DeleteAsync($"{Prefix}{_written}"));
+        foreach (Device device in present.Concat(present))
+        {
+            workload.Act(device);
+            fleet.Synchronize();
+        }
+
+        // Changes that are delivered only after more than a year can restore deleted data.
+        fleet.Absent.Clear();
+        Array.ForEach(all, device => device.Backup = null);
+        fleet.World.Advance(2 * DeviceFleet.Minute);
+        Array.ForEach(present, fleet.Stop);
+        fleet.World.Advance(TimeSpan.FromDays(fleet.Random.Next(370, 800)));
+        fleet.Meet(present);
+        string[] left = Names(fleet.Server);
+        fleet.Meet(all);
+        ExpectNames(all, left);
+        DeleteAll(fleet.Server);
+        fleet.Meet(all);
+        ExpectNames(all, []);
     }
 
     /// <summary>An owner shares a private document with a reader that is away, and deletes it while any device is away.</summary>
@@ -67,7 +93,14 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, QuietChecks quiet)
         fleet.Call(() => owner.Storage.DeleteAsync(name));
         fleet.Synchronize();
         fleet.Meet(all[1..]);
-        ExpectNone(all);
+        ExpectNames(all, []);
+    }
+
+    // A store has 1 MiB.
+    private void FillHalf(Device device, string value)
+    {
+        for (int bytes = fleet.Random.Next(600_000, 750_000); bytes > 0; bytes -= value.Length + 700)
+            fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++_written}", value, Workload.Shared));
     }
 
     private string[] Names(Device device) =>
@@ -80,13 +113,13 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, QuietChecks quiet)
             fleet.Call(() => device.Storage.DeleteAsync(name));
     }
 
-    private void ExpectNone(Device[] devices)
+    private void ExpectNames(Device[] devices, string[] expected)
     {
         foreach (Device device in devices)
         {
             ViolationException.ThrowUnless(
-                Names(device) is var names && names.Length == 0, ModelChecks.MatchesModel,
-                $"device {device} lists deleted documents: {string.Join(", ", names)}");
+                Names(device) is var names && names.SequenceEqual(expected, StringComparer.Ordinal), ModelChecks.MatchesModel,
+                $"device {device} lists [{string.Join(", ", names)}] instead of [{string.Join(", ", expected)}]");
         }
     }
 }

@@ -21,6 +21,34 @@ internal sealed class FaultEpisodes(DeviceFleet fleet, DocumentModel model, Work
         workload.Act(device);
     }
 
+    /// <summary>A device works for some runs, is restored to an earlier backup, and works on from there before it synchronizes.</summary>
+    public void Fork(bool mayChangeClock)
+    {
+        Device device = fleet.Pick(fleet.Regulars[1..]);
+        Item item = workload.ItemFor(device);
+        Work(runs: 1);
+        (Action, ImmutableHashSet<Operation>) backup = (device.Peer.Disk.BackUp(), device.Known);
+        Work(fleet.Pick([1, 3, 20]));
+        fleet.Meet(device, fleet.Server);
+        if (fleet.Random.Next(3) == 0)
+            workload.Act(fleet.Server, item);
+        fleet.Synchronize();
+        Replace(device, backup);
+        if (mayChangeClock)
+            SetClock(device);
+        Work(mayChangeClock ? 1 : fleet.Pick([1, 3, 20]));
+        fleet.Meet(device, fleet.Server);
+
+        void Work(int runs)
+        {
+            for (; runs > 0; runs--)
+            {
+                fleet.Restart(device);
+                workload.Act(device, item, workload.KindFor(item, mayDelete: fleet.Random.Next(10) == 0));
+            }
+        }
+    }
+
     /// <summary>A device loses its disk as soon as a copy of its write is confirmed.</summary>
     public void WriteAndLoseDisk(Device device, Device other)
     {

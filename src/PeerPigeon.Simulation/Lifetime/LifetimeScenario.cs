@@ -33,13 +33,13 @@ internal sealed class LifetimeScenario
         (_fleet, _features) = (fleet, features);
         _workload = new(fleet, _model, ChooseItems()) { Expiring = Has("expiry") ? 0.4 : 0 };
         (_checks, _quiet) = (new(fleet, _model, _workload), new(fleet, _model, _workload));
-        (_writers, _faults, _bulk) = (new(fleet, _workload, _checks), new(fleet, _model, _workload, _checks), new(fleet, _quiet));
+        (_writers, _faults, _bulk) = (new(fleet, _workload, _checks), new(fleet, _model, _workload, _checks), new(fleet, _workload, _quiet));
         (_rotation, _upgrade) = (new(fleet, _model, _workload), new(fleet, _model, _workload));
     }
 
     /// <summary>The features. A plan enables one of them for every seed.</summary>
     public static ImmutableArray<string> Plans { get; } =
-        ["crowds", "restarts", "restores", "clocks", "expiry", "rotation", "full", "upgrade", "private", "buckets"];
+        ["crowds", "restarts", "restores", "clocks", "expiry", "rotation", "full", "absence", "upgrade", "private", "buckets"];
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -87,10 +87,10 @@ internal sealed class LifetimeScenario
         ];
     }
 
-    // The episodes with full stores and private documents use the default bucket of every device.
+    // The episodes with bulk data and private documents use the default bucket of every device.
     private ImmutableArray<string> ChooseBuckets(bool isServer) => !Has("buckets") ? [Item.DefaultBucket]
         : isServer || _fleet.Random.Next(2) == 0 ? [Item.DefaultBucket, Item.NamedBucket]
-        : Has("full") || Has("private") ? [Item.DefaultBucket]
+        : Has("full") || Has("absence") || Has("private") ? [Item.DefaultBucket]
         : [_fleet.Pick([Item.DefaultBucket, Item.NamedBucket])];
 
     private void Play(int regulars)
@@ -117,10 +117,13 @@ internal sealed class LifetimeScenario
     {
         "crowds" => ("crowds", _writers.Crowd),
         "restarts" when !_totals.ContainsKey("restartSeries") => ("restartSeries", _writers.RestartSeries),
+        "restores" when _fleet.Random.Next(2) == 0 => ("forks", () => _faults.Fork(mayChangeClock: Has("clocks"))),
+        "clocks" when Has("restores") => ("forks", () => _faults.Fork(mayChangeClock: true)),
         "restores" => ("snapshots", _faults.RevertWithMemory),
-        "expiry" => ("absences", _writers.WriteAndWaitDays),
+        "expiry" => ("days", _writers.WriteAndWaitDays),
         "rotation" => ("rotations", _rotation.Rotate),
         "full" when !_totals.ContainsKey("fullStores") => ("fullStores", _bulk.FillStores),
+        "absence" when !_totals.ContainsKey("absences") && !Has("upgrade") => ("absences", _bulk.OutlastDeletions),
         "private" => ("privateDocuments", _bulk.SharePrivately),
         _ => null,
     };

@@ -1,4 +1,5 @@
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
@@ -37,6 +38,7 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
         foreach (IGrouping<string, Item> bucket in workload.Items.Where(device.Keeps).GroupBy(item => item.Bucket, StringComparer.Ordinal))
         {
             int versions = otherVersions + bucket.Sum(item => LiveVersions(device, item));
+            CheckClearedSums(device, bucket);
             int runs = bucket.SelectMany(item => model.On(item, device.Known)).Select(operation => operation.Run).Distinct().Count();
             long limit = BytesOfDeletions + (runs * BytesPerRun) + (versions * BytesPerVersion);
             long bytes = device.EntriesOf(bucket.Key).Sum(DocumentStore.SizeOf);
@@ -46,6 +48,12 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
                 + string.Join(", ", device.EntriesOf(bucket.Key).CountBy(entry => entry.Kind)));
         }
     }
+
+    private void CheckClearedSums(Device device, IGrouping<string, Item> bucket) => ViolationException.ThrowUnless(
+        !device.EntriesOf(bucket.Key).Any(entry => entry is { Kind: DocumentKind.Counter, IsDeleted: false } && entry.Writer == device.Peer.Id)
+        || bucket.SelectMany(item => model.Read(item, device.Known, fleet.World.Now).May)
+            .Any(one => one.Kind == OperationKind.Add && one.Device == device.Index),
+        StoreFollowsData, $"device {device} keeps its sum although all of its additions were cleared");
 
     // A counter has a sum and a marker for each device. A document may have a tombstone, or a hidden version.
     private int LiveVersions(Device device, Item item) => item.Type == ItemType.Counter
