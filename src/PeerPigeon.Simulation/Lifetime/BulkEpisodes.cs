@@ -34,7 +34,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         fleet.World.Advance(5 * DeviceFleet.Minute);
         ExpectNames(all, Names(all[1]));
         DeleteAll(all[1]);
-        fleet.Synchronize();
+        fleet.Meet(all);
         ExpectNames(all, []);
     }
 
@@ -61,7 +61,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         Array.ForEach(all, device => device.Backup = null);
         fleet.World.Advance(2 * DeviceFleet.Minute);
         Array.ForEach(present, fleet.Stop);
-        fleet.World.Advance(TimeSpan.FromDays(fleet.Random.Next(370, 800)));
+        fleet.Wait(TimeSpan.FromDays(fleet.Random.Next(370, 800)));
         fleet.Meet(present);
         string[] left = Names(fleet.Server);
         fleet.Meet(all);
@@ -117,9 +117,10 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
     {
         foreach (Device device in devices)
         {
+            string[] names = Names(device);
             ViolationException.ThrowUnless(
-                Names(device) is var names && names.SequenceEqual(expected, StringComparer.Ordinal), ModelChecks.MatchesModel,
-                $"device {device} lists [{string.Join(", ", names)}] instead of [{string.Join(", ", expected)}]");
+                names.SequenceEqual(expected, StringComparer.Ordinal), ModelChecks.MatchesModel,
+                $"device {device} lacks [{string.Join(", ", expected.Except(names))}], and should not list [{string.Join(", ", names.Except(expected))}]");
         }
     }
 }

@@ -121,6 +121,15 @@ internal sealed class DeviceFleet : IDisposable
         Synchronize();
     }
 
+    /// <summary>Lets a long time pass. The hub is off while no device is connected, because its timers would cost most of the run.</summary>
+    public void Wait(TimeSpan time)
+    {
+        if (Online.Length == 0)
+            World.Hub.Crash();
+        World.Advance(time);
+        World.Hub.Start();
+    }
+
     /// <summary>Waits until the connected devices store the same entries or, since they need not, until nothing has changed for a while.</summary>
     public void Synchronize()
     {

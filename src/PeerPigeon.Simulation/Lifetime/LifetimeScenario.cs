@@ -45,10 +45,12 @@ internal sealed class LifetimeScenario
     {
         using DeviceFleet fleet = new(arguments.Seed, trace, "peerpigeon.storage.bytes = 1 MiB");
         string first = arguments.Plan ?? fleet.Pick(Plans);
-        ImmutableArray<string> features = [first, .. Plans.Where(plan => plan != first && fleet.Random.Next(7) == 0)];
-        // The stand-in for released versions does not encrypt.
-        if (features.Contains("rotation") && features.Contains("upgrade"))
-            features = features.Remove(first == "upgrade" ? "rotation" : "upgrade");
+        string[] others = [.. Plans.Where(plan => plan != first && fleet.Random.Next(8) == 0)];
+        fleet.Random.Shuffle(others);
+        ImmutableArray<string> features = [first, .. others];
+        // The stand-in for released versions does not encrypt, and such a member restores deletions that it has missed for over a year.
+        if (features.Contains("upgrade") && features.Any(feature => feature is "rotation" or "absence"))
+            features = first is "rotation" or "absence" ? features.Remove("upgrade") : features.Remove("rotation").Remove("absence");
         LifetimeScenario scenario = new(fleet, features);
         Findings findings = new(fleet.World);
         try
@@ -105,7 +107,7 @@ internal sealed class LifetimeScenario
         {
             for (var i = 0; i < StepsPerRound; i++)
                 Step();
-            if (_fleet.Pick([.. _features.Select(EpisodeOf)]) is { } episode)
+            if (EpisodeOf(_features[round % _features.Length]) is { } episode)
                 Run(episode);
             for (var i = 0; i < StepsPerRound / 3; i++)
                 Step();
@@ -117,13 +119,12 @@ internal sealed class LifetimeScenario
     {
         "crowds" => ("crowds", _writers.Crowd),
         "restarts" when !_totals.ContainsKey("restartSeries") => ("restartSeries", _writers.RestartSeries),
-        "restores" when _fleet.Random.Next(2) == 0 => ("forks", () => _faults.Fork(mayChangeClock: Has("clocks"))),
-        "clocks" when Has("restores") => ("forks", () => _faults.Fork(mayChangeClock: true)),
-        "restores" => ("snapshots", _faults.RevertWithMemory),
+        "restores" => ("reverts", _fleet.Random.Next(2) == 0 ? _faults.RevertWithMemory : () => _faults.Fork(mayChangeClock: Has("clocks"))),
+        "clocks" => ("wrongClocks", Has("restores") ? () => _faults.Fork(mayChangeClock: true) : () => _faults.SetClock(_fleet.Server)),
         "expiry" => ("days", _writers.WriteAndWaitDays),
         "rotation" => ("rotations", _rotation.Rotate),
         "full" when !_totals.ContainsKey("fullStores") => ("fullStores", _bulk.FillStores),
-        "absence" when !_totals.ContainsKey("absences") && !Has("upgrade") => ("absences", _bulk.OutlastDeletions),
+        "absence" when !_totals.ContainsKey("absences") => ("absences", _bulk.OutlastDeletions),
         "private" => ("privateDocuments", _bulk.SharePrivately),
         _ => null,
     };
@@ -145,7 +146,7 @@ internal sealed class LifetimeScenario
             >= 22 and < 25 when mayLoseDisk => ("backups", () => device.Backup = (device.Peer.Disk.BackUp(), device.Known)),
             >= 25 and < 29 when mayLoseDisk => ("restores", () => _faults.Restore(device)),
             29 when mayLoseDisk => ("lostDisks", () => _faults.WriteAndLoseDisk(device, other)),
-            30 or 31 when Has("expiry") => ("hours", () => _fleet.World.Advance(TimeSpan.FromHours(_fleet.Random.Next(1, 12)))),
+            30 or 31 when Has("expiry") => ("hours", () => _fleet.Wait(TimeSpan.FromHours(_fleet.Random.Next(1, 6)))),
             _ => ("calls", () => _workload.Act(device)),
         });
     }

@@ -100,7 +100,8 @@ internal sealed class WriterEpisodes(DeviceFleet fleet, Workload workload, Model
         Job(host);
         Device[] off = [.. fleet.Regulars.Where(device => device != host || fleet.Random.Next(4) == 0)];
         Array.ForEach(off, fleet.Stop);
-        fleet.World.Advance(TimeSpan.FromHours(fleet.Pick([20, 50, 100, 130])));
+        fleet.Meet();
+        fleet.Wait(TimeSpan.FromHours(fleet.Pick([20, 50, 100, 130])));
         Array.ForEach(off, fleet.Start);
     }
 

@@ -28,7 +28,7 @@ internal static class YearScenario
             }
 
             fleet.Meet();
-            fleet.World.Advance(TimeSpan.FromDays(1));
+            fleet.Wait(TimeSpan.FromDays(1));
             arguments.Passed?.Invoke(TimeSpan.FromDays(1));
             afterWeek = day == Week ? StoredBytes() : afterWeek;
         }

@@ -6,7 +6,7 @@ public sealed class ModelTests
     [Theory]
     [InlineData("crowds", 1, "crowds")]
     [InlineData("restarts", 1, "restartSeries")]
-    [InlineData("restores", 1, "restores")]
+    [InlineData("restores", 1, "reverts")]
     [InlineData("clocks", 1, "wrongClocks")]
     [InlineData("expiry", 1, "days")]
     [InlineData("absence", 1, "absences")]
