@@ -28,6 +28,9 @@ internal sealed class DocumentModel
     /// <summary>The last operation made in compatibility mode, in which a clearing may discard all concurrent additions.</summary>
     public int LastMixedOperation { get; set; }
 
+    /// <summary>Whether data or members of version 0.2.0 have been in the network.</summary>
+    public bool HasTombstones { get; set; }
+
     public IEnumerable<Operation> On(Item item, ImmutableHashSet<Operation> known) => _history.GetValueOrDefault(item, []).Where(known.Contains);
 
     /// <summary>Adds an operation, and derives from its history what it replaces.</summary>
@@ -78,7 +81,11 @@ internal sealed class DocumentModel
         bool isCrowded = _crowded.Contains(item);
         Operation[] may =
             [.. (isCrowded ? heads : Undeleted(heads, all)).Where(write => write.Key >= OldestKey && !(write.Expires <= now - ClockTolerance))];
-        return ([.. may.Where(write => !expired.IsSupersetOf(write.Creations) && (!isCrowded || SurvivesCrowd(write, all)))], may);
+        return ([.. may.Where(write => !expired.IsSupersetOf(write.Creations) && (!isCrowded || SurvivesCrowd(write, all)) && !MeetsTombstone(write))], may);
+
+        // A tombstone for version 0.2.0 also deletes an edit that has merged the deleted value with another one.
+        bool MeetsTombstone(Operation write) => HasTombstones && item.Type != ItemType.Element
+            && all.Any(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other) && other.Creations.Overlaps(write.Creations));
     }
 
     private (Operation[] Must, Operation[] May) Additions(Item counter, ImmutableHashSet<Operation> known)

@@ -171,7 +171,7 @@ internal sealed class LifetimeScenario
             _fleet.Meet([.. _fleet.Regulars, .. _upgrade.Released]);
         _quiet.CheckTraffic();
         _fleet.Regulars.ForEach(_checks.Check);
-        _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _bulk.Leftovers(Has("upgrade"))));
+        _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _bulk.Leftovers(_model.HasTombstones)));
         _upgrade.AfterRest();
     }
 }

@@ -21,7 +21,7 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
         Device device = fleet.Add(standIn: ReleasedStoreActor.StandInFor(_store));
         Released.Add(device);
         fleet.Log(device, _store.IsCausal ? "runs 0.3.0" : "runs 0.2.0");
-        model.LastMixedOperation = _store.IsCausal ? 0 : int.MaxValue;
+        (model.HasTombstones, model.LastMixedOperation) = (true, _store.IsCausal ? 0 : int.MaxValue);
         foreach (Item item in workload.Items.Where(item => item is { Type: ItemType.Document, Bucket: Item.DefaultBucket } && fleet.Random.Next(3) == 0))
         {
             workload.RecordWrite(device, item, value => _store.Add(new(

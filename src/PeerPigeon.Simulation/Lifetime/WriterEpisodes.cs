@@ -55,6 +55,9 @@ internal sealed class WriterEpisodes(DeviceFleet fleet, Workload workload, Model
             workload.Act(device, item, same ?? workload.KindFor(item, mayDelete: fleet.Random.Next(4) == 0));
             if (device.Peer.IsUp || !mayReturn || fleet.Random.Next(8) > 0)
                 fleet.Meet(host, device);
+            // Members keep probing a device that has crashed, which would cost most of the run.
+            if (fleet.Random.Next(10) > 0)
+                fleet.Meet(host);
             fleet.Stop(device);
             checks.Check(host, item);
             if (mayReturn)
