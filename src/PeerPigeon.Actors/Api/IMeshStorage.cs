@@ -76,11 +76,11 @@ public interface IMeshStorage
     Task<Document> StoreDefaultAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
-    /// <summary>Reads a document.</summary>
+    /// <summary>Reads a document. While the peer is joining its network, a read that finds nothing waits until it has caught up.</summary>
     /// <returns>The document, or null if it does not exist or was deleted.</returns>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.BadKey"/>; <see cref="MeshErrors.NotReadable"/>: the document is encrypted for other peers;
-    /// <see cref="MeshErrors.Busy"/>: the document is large, and some of its parts have not arrived yet.
+    /// <see cref="MeshErrors.Busy"/>: the document is large and some of its parts have not arrived yet, or catching up takes minutes.
     /// </exception>
     Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -148,10 +148,10 @@ public interface IMeshStorage
     IAsyncEnumerable<DocumentChange> WatchAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         Watches.Documents(this, prefix, SubscribeAsync(prefix, cancellationToken), cancellationToken);
 
-    /// <summary>Gets a breakdown of the space used in the store, including the names of all maps, sets and counters.</summary>
+    /// <summary>Gets the space used by each bucket and owner, the names of all maps, sets and counters, and who keeps each bucket.</summary>
     Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Removes all documents of an owner from this peer and rejects them from now on. Other members keep their copies.</summary>
+    /// <summary>Removes an owner's documents from all buckets of this peer, and rejects them from now on. Other members keep their copies.</summary>
     /// <returns>The number of documents removed.</returns>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadPeerId"/>: the owner is this peer; <see cref="MeshErrors.StoreFull"/>.</exception>
     Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
@@ -166,10 +166,21 @@ public interface IMeshStorage
     Task<bool> EndCompatibilityAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>
-    /// Re-encrypts all entries that this peer may write with the newest network key, and lists the entries that still use an older key.
+    /// Re-encrypts all entries that this peer may write, in all of its buckets, with the newest network key. Lists those that still use an older key.
     /// </summary>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.Conflict"/>: the newest key is not in use yet; <see cref="MeshErrors.StoreFull"/>.
     /// </exception>
     Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Removes the documents and counter shares that departed members have left behind. Counters keep their values.</summary>
+    /// <remarks>
+    /// Other members remove the documents only if they list this peer in <c>storage.operators</c>. An owner that returns restores its documents.
+    /// Prune on one peer at a time, or the shares of counters count twice.
+    /// </remarks>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.NotConnected"/>: the peer does not know the members yet; <see cref="MeshErrors.Conflict"/>: it is a leaf, or a named
+    /// owner is present; <see cref="MeshErrors.NotOwner"/>: it has no key.
+    /// </exception>
+    Task<PruneResult> PruneAsync(PruneOptions? options = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

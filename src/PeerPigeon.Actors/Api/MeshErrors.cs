@@ -201,4 +201,7 @@ public sealed class MeshException : Exception
 
     /// <summary>For <see cref="MeshErrors.HandlerFailed"/>, the message of that exception; otherwise null.</summary>
     public string? RemoteMessage { get; init; }
+
+    /// <summary>Whether a read has found nothing, and has given up waiting for the peer to catch up.</summary>
+    internal bool IsCatchingUp { get; init; }
 }

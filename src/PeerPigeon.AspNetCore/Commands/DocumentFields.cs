@@ -1,3 +1,4 @@
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -27,6 +28,24 @@ internal static class DocumentFields
         IfVersion = fields.OptionalText("ifVersion"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxTtlSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
     };
+
+    /// <summary>The storage of the field <c>bucket</c>.</summary>
+    public static IMeshStorage Bucket(IMeshStorage home, CommandFields fields) =>
+        fields.WithoutLookalikeOf("bucket").OptionalText("bucket") is { } name ? home.Bucket(name) : home;
+
+    /// <summary><c>default</c>. A misspelling is refused, because the write would then replace the current value.</summary>
+    public static bool IsDefault(CommandFields fields) => fields.WithoutLookalikeOf("default").OptionalFlag("default");
+
+    /// <summary>Writes a document, or supplies a default if the fields ask for that.</summary>
+    public static Task<Document> StoreAsync(
+        IMeshStorage storage, string name, JToken value, StoreOptions options, CommandFields fields, CancellationToken stop) =>
+        !IsDefault(fields) ? storage.StoreAsync(name, value, options, stop)
+        : options.IfVersion is null ? storage.StoreDefaultAsync(name, value, options, stop)
+        : throw new MeshException(MeshErrors.BadCommand, "a default is written only if the document is absent, so it takes no version; omit one of them");
+
+    /// <summary>Fails before a subscription is confirmed, if the peer does not keep the bucket.</summary>
+    public static Task RequireKeptAsync(IMeshStorage storage, CancellationToken stop) =>
+        storage is StorageCalls calls ? calls.RequireKeptAsync(stop) : Task.CompletedTask;
 
     /// <summary><c>timeout</c> (seconds).</summary>
     public static TimeSpan Timeout(CommandFields fields) => TimeSpan.FromSeconds(fields.OptionalNumber("timeout", 1, MaxTimeoutSeconds) ?? TimeoutSeconds);

@@ -16,6 +16,8 @@ internal static class SelectorFields
             "destination", "tag", "too", "ot"],
         ["group"] = ["groupid", "groupname", "queue", "queuegroup"],
         ["owner"] = ["ownerid", "ownername"],
+        ["bucket"] = [],
+        ["default"] = [],
         ["readers"] = ["readerid"],
     };
 

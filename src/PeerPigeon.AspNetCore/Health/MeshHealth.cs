@@ -68,7 +68,7 @@ internal sealed class MeshHealth
         }
 
         // Other implementations of the mesh may have no storage.
-        if (detail is "ready" or "grace" && _mesh is PeerPigeonMesh { Storage.CatchUp: CatchUpState.Pending })
+        if (detail is "ready" or "grace" && _mesh is PeerPigeonMesh { IsCatchingUp: true })
             detail = "syncing";
         return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
         {

@@ -65,28 +65,58 @@ internal static partial class MeshJson
         ["isDeleted"] = change.IsDeleted,
     };
 
-    public static JObject Of(StorageUsage usage, IMeshStorage storage) => new()
+    public static JObject Of(StorageUsage usage, NetworkName network, CatchUpState catchUp, int pending) => new()
     {
-        ["networkName"] = storage.NetworkName.Value,
-        ["catchUp"] = storage.CatchUp == CatchUpState.TimedOut ? "timed-out" : storage.CatchUp.ToString().ToLowerInvariant(),
-        ["pending"] = storage.PendingCount,
+        ["networkName"] = network.Value,
+        ["catchUp"] = Of(catchUp),
+        ["pending"] = pending,
         ["entries"] = usage.Entries,
         ["maxEntries"] = usage.MaxEntries,
         ["bytes"] = usage.Bytes,
         ["maxBytes"] = usage.MaxBytes,
-        ["shares"] = new JArray(usage.Shares.Select(share => new JObject
-        {
-            ["kind"] = Of(share.Kind), ["name"] = share.Name, ["owner"] = share.Owner?.ToString(), ["entries"] = share.Entries, ["bytes"] = share.Bytes,
-        })),
+        ["shares"] = new JArray(usage.Shares.Select(Of)),
+        ["buckets"] = new JArray(usage.Buckets.Select(Of)),
+        ["compatibilityMode"] = usage.IsCompatibilityMode,
+        ["oldMembers"] = new JArray(usage.OldMembers.Select(member => member.ToString())),
         ["blocked"] = new JArray(usage.BlockedOwners.Select(owner => owner.ToString())),
     };
 
     public static JObject Of(ReencryptionResult result) => new()
     {
         ["rewritten"] = result.Rewritten,
-        ["left"] = new JArray(result.Left.Select(
-            entry => new JObject { ["kind"] = Of(entry.Kind), ["name"] = entry.Name, ["writer"] = entry.Writer.ToString() })),
+        ["left"] = new JArray(result.Left.Select(entry => new JObject
+        {
+            ["kind"] = Of(entry.Kind), ["name"] = entry.Name, ["writer"] = entry.Writer.ToString(), ["bucket"] = entry.Bucket,
+        })),
     };
+
+    public static JObject Of(PruneResult result, bool isDryRun) => new()
+    {
+        ["dryRun"] = isDryRun, ["operator"] = result.IsOperator, ["removed"] = new JArray(result.Removed.Select(Of)),
+    };
+
+    private static JObject Of(BucketUsage bucket) => new()
+    {
+        ["name"] = bucket.Name,
+        ["id"] = bucket.Id,
+        ["kept"] = bucket.IsKept,
+        ["catchUp"] = Of(bucket.CatchUp),
+        ["pending"] = bucket.PendingCount,
+        ["entries"] = bucket.Entries,
+        ["bytes"] = bucket.Bytes,
+        ["quota"] = bucket.Quota,
+        ["unreadable"] = bucket.Unreadable,
+        ["keepers"] = new JArray(bucket.Keepers.Select(keeper => keeper.ToString())),
+        ["shares"] = new JArray(bucket.Shares.Select(Of)),
+    };
+
+    private static JObject Of(StorageShare share) => new()
+    {
+        ["kind"] = Of(share.Kind), ["name"] = share.Name, ["owner"] = share.Owner?.ToString(), ["entries"] = share.Entries, ["bytes"] = share.Bytes,
+        ["bucket"] = share.Bucket,
+    };
+
+    private static string Of(CatchUpState state) => state == CatchUpState.TimedOut ? "timed-out" : state.ToString().ToLowerInvariant();
 
     private static string Of(DocumentKind kind) => kind.ToString().ToLowerInvariant();
 

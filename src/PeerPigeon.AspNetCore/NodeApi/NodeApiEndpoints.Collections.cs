@@ -3,11 +3,10 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-// Maps, sets, counters and store maintenance. Their paths are not below /api/storage/, where every path names a document.
+// Maps, sets and counters. Their paths are not below /api/storage/, where every path names a document.
 internal sealed partial class NodeApiEndpoints
 {
     private static readonly (string, string, string)[] Copies =
@@ -16,20 +15,24 @@ internal sealed partial class NodeApiEndpoints
         ("timeout", "integer", $"Seconds to wait for `copies`, 1 to {DocumentFields.MaxTimeoutSeconds}. Default: {DocumentFields.TimeoutSeconds}."),
     ];
 
+    private static readonly (string, string, string) AsDefault =
+        ("default", "boolean", "Supply a default: write only if absent, and lose to every other write. The response has the current value.");
+
     private ApiRoute[] CollectionRoutes() =>
     [
         .. RoutesOf(
-            "maps", "map", http => _commands.Storage.Map(NameIn(http, "maps")), map => new JObject(map.Select(field => new JProperty(field.Key, field.Value)))),
+            "maps", "map", http => StorageOf(http).Map(NameIn(http, "maps")),
+            map => new JObject(map.Select(field => new JProperty(field.Key, field.Value)))),
         new("PUT", "/api/maps/{**name}", "Write a field of a map", SetFieldAsync)
         {
             Description = "The body is the value, any JSON.",
             Body = typeof(JsonNode),
-            Query = [("field", "string", "Required. The field to write."), .. Copies],
+            Query = [("field", "string", "Required. The field to write."), AsDefault, .. Copies],
             RequiredQuery = "field",
             Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 413, 504, 507],
         },
-        .. RoutesOf("sets", "set", http => _commands.Storage.Set(NameIn(http, "sets")), set => new JArray(set)),
+        .. RoutesOf("sets", "set", http => StorageOf(http).Set(NameIn(http, "sets")), set => new JArray(set)),
         new("POST", "/api/sets/{**name}", "Add an element to a set, or remove it", ChangeSetAsync)
         {
             Description = "The body is the element, any JSON.",
@@ -38,46 +41,16 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 413, 504, 507],
         },
-        .. RoutesOf("counters", "counter", http => _commands.Storage.Counter(NameIn(http, "counters")), count => count),
+        .. RoutesOf("counters", "counter", http => StorageOf(http).Counter(NameIn(http, "counters")), count => count),
         new("POST", "/api/counters/{**name}", "Add to a counter", CountAsync)
         {
             Query = [("amount", "integer", "The amount to add, which may be negative. Default: 1."), .. Copies],
             Responses = [(200, typeof(CollectionBody), Json)],
             Problems = [400, 403, 409, 504, 507],
         },
-        new("GET", "/api/store", "Get the usage and catch-up state of the document store", UsageAsync)
-        {
-            Query = [("wait", "integer", $"Seconds to wait while `catchUp` is pending, 1 to {DocumentFields.MaxTimeoutSeconds}.")],
-            Responses = [(200, typeof(StoreBody), Json)],
-            Problems = [400, 507],
-        },
-        new("PUT", "/api/store/blocked/{owner}", "Block an owner and drop its documents from this peer", async http =>
-            await OkAsync(http, new JObject { ["dropped"] = await _commands.Storage.BlockOwnerAsync(OwnerIn(http), http.RequestAborted) }))
-        {
-            Responses = [(200, typeof(OwnerBlockedBody), Json)],
-            Problems = [400, 409, 507],
-        },
-        new("DELETE", "/api/store/blocked/{owner}", "Unblock an owner", async http =>
-        {
-            await _commands.Storage.UnblockOwnerAsync(OwnerIn(http), http.RequestAborted);
-            await OkAsync(http, new JObject { ["dropped"] = 0 });
-        })
-        {
-            Responses = [(200, typeof(OwnerBlockedBody), Json)],
-            Problems = [400, 409, 507],
-        },
-        new("POST", "/api/store/reencrypt", "Re-encrypt writable documents with the newest network key", async http =>
-            await OkAsync(http, MeshJson.Of(await _commands.Storage.ReencryptAsync(http.RequestAborted))))
-        {
-            Responses = [(200, typeof(ReencryptedBody), Json)],
-            Problems = [409, 507],
-        },
     ];
 
     private static string NameIn(HttpContext http, string path) => PathText.After(http, $"/api/{path}/", "name");
-
-    private PeerId OwnerIn(HttpContext http) =>
-        _commands.WithNames(CommandFields.Of(new JObject { ["owner"] = (string?)http.Request.RouteValues["owner"] })).Peer("owner");
 
     private static Task WriteChangedAsync(HttpContext http, bool isChanged) => OkAsync(http, new JObject { ["changed"] = isChanged });
 
@@ -133,9 +106,17 @@ internal sealed partial class NodeApiEndpoints
     private async Task SetFieldAsync(HttpContext http)
     {
         (string field, JToken value) = (QueryOf(http).Text("field"), await RequestGuard.ReadValueAsync(http));
+        ISharedMap map = StorageOf(http).Map(NameIn(http, "maps"));
+        if (DocumentFields.IsDefault(QueryOf(http)))
+        {
+            JToken current = await WithCopiesAsync(http, () => map.SetDefaultAsync(field, value, http.RequestAborted));
+            await OkAsync(http, new JObject { ["changed"] = JToken.DeepEquals(current, value), ["value"] = current });
+            return;
+        }
+
         await WriteChangedAsync(http, await WithCopiesAsync(http, async () =>
         {
-            await _commands.Storage.Map(NameIn(http, "maps")).SetAsync(field, value, http.RequestAborted);
+            await map.SetAsync(field, value, http.RequestAborted);
             return true;
         }));
     }
@@ -143,7 +124,7 @@ internal sealed partial class NodeApiEndpoints
     private async Task ChangeSetAsync(HttpContext http)
     {
         (bool removes, JToken element) = (QueryOf(http).OptionalFlag("remove"), await RequestGuard.ReadValueAsync(http));
-        ISharedSet set = _commands.Storage.Set(NameIn(http, "sets"));
+        ISharedSet set = StorageOf(http).Set(NameIn(http, "sets"));
         Func<JToken, CancellationToken, Task<bool>> change = removes ? set.RemoveAsync : set.AddAsync;
         await WriteChangedAsync(http, await WithCopiesAsync(http, () => change(element, http.RequestAborted)));
     }
@@ -152,7 +133,7 @@ internal sealed partial class NodeApiEndpoints
     {
         const long MaxAmount = (1L << 53) - 1;
         long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? await DefaultAmountAsync(http);
-        ISharedCounter counter = _commands.Storage.Counter(NameIn(http, "counters"));
+        ISharedCounter counter = StorageOf(http).Counter(NameIn(http, "counters"));
         await OkAsync(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
     }
 
@@ -163,12 +144,5 @@ internal sealed partial class NodeApiEndpoints
         return body is "" or "{}"
             ? 1
             : throw new MeshException(MeshErrors.BadCommand, $"the body is '{Printable.Brief(body)}', but a counter takes none; use ?amount=N");
-    }
-
-    private async Task UsageAsync(HttpContext http)
-    {
-        if (QueryOf(http).OptionalNumber("wait", 1, DocumentFields.MaxTimeoutSeconds) is { } seconds)
-            await _commands.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromSeconds(seconds), http.RequestAborted);
-        await OkAsync(http, MeshJson.Of(await _commands.Storage.GetUsageAsync(http.RequestAborted), _commands.Storage));
     }
 }

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
@@ -93,71 +92,8 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(RecordKeptBody), Json)],
             Problems = [400, 403, 409, 503],
         },
-        new("GET", "/api/storage", "List the documents of the home network, or watch them", ListDocumentsAsync)
-        {
-            IsStreaming = IsWatch,
-            Description = "The list is paged and sorted by name. With `watch` the response is text/event-stream, with one event for each change, "
-                + "which has `name`, `document` (null if deleted or not readable by this peer) and `isDeleted`. "
-                + "Rapid changes to one document are coalesced. The stream counts towards the limit of event streams.",
-            Query =
-            [
-                ("prefix", "string", "Filter by the start of the name, excluding its owner."),
-                ("owner", "string", "Filter by the name or id of the owner."),
-                ("space", "string", "Filter by space: private, public, shared or frozen."),
-                ("after", "string", "The `next` value of the previous page."),
-                ("limit", "integer", $"Page size, 1 to {DocumentFields.MaxLimit}. Default: {new DocumentQuery().Limit}."),
-                ("watch", "boolean", "Stream changes instead of listing. Only `prefix` and `current` apply."),
-                ("current", "boolean", "With `watch`, send the existing documents first."),
-            ],
-            Responses = [(200, typeof(DocumentsBody), Json)],
-            Problems = [400, 409, 503, 507],
-        },
-        new("GET", "/api/storage/{**name}", "Read a document", GetDocumentAsync)
-        {
-            Description = "A name without an owner means this peer's document if it exists, and otherwise the shared one. "
-                + "The ETag is the version. If-None-Match returns 304 while it is unchanged.",
-            Query = [DocumentOwner, SpaceFilter],
-            Headers = Preconditions,
-            Responses = [(200, typeof(DocumentBody), Json), (304, null, Json)],
-            Problems = [400, 404, 409, 412, 503, 507],
-        },
-        new("PUT", "/api/storage/{**name}", "Write a document", PutDocumentAsync)
-        {
-            Description = "The body is the value, any JSON. With If-Match it is written only over that version, with If-None-Match: * "
-                + "only if no document exists. Otherwise the response is 412 conflict.",
-            Headers = Preconditions,
-            Body = typeof(System.Text.Json.Nodes.JsonNode),
-            Query =
-            [
-                ("space", "string", "private, public, shared or frozen. Default: unchanged, or private for a new document."),
-                ("ttl", "integer", "Seconds until it expires, unless it is written again. Default: no expiry."),
-                IfVersion,
-                .. Copies,
-            ],
-            Responses = [(200, typeof(DocumentBody), Json)],
-            Problems = [400, 403, 409, 412, 413, 503, 504, 507],
-        },
-        new("POST", "/api/storage/{**name}", "Grant or revoke access to a private document", ChangeReadersAsync)
-        {
-            Description = "Pass either `grant` or `revoke`. A revoked peer can keep what it has already read.",
-            Query =
-            [
-                ("grant", "string", "The name or id of the reader to add."),
-                ("revoke", "string", "The name or id of the reader to remove."),
-                .. Copies,
-            ],
-            Responses = [(200, typeof(DocumentBody), Json)],
-            Problems = [400, 403, 404, 409, 413, 503, 504, 507],
-        },
-        new("DELETE", "/api/storage/{**name}", "Delete a document", DeleteDocumentAsync)
-        {
-            Description = "With If-Match, only that version is deleted.",
-            Query = [DocumentOwner, SpaceFilter, IfVersion, .. Copies],
-            Headers = Preconditions,
-            Responses = [(200, typeof(DocumentDeletedBody), Json)],
-            Problems = [400, 403, 409, 412, 504, 507],
-        },
-        .. CollectionRoutes(),
+        .. DocumentRoutes().Concat(CollectionRoutes()).Select(WithBucket),
+        .. StoreRoutes(),
         new("PUT", "/api/network", "Choose the home network", async http =>
             await OkAsync(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
         {

@@ -13,25 +13,107 @@ internal sealed partial class NodeApiEndpoints
     // Any value but "false" counts as a stream here. An invalid value is refused later.
     private static bool IsWatch(HttpRequest request) => request.Query.ContainsKey("watch") && request.Query["watch"] != "false";
 
+    private ApiRoute[] DocumentRoutes() =>
+    [
+        new("GET", "/api/storage", "List the documents of the home network, or watch them", ListDocumentsAsync)
+        {
+            IsStreaming = IsWatch,
+            Description = "The list is paged and sorted by name. With `watch` the response is text/event-stream, with one event for each change, "
+                + "which has `name`, `document` (null if deleted or not readable by this peer) and `isDeleted`. "
+                + "Rapid changes to one document are coalesced. The stream counts towards the limit of event streams.",
+            Query =
+            [
+                ("prefix", "string", "Filter by the start of the name, excluding its owner."),
+                ("owner", "string", "Filter by the name or id of the owner."),
+                ("space", "string", "Filter by space: private, public, shared or frozen."),
+                ("after", "string", "The `next` value of the previous page."),
+                ("limit", "integer", $"Page size, 1 to {DocumentFields.MaxLimit}. Default: {new DocumentQuery().Limit}."),
+                ("watch", "boolean", "Stream changes instead of listing. Only `bucket`, `prefix` and `current` apply."),
+                ("current", "boolean", "With `watch`, send the existing documents first."),
+            ],
+            Responses = [(200, typeof(DocumentsBody), Json)],
+            Problems = [400, 409, 503, 507],
+        },
+        new("GET", "/api/storage/{**name}", "Read a document", GetDocumentAsync)
+        {
+            Description = "A name without an owner means this peer's document if it exists, and otherwise the shared one. "
+                + "The ETag is the version. If-None-Match returns 304 while it is unchanged.",
+            Query = [DocumentOwner, SpaceFilter],
+            Headers = Preconditions,
+            Responses = [(200, typeof(DocumentBody), Json), (304, null, Json)],
+            Problems = [400, 404, 409, 412, 503, 507],
+        },
+        new("PUT", "/api/storage/{**name}", "Write a document", PutDocumentAsync)
+        {
+            Description = "The body is the value, any JSON. With If-Match it is written only over that version, with If-None-Match: * "
+                + "only if no document exists. Otherwise the response is 412 conflict.",
+            Headers = Preconditions,
+            Body = typeof(System.Text.Json.Nodes.JsonNode),
+            Query =
+            [
+                ("space", "string", "private, public, shared or frozen. Default: unchanged, or private for a new document."),
+                ("ttl", "integer", "Seconds until it expires, unless it is written again. Default: no expiry."),
+                IfVersion,
+                AsDefault,
+                .. Copies,
+            ],
+            Responses = [(200, typeof(DocumentBody), Json)],
+            Problems = [400, 403, 409, 412, 413, 503, 504, 507],
+        },
+        new("POST", "/api/storage/{**name}", "Grant or revoke access to a private document", ChangeReadersAsync)
+        {
+            Description = "Pass either `grant` or `revoke`. A revoked peer can keep what it has already read.",
+            Query =
+            [
+                ("grant", "string", "The name or id of the reader to add."),
+                ("revoke", "string", "The name or id of the reader to remove."),
+                .. Copies,
+            ],
+            Responses = [(200, typeof(DocumentBody), Json)],
+            Problems = [400, 403, 404, 409, 413, 503, 504, 507],
+        },
+        new("DELETE", "/api/storage/{**name}", "Delete a document", DeleteDocumentAsync)
+        {
+            Description = "With If-Match, only that version is deleted.",
+            Query = [DocumentOwner, SpaceFilter, IfVersion, .. Copies],
+            Headers = Preconditions,
+            Responses = [(200, typeof(DocumentDeletedBody), Json)],
+            Problems = [400, 403, 409, 412, 504, 507],
+        },
+    ];
+
+    private static ApiRoute WithBucket(ApiRoute route) => route with
+    {
+        Query = [.. route.Query, ("bucket", "string", "The bucket, which this peer must keep. Default: default.")],
+        Problems = [.. route.Problems.Union([409]).Order()],
+    };
+
+    private IMeshStorage StorageOf(HttpContext http) => DocumentFields.Bucket(_commands.Storage, QueryOf(http));
+
     private async Task ListDocumentsAsync(HttpContext http)
     {
         CommandFields fields = QueryOf(http, skipsEmpty: true);
+        IMeshStorage storage = DocumentFields.Bucket(_commands.Storage, fields);
         if (fields.OptionalFlag("watch"))
-            await WatchDocumentsAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
+            await WatchDocumentsAsync(http, storage, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
         else
-            await OkAsync(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
+            await OkAsync(http, MeshJson.Of(await storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), storage));
     }
 
-    private Task WatchDocumentsAsync(HttpContext http, string prefix, bool withCurrent) => _streams.ServeAsync(
-        http,
-        stop => withCurrent ? _commands.Storage.WatchAsync(prefix, stop) : _commands.Storage.SubscribeAsync(prefix, stop),
-        change => JsonText.Of(MeshJson.Of(change)),
-        MaxQueuedChanges);
+    private async Task WatchDocumentsAsync(HttpContext http, IMeshStorage storage, string prefix, bool withCurrent)
+    {
+        await DocumentFields.RequireKeptAsync(storage, http.RequestAborted);
+        await _streams.ServeAsync(
+            http,
+            stop => withCurrent ? storage.WatchAsync(prefix, stop) : storage.SubscribeAsync(prefix, stop),
+            change => JsonText.Of(MeshJson.Of(change)),
+            MaxQueuedChanges);
+    }
 
     private async Task GetDocumentAsync(HttpContext http)
     {
         string name = NameOf(http);
-        Document document = await _commands.Storage.GetAsync(name, DocumentFields.Options(QueryOf(http)), http.RequestAborted)
+        Document document = await StorageOf(http).GetAsync(name, DocumentFields.Options(QueryOf(http)), http.RequestAborted)
             ?? throw DocumentFields.NotFound(name);
         VersionHeaders headers = VersionHeaders.Of(http.Request);
         if (!headers.Allows(document.Version))
@@ -49,13 +131,14 @@ internal sealed partial class NodeApiEndpoints
     {
         StoreOptions options = DocumentFields.StoreOptions(QueryOf(http)) with { IfVersion = version };
         JToken value = await RequestGuard.ReadValueAsync(http);
-        await WriteDocumentAsync(http, await WithCopiesAsync(http, () => _commands.Storage.StoreAsync(name, value, options, http.RequestAborted)));
+        await WriteDocumentAsync(http, await WithCopiesAsync(
+            http, () => DocumentFields.StoreAsync(StorageOf(http), name, value, options, QueryOf(http), http.RequestAborted)));
     });
 
     private Task DeleteDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         DocumentOptions options = DocumentFields.Options(QueryOf(http)) with { IfVersion = version };
-        bool isDeleted = await WithCopiesAsync(http, () => _commands.Storage.DeleteAsync(name, options, http.RequestAborted));
+        bool isDeleted = await WithCopiesAsync(http, () => StorageOf(http).DeleteAsync(name, options, http.RequestAborted));
         await OkAsync(http, new JObject { ["deleted"] = isDeleted });
     });
 
@@ -65,8 +148,8 @@ internal sealed partial class NodeApiEndpoints
         CommandFields fields = QueryOf(http);
         await WriteDocumentAsync(http, await WithCopiesAsync(http, () => (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
         {
-            ({ } reader, null) => _commands.Storage.GrantAsync(name, reader, http.RequestAborted),
-            (null, { } reader) => _commands.Storage.RevokeAsync(name, reader, http.RequestAborted),
+            ({ } reader, null) => StorageOf(http).GrantAsync(name, reader, http.RequestAborted),
+            (null, { } reader) => StorageOf(http).RevokeAsync(name, reader, http.RequestAborted),
             _ => throw new MeshException(MeshErrors.BadCommand, "the query must be either grant=ID or revoke=ID, with the id of the reader"),
         }));
     }
@@ -96,7 +179,7 @@ internal sealed partial class NodeApiEndpoints
         // A write may move the document to another space, so look in all of them, unless the target is the shared space.
         if (options.Space != DocumentSpace.Shared)
             options = options with { Space = null };
-        string? version = (await _commands.Storage.GetAsync(name, options, http.RequestAborted))?.Version;
+        string? version = (await StorageOf(http).GetAsync(name, options, http.RequestAborted))?.Version;
         return headers.Allows(version) && !headers.Excludes(version)
             ? version ?? ""
             : throw new MeshException(MeshErrors.Conflict, Unmet(name, version));
@@ -116,7 +199,7 @@ internal sealed partial class NodeApiEndpoints
         (long? copies, TimeSpan timeout) = (fields.OptionalNumber("copies", 1, DocumentFields.MaxCopies), DocumentFields.Timeout(fields));
         T written = await writeAsync();
         if (copies is { } members)
-            await _commands.Storage.WaitForCopiesAsync((int)members, timeout, http.RequestAborted);
+            await StorageOf(http).WaitForCopiesAsync((int)members, timeout, http.RequestAborted);
         return written;
     }
 

@@ -8,10 +8,13 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Converts a query string to <see cref="CommandFields"/>, because JSON Lines commands use the same option names.</summary>
 internal static class QueryFields
 {
-    private static readonly HashSet<string> Flags =
-        new(StringComparer.Ordinal) { "all", "owned", "homeOnly", "frozen", "watch", "current", "remove", "monitor" };
+    private static readonly HashSet<string> Flags = new(StringComparer.Ordinal)
+    {
+        "all", "owned", "homeOnly", "frozen", "watch", "current", "remove", "monitor", "default", "dryRun", "unreadable", "dropped",
+    };
 
-    private static readonly HashSet<string> Numbers = new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait" };
+    private static readonly HashSet<string> Numbers =
+        new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait", "olderThan" };
 
     /// <summary>Parses the query. A flag without a value is true. An invalid number or flag stays a string, and is refused when it is read.</summary>
     /// <param name="request">The request.</param>

@@ -13,7 +13,8 @@ internal sealed record CollectionBody(
 
 [Description("The result of a change of a map, a set or a counter.")]
 internal sealed record CollectionChangedBody(
-    [property: Description("False if the added element already existed, or the removed one did not.")] bool Changed);
+    [property: Description("False if the added element already existed, the removed one did not, or a default is not the current value.")] bool Changed,
+    [property: Description("With `default`: the current value of the field; omitted otherwise.")] JsonNode? Value = null);
 
 [Description("The store of documents.")]
 internal sealed record StoreBody(
@@ -24,8 +25,34 @@ internal sealed record StoreBody(
     [property: Description("The limit set by storage.documents.")] int MaxEntries,
     [property: Description("The total size of all entries.")] long Bytes,
     [property: Description("The limit set by storage.bytes.")] long MaxBytes,
-    [property: Description("The breakdown of usage, largest first.")] StoreShareBody[] Shares,
+    [property: Description("The usage of the requested bucket, or of the default one, largest first.")] StoreShareBody[] Shares,
+    [property: Description("The buckets of this peer and the requested one, largest first.")] BucketBody[] Buckets,
+    [property: Description("Whether the default bucket is written so that members of version 0.2.0 can take part.")] bool CompatibilityMode,
+    [property: Description("Ids of the members of version 0.2.0 that keep that mode on, as far as they are known.")] string[] OldMembers,
     [property: Description("Ids of the peers whose documents this one does not keep.")] string[] Blocked);
+
+[Description("A bucket of documents.")]
+internal sealed record BucketBody(
+    [property: Description("Its name; null if this peer keeps all buckets and has not received the name yet.")] string? Name,
+    [property: Description("The id by which members know it.")] string Id,
+    [property: Description("Whether this peer keeps it.")] bool Kept,
+    [property: Description("pending, compared, alone or timed-out.")] string CatchUp,
+    [property: Description("Local changes that no other member is known to have.")] int Pending,
+    [property: Description("Documents, parts and items.")] int Entries,
+    [property: Description("The total size of its entries.")] long Bytes,
+    [property: Description("The limit set by storage.bucket-bytes; null if it has none.")] long? Quota,
+    [property: Description("Entries that need a network key which this peer lacks.")] int Unreadable,
+    [property: Description("Ids of the present members that keep it. A leaf knows only some.")] string[] Keepers,
+    [property: Description("Its usage, largest first.")] StoreShareBody[] Shares);
+
+[Description("The result of pruning.")]
+internal sealed record PrunedBody(
+    [property: Description("Whether nothing was changed.")] bool DryRun,
+    [property: Description("Whether this peer is in its own storage.operators. Other members obey it only if it is in theirs.")] bool Operator,
+    [property: Description("What was removed from this peer, or would be.")] StoreShareBody[] Removed);
+
+[Description("The result of ending compatibility mode.")]
+internal sealed record CompatibilityEndedBody([property: Description("False if the mode was already off.")] bool Ended);
 
 [Description("One map, set or counter; or all documents of one owner, all shared documents, or all tombstones.")]
 internal sealed record StoreShareBody(
@@ -33,7 +60,8 @@ internal sealed record StoreShareBody(
     [property: Description("The name of a map, set or counter; null otherwise, or if this peer cannot decrypt it.")] string? Name,
     [property: Description("The owner's id; null if there is no owner.")] string? Owner,
     [property: Description("Documents or items.")] int Entries,
-    [property: Description("Their total size.")] long Bytes);
+    [property: Description("Their total size.")] long Bytes,
+    [property: Description("The name of the bucket, or # and its id.")] string Bucket);
 
 [Description("The result of blocking an owner.")]
 internal sealed record OwnerBlockedBody([property: Description("Documents that were dropped from this peer.")] int Dropped);
@@ -47,4 +75,5 @@ internal sealed record ReencryptedBody(
 internal sealed record StaleEntryBody(
     [property: Description("document, map, set or counter.")] string Kind,
     [property: Description("Its full name; null if this peer lacks that key.")] string? Name,
-    [property: Description("The id of its owner, or else of its writer.")] string Writer);
+    [property: Description("The id of its owner, or else of its writer.")] string Writer,
+    [property: Description("The name of the bucket, or # and its id.")] string Bucket);

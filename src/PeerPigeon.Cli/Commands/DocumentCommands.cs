@@ -12,23 +12,13 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events)
 
     /// <summary>The command names, in the order in which help lists them.</summary>
     public static IReadOnlyList<string> Names { get; } =
-        ["storePut", "storeGet", "storeList", "storeDelete", "storeWatch", "storeGrant", "storeRevoke"];
+    [
+        "storePut", "storeGet", "storeList", "storeDelete", "storeWatch", "storeGrant", "storeRevoke", "storeUsage", "storePrune", "storeEndCompatibility",
+    ];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
-    public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
-    {
-        "storePut" => MeshJson.Of(
-            await mesh.Storage.StoreAsync(fields.Text("name"), fields.Value("value"), DocumentFields.StoreOptions(fields), stop)),
-        "storeGet" => await mesh.Storage.GetAsync(fields.Text("name"), DocumentFields.Options(fields), stop) is { } found
-            ? MeshJson.Of(found)
-            : JValue.CreateNull(),
-        "storeList" => MeshJson.Of(await mesh.Storage.ListAsync(DocumentFields.Query(fields), stop), mesh.Storage),
-        "storeDelete" => new JObject { ["deleted"] = await mesh.Storage.DeleteAsync(fields.Text("name"), DocumentFields.Options(fields), stop) },
-        "storeWatch" => Watch(fields.OptionalText("prefix") ?? ""),
-        "storeGrant" => MeshJson.Of(await mesh.Storage.GrantAsync(fields.Text("name"), fields.Peer("reader"), stop)),
-        "storeRevoke" => MeshJson.Of(await mesh.Storage.RevokeAsync(fields.Text("name"), fields.Peer("reader"), stop)),
-        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a document command"),
-    };
+    public Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) =>
+        RunAsync(name, DocumentFields.Bucket(mesh.Storage, fields), fields, stop);
 
     /// <summary>Stops all watches.</summary>
     public void Dispose()
@@ -37,19 +27,40 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events)
         _stopping.Dispose();
     }
 
-    private JObject Watch(string prefix)
+    private async Task<JToken> RunAsync(string name, IMeshStorage storage, CommandFields fields, CancellationToken stop) => name switch
     {
-        _ = EmitChangesAsync(mesh.Storage.SubscribeAsync(prefix, _stopping.Token));
-        return new() { ["networkName"] = mesh.Storage.NetworkName.Value };
+        "storePut" => MeshJson.Of(
+            await DocumentFields.StoreAsync(storage, fields.Text("name"), fields.Value("value"), DocumentFields.StoreOptions(fields), fields, stop)),
+        "storeGet" => await storage.GetAsync(fields.Text("name"), DocumentFields.Options(fields), stop) is { } found
+            ? MeshJson.Of(found)
+            : JValue.CreateNull(),
+        "storeList" => MeshJson.Of(await storage.ListAsync(DocumentFields.Query(fields), stop), storage),
+        "storeDelete" => new JObject { ["deleted"] = await storage.DeleteAsync(fields.Text("name"), DocumentFields.Options(fields), stop) },
+        "storeWatch" => await WatchAsync(storage, fields, stop),
+        "storeGrant" => MeshJson.Of(await storage.GrantAsync(fields.Text("name"), fields.Peer("reader"), stop)),
+        "storeRevoke" => MeshJson.Of(await storage.RevokeAsync(fields.Text("name"), fields.Peer("reader"), stop)),
+        "storeUsage" => await StoreMaintenance.UsageAsync(mesh.Storage, fields, stop),
+        "storePrune" => await StoreMaintenance.PruneAsync(mesh.Storage, fields, stop),
+        "storeEndCompatibility" => new JObject { ["ended"] = await storage.EndCompatibilityAsync(stop) },
+        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a document command"),
+    };
+
+    private async Task<JObject> WatchAsync(IMeshStorage storage, CommandFields fields, CancellationToken stop)
+    {
+        await DocumentFields.RequireKeptAsync(storage, stop);
+        _ = EmitChangesAsync(storage.SubscribeAsync(fields.OptionalText("prefix") ?? "", _stopping.Token), fields.OptionalText("bucket"));
+        return new() { ["networkName"] = storage.NetworkName.Value };
     }
 
-    private async Task EmitChangesAsync(IAsyncEnumerable<DocumentChange> changes)
+    private async Task EmitChangesAsync(IAsyncEnumerable<DocumentChange> changes, string? bucket)
     {
         try
         {
             await foreach (DocumentChange change in changes)
             {
                 JObject json = MeshJson.Of(change);
+                if (bucket is not null)
+                    json["bucket"] = bucket;
                 events.Emit("document-changed", [.. json.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
             }
         }

@@ -27,6 +27,9 @@ internal sealed record JoinArguments
     /// <summary>Null uses the setting <c>peerpigeon.node-type</c>.</summary>
     public NodeType? NodeType { get; init; }
 
+    /// <summary>Null uses the setting <c>peerpigeon.storage.buckets</c>.</summary>
+    public IReadOnlyList<string>? Buckets { get; init; }
+
     public int MaxPeers { get; init; } = 3;
 
     public int MinPeers { get; init; } = 2;

@@ -122,7 +122,7 @@ internal static class JoinCommand
     {
         Verb verb = new("join", "Run a peer in a named network.")
         {
-            Hub, OtherHubs, HubToken, Network, ProfileOptions.Name, ProfileOptions.Tag, Type,
+            Hub, OtherHubs, HubToken, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, BucketOption.Kept,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
             IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, Key, Secret,
             Config, Json, Verbose,
@@ -162,6 +162,7 @@ internal static class JoinCommand
             AllowFallback = !parsed.GetValue(NoFallback),
             Unlisted = parsed.GetValue(Unlisted) ? true : null,
             NodeType = NodeTypeNames.Parse(parsed.GetValue(Type)),
+            Buckets = parsed.GetResult(BucketOption.Kept) is null ? null : parsed.GetValue(BucketOption.Kept),
             MaxPeers = maxPeers,
             MinPeers = parsed.GetValue(MinPeers) ?? Math.Min(DefaultMinPeers, maxPeers),
             PeerId = parsed.GetValue(PeerIdText),
@@ -241,7 +242,7 @@ internal static class JoinCommand
             "messages-missed    origin, networkName, count",
             "binary, stream     from, size, sha256; streams have additional fields",
             "dht-changed        key, found: after dhtSubscribe",
-            "document-changed   name, document (null: deleted, or not readable), isDeleted: after storeWatch",
+            "document-changed   name, document (null: deleted, or not readable), isDeleted, bucket (if one was named): after storeWatch",
             "error              code, message",
             "reply              id, ok, result or error: one for each command",
             $"Standard input: {{\"id\":1,\"cmd\":NAME,…}}; NAME is one of {string.Join(", ", JsonCommandLoop.Names)}.",

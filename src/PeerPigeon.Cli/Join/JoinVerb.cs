@@ -40,6 +40,7 @@ internal static class JoinVerb
             mesh.NetworkKey = arguments.NetworkKey?.ToText();
             mesh.StatePath = arguments.StatePath;
             mesh.NodeType = arguments.NodeType;
+            mesh.Buckets = arguments.Buckets;
             mesh.MaxPeers = arguments.MaxPeers;
             mesh.MinPeers = arguments.MinPeers;
         });

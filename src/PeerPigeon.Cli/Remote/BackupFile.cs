@@ -14,14 +14,16 @@ namespace PeerPigeon.Cli.Remote;
 internal static class BackupFile
 {
     private const string Format = "peerpigeon-store";
-    private const int Version = 1;
+
+    // Version 2 adds the field "bucket", which a reader of version 1 would ignore.
+    private const int Version = 1, VersionWithBuckets = 2;
 
     private static readonly string[] Kinds = ["document", "map", "set", "counter"];
 
     /// <summary>Writes the items. An existing file is replaced only when the new one is complete.</summary>
     /// <returns>The number of items.</returns>
     /// <exception cref="CliException">It cannot be written.</exception>
-    public static async Task<int> WriteAsync(string path, IAsyncEnumerable<JObject> items)
+    public static async Task<int> WriteAsync(string path, IAsyncEnumerable<JObject> items, bool hasBuckets)
     {
         string partial = $"{path}.{Environment.ProcessId}.partial";
         var count = 0;
@@ -30,7 +32,7 @@ internal static class BackupFile
         {
             await using (FileStream file = PrivateFiles.Create(partial, FileMode.CreateNew))
             {
-                await file.WriteAsync(LineOf(new() { ["format"] = Format, ["version"] = Version }));
+                await file.WriteAsync(LineOf(new() { ["format"] = Format, ["version"] = hasBuckets ? VersionWithBuckets : Version }));
                 await foreach (JObject item in items)
                 {
                     byte[] line = LineOf(item);
@@ -148,12 +150,12 @@ internal static class BackupFile
     {
         if (NodeJson.Raw(header["format"]) != Format)
             throw Bad(file, "it has no export header");
-        if (NodeJson.Number(header["version"]) != Version)
-            throw Bad(file, $"it is not in format {Version}, which this version reads");
+        if (NodeJson.Number(header["version"]) is not (Version or VersionWithBuckets))
+            throw Bad(file, $"it is not in format {Version} or {VersionWithBuckets}, which this version reads");
     }
 
     private static bool IsItem(JObject json) => Kinds.Contains(NodeJson.Raw(json["kind"])) && NodeJson.Raw(json["name"]) is not null
-        && json.ContainsKey("value") && NodeJson.Raw(json["kind"]) switch
+        && json.ContainsKey("value") && json["bucket"]?.Type is null or JTokenType.String && NodeJson.Raw(json["kind"]) switch
         {
             "document" => DocumentFields.Spaces.Contains(NodeJson.Raw(json["space"])),
             "map" => NodeJson.Raw(json["field"]) is not null,

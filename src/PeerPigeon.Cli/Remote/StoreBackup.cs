@@ -22,24 +22,56 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <summary>Waits until the peer has caught up with its network.</summary>
     /// <returns>The peer's store usage report.</returns>
     /// <exception cref="CliException">Documents are still arriving after a minute.</exception>
-    public static async Task<JObject> AwaitCatchUpAsync(NodeClient node)
+    public static async Task<JObject> AwaitCatchUpAsync(NodeClient node, string? bucket = null)
     {
-        JObject store = await node.GetAsync($"api/store?wait={DocumentFields.MaxTimeoutSeconds}", ("shares", JTokenType.Array));
+        JObject store = await node.GetAsync($"api/store?wait={DocumentFields.MaxTimeoutSeconds}{BucketQuery(bucket)}", ("shares", JTokenType.Array));
         return NodeJson.Raw(store["catchUp"]) != "pending"
             ? store
             : throw new CliException(ExitCodes.Failed, "pigeon store: the peer is still catching up with its network; try again when it is ready");
     }
 
-    /// <returns>How many documents, fields, elements and counters were written.</returns>
-    public Task<int> ExportAsync(string path) => BackupFile.WriteAsync(path, ItemsAsync());
-
-    /// <returns>How many documents, fields, elements and counters were written.</returns>
-    public async Task<int> ImportAsync(FileInfo file)
+    /// <param name="store">The peer's store usage report.</param>
+    /// <exception cref="CliException">The peer is of a version without buckets and defaults.</exception>
+    public static void RequireBuckets(JObject store)
     {
-        _ = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(node.Stopping);      // validate first, so that a damaged file changes nothing
-        await AwaitCatchUpAsync(node);
+        if (store["buckets"] is not JArray)
+            throw new CliException(ExitCodes.Failed, "pigeon store: the peer is of a version without buckets and defaults; upgrade it");
+    }
+
+    /// <param name="path">The file to write.</param>
+    /// <param name="only">The bucket to export; null for all that the peer keeps.</param>
+    /// <returns>How many documents, fields, elements and counters were written.</returns>
+    public async Task<int> ExportAsync(string path, string? only)
+    {
+        JObject store = await AwaitCatchUpAsync(node, only);
+        List<(string? Name, JToken? Shares)> buckets = only is not null || store["buckets"] is null ? [(only, store["shares"])] : [];
+        foreach (JObject bucket in buckets.Count > 0 ? [] : NodeJson.Objects(store["buckets"]))
+        {
+            string? name = NodeJson.Raw(bucket["name"]);
+            if (NodeJson.Flag(bucket["kept"]) && name is not null)
+                buckets.Add((name, bucket["shares"]));
+            else if (NodeJson.Number(bucket["entries"]) > 0 && (name != "default" || NodeJson.Number(bucket["pending"]) > 0))
+                CheckSucceeded($"bucket {name ?? NodeJson.Raw(bucket["id"])}", "the peer no longer keeps it, or does not know its name");
+        }
+
+        buckets = [.. buckets.Select(bucket => bucket.Name == "default" ? bucket with { Name = null } : bucket)];
+        return await BackupFile.WriteAsync(
+            path, buckets.ToAsyncEnumerable().SelectMany(bucket => ItemsAsync(bucket.Name, bucket.Shares).Select(item => In(bucket.Name, item))),
+            hasBuckets: buckets.Exists(bucket => bucket.Name is not null));
+    }
+
+    /// <param name="file">The export.</param>
+    /// <param name="into">The bucket for all items; null for the buckets in the file.</param>
+    /// <returns>How many documents, fields, elements and counters were written.</returns>
+    public async Task<int> ImportAsync(FileInfo file, string? into)
+    {
+        // Validate first, so that a damaged file changes nothing.
+        int inBuckets = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(item => item.ContainsKey("bucket"), node.Stopping);
+        JObject store = await AwaitCatchUpAsync(node, into);
+        if (inBuckets > 0)
+            RequireBuckets(store);
         var count = 0;
-        await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Chunk(Concurrency))
+        await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Select(item => In(into, item)).Chunk(Concurrency))
         {
             // Shared documents come first: one cannot be created while an own document has its name.
             foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeJson.Raw(item["space"]) == "shared"))
@@ -58,6 +90,15 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     }
 
     private static string Escaped(JToken? text) => Uri.EscapeDataString((string)text!);
+
+    private static string BucketQuery(string? bucket) => bucket is null ? "" : $"&bucket={Escaped(bucket)}";
+
+    private static JObject In(string? bucket, JObject item)
+    {
+        if (bucket is not null)
+            item["bucket"] = bucket;
+        return item;
+    }
 
     private static async Task<string?> RefusalOfAsync(Func<Task> request)
     {
@@ -89,27 +130,26 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private long? SecondsLeft(JObject item) => (NodeJson.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
 
-    private async IAsyncEnumerable<JObject> ItemsAsync()
+    private async IAsyncEnumerable<JObject> ItemsAsync(string? bucket, JToken? shares)
     {
-        JObject store = await AwaitCatchUpAsync(node);
         string self = (string)(await node.GetAsync("api/status", ("peerId", JTokenType.String)))["peerId"]!;
         foreach (string space in (string[])["shared", "private", "public", "frozen"])
         {
-            await foreach (string name in NamesAsync(space))
+            await foreach (string name in NamesAsync(bucket, space))
             {
                 if (space != "shared" && !name.AsSpan(1).StartsWith(self, StringComparison.OrdinalIgnoreCase))
                     Skip(name, "it belongs to another peer");
-                else if (await ReadAsync(name, $"api/storage/{Escaped(name)}?space={space}") is { } document)
+                else if (await ReadAsync(name, $"api/storage/{Escaped(name)}?space={space}{BucketQuery(bucket)}") is { } document)
                     yield return DocumentOf(document, space == "shared" ? name : name[(self.Length + 2)..], self);
             }
         }
 
-        foreach (JObject share in NodeJson.Objects(store["shares"]).Where(share => NodeJson.Raw(share["kind"]) is "map" or "set" or "counter"))
+        foreach (JObject share in NodeJson.Objects(shares).Where(share => NodeJson.Raw(share["kind"]) is "map" or "set" or "counter"))
         {
             string kind = (string)share["kind"]!;
             if (NodeJson.Raw(share["name"]) is not { } name)
                 CheckSucceeded($"a {kind}", "it is encrypted with a network key that this peer lacks");
-            else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}") is { } collection)
+            else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}?{BucketQuery(bucket)}") is { } collection)
             {
                 foreach (JObject item in ItemsOf(kind, name, collection["value"]!))
                     yield return item;
@@ -117,11 +157,12 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
     }
 
-    private async IAsyncEnumerable<string> NamesAsync(string space)
+    private async IAsyncEnumerable<string> NamesAsync(string? bucket, string space)
     {
         for (string? after = ""; after is not null;)
         {
-            JObject page = await node.GetAsync($"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}", ("documents", JTokenType.Array));
+            JObject page = await node.GetAsync(
+                $"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}{BucketQuery(bucket)}", ("documents", JTokenType.Array));
             if ((space, after) is ("shared", "") && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
                 CheckSucceeded(string.Create(CultureInfo.InvariantCulture, $"{unreadable} documents"), "they are encrypted with a network key that this peer lacks");
             foreach (JObject listed in NodeJson.Objects(page["documents"]))
@@ -158,22 +199,23 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     private async Task WriteAsync(JObject item)
     {
         (string kind, string name, JToken value) = ((string)item["kind"]!, Escaped(item["name"]), item["value"]!);
+        string bucket = BucketQuery(NodeJson.Raw(item["bucket"]));
         switch (kind)
         {
             case "map":
-                await node.PutAsync($"api/maps/{name}?field={Escaped(item["field"])}", value);
+                await node.PutAsync($"api/maps/{name}?field={Escaped(item["field"])}{bucket}", value);
                 break;
             case "set":
-                await node.PostAsync($"api/sets/{name}", value);
+                await node.PostAsync($"api/sets/{name}?{bucket}", value);
                 break;
             case "counter":
-                long amount = (long)value - (long)(await node.GetAsync($"api/counters/{name}", ("value", JTokenType.Integer)))["value"]!;
+                long amount = (long)value - (long)(await node.GetAsync($"api/counters/{name}?{bucket}", ("value", JTokenType.Integer)))["value"]!;
                 if (amount != 0)
-                    await node.WriteAsync(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"api/counters/{name}?amount={amount}"), null, null);
+                    await node.WriteAsync(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"api/counters/{name}?amount={amount}{bucket}"), null, null);
                 break;
             default:
                 string ttl = SecondsLeft(item) is { } left ? string.Create(CultureInfo.InvariantCulture, $"&ttl={Math.Max(left, 1)}") : "";
-                await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}", value);
+                await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}{bucket}", value);
                 break;
         }
     }
@@ -182,7 +224,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     {
         foreach (JToken reader in item["readers"] as JArray ?? [])
         {
-            string path = $"api/storage/{Escaped(item["name"])}?grant={Escaped(reader.ToString())}";
+            string path = $"api/storage/{Escaped(item["name"])}?grant={Escaped(reader.ToString())}{BucketQuery(NodeJson.Raw(item["bucket"]))}";
             CheckSucceeded($"a read grant for {item["name"]}", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
         }
     }

@@ -28,7 +28,7 @@ internal static partial class StoreCommand
         Option[] withValue = [Copies, ValueInput.File, ValueInput.AsText];
         yield return CollectionVerb(
             "map", "stock", "Read and change a shared map.", env,
-            Change("map", "put", "Write a field.", "stock apple 3", HttpMethod.Put, [Field, ValueInput.Text], withValue, "written", "written"),
+            Change("map", "put", "Write a field.", "stock apple 3", HttpMethod.Put, [Field, ValueInput.Text], [AsDefault, .. withValue], "written", "written"),
             Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "not present"));
         yield return CollectionVerb(
             "set", "fruit", "Read and change a shared set.", env,
@@ -36,19 +36,20 @@ internal static partial class StoreCommand
             Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "not present"));
         yield return CollectionVerb(
             "counter", "visits", "Read and change a shared counter.", env,
-            NodeVerb.Sub(
+            Sub(
                 "store counter", "add", "Add to the counter and print its new value.", env, CountAsync, [Collection, Amount], [Copies],
                 ["pigeon store counter add visits", "pigeon store counter add stock -5"], ["One counter line: name, value."]));
 
         Verb Change(
             string kind, string name, string description, string example, HttpMethod method, Argument[] arguments, Option[] options, string changed,
-            string unchanged) => NodeVerb.Sub(
+            string unchanged) => Sub(
             $"store {kind}", name, description, env,
             async (node, parsed, _) => await ChangeAsync(
                 node, parsed, env, method,
                 CollectionPath(
                     kind, parsed, ("field", arguments.Contains(Field) ? parsed.GetValue(Field) : null),
-                    ("remove", (kind, name) is ("set", "remove") ? "true" : null), CopiesOf(parsed)),
+                    ("remove", (kind, name) is ("set", "remove") ? "true" : null), CopiesOf(parsed),
+                    options.Contains(AsDefault) ? FlagOf("default", AsDefault, parsed) : ("default", null)),
                 arguments.Contains(ValueInput.Text) ? await ValueInput.ReadAsync($"store {kind} {name}", parsed, env, node.Stopping) : null,
                 (changed, unchanged)),
             [Collection, .. arguments], options, [$"pigeon store {kind} {name} {example}"], ["One changed line: name, changed."]);
@@ -60,19 +61,19 @@ internal static partial class StoreCommand
         string parent = $"store {kind}";
         Verb verb = new(kind, description)
         {
-            NodeVerb.Sub(
+            Sub(
                 parent, "get", $"Print the {kind}.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
                 kind == "map" ? [Collection, OnlyField] : [Collection], [], [$"pigeon {parent} get {example}"],
                 [$"One {kind} line: name, value{(kind == "map" ? "; with FIELD also conflicts" : "")}."]),
         };
         foreach (Verb more in own)
             verb.Subcommands.Add(more);
-        verb.Subcommands.Add(NodeVerb.Sub(
+        verb.Subcommands.Add(Sub(
             parent, "clear", "Remove all contents. Concurrent additions by other members are kept.", env,
             (node, parsed, _) =>
                 ChangeAsync(node, parsed, env, HttpMethod.Delete, CollectionPath(kind, parsed, CopiesOf(parsed)), body: null, ("cleared", "cleared")),
             [Collection], [Copies], [$"pigeon {parent} clear {example}"], ["One changed line: name, changed."]));
-        verb.Subcommands.Add(NodeVerb.Sub(
+        verb.Subcommands.Add(Sub(
             parent, "watch", "Print the value now and after each change, until Ctrl+C.", env,
             (node, parsed, _) => WatchCollectionAsync(node, parsed, env, kind), [Collection], [], [$"pigeon {parent} watch {example}"],
             [$"One {kind} line each time: name, value."]));
@@ -82,7 +83,7 @@ internal static partial class StoreCommand
     }
 
     private static string CollectionPath(string kind, ParseResult parsed, params (string Name, string? Value)[] query) =>
-        PathOf($"api/{kind}s", parsed.GetValue(Collection)!, query);
+        PathOf($"api/{kind}s", parsed.GetValue(Collection)!, [.. query, BucketOf(parsed)]);
 
     private static async Task GetCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind) => Show(
         kind, await node.GetAsync(CollectionPath(kind, parsed, ("field", kind == "map" ? parsed.GetValue(OnlyField) : null)), ("name", JTokenType.String)),
@@ -109,7 +110,9 @@ internal static partial class StoreCommand
     {
         JObject answer = await node.WriteAsync(method, path, body, ifVersion: null, ("changed", JTokenType.Boolean));
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent("changed", ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
+            env.WriteEvent("changed", new JObject(new JProperty("name", parsed.GetValue(Collection)), answer.Properties()));
+        else if (answer["value"] is { } current)
+            ValueInput.Write(current, env);
         else
             env.Out.WriteLine(NodeJson.Flag(answer["changed"]) ? words.Changed : words.Unchanged);
     }

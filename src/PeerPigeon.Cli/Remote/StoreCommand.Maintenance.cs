@@ -1,27 +1,24 @@
 using System.CommandLine;
-using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The maintenance subcommands: usage, block, unblock, reencrypt, export and import.
+// The maintenance subcommands: block, unblock, reencrypt, export and import.
 internal static partial class StoreCommand
 {
     private static readonly Argument<string> BlockedOwner = new("ID") { Description = "The owner: its peer id, as pigeon store usage shows it" };
     private static readonly Argument<string> ExportFile = new("FILE") { Description = "The file to write; an existing file is replaced" };
     private static readonly Argument<FileInfo?> ImportFile = CliOptions.FileArgument("FILE", "A file that pigeon store export wrote");
 
+    private static readonly Option<string?> ExportedBucket = BucketOption.One("Export only this bucket [default: all buckets that the peer keeps]");
+    private static readonly Option<string?> ImportBucket = BucketOption.One("Write everything into this bucket [default: the buckets in the file]");
+
     private static IEnumerable<Verb> MaintenanceVerbs(CliEnvironment env) =>
     [
-        NodeVerb.Sub(
-            "store", "usage", "Show storage use by owner and collection, and whether the peer has caught up.", env, UsageAsync, [], [],
-            ["pigeon store usage"],
-            ["One store-usage line: networkName, catchUp, pending, entries, maxEntries, bytes, maxBytes, blocked, and shares with kind, name, owner."]),
         NodeVerb.Sub(
             "store", "block", "Drop an owner's documents from this peer, and block new ones. Other members keep theirs.", env,
             (node, parsed, _) => BlockAsync(node, parsed, env, HttpMethod.Put), [BlockedOwner], [],
@@ -32,15 +29,15 @@ internal static partial class StoreCommand
             ["pigeon store unblock 3fa1c0de9b7e4f6a8d2b5c7e9f1a3b5d7c9e1f20"], ["One blocked line: owner, blocked (false), dropped (0)."]),
         NodeVerb.Sub(
             "store", "reencrypt", "Re-encrypt everything this peer can write with the newest network key, and list what remains.", env,
-            ReencryptAsync, [], [], ["pigeon store reencrypt"], ["One reencrypted line: rewritten, and left with kind, name, writer."],
+            ReencryptAsync, [], [], ["pigeon store reencrypt"], ["One reencrypted line: rewritten, and left with kind, name, writer, bucket."],
             ("Remaining entries", ["Also run it on each peer that owns documents or has added to a counter. While anything is left, the exit code is 1."])),
-        NodeVerb.Sub(
+        Sub(
             "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", env,
-            ExportAsync, [ExportFile], [], ["pigeon store export backup.jsonl"],
+            ExportAsync, [ExportFile], [ExportedBucket], ["pigeon store export backup.jsonl"],
             ["One skipped line for each omitted item (name, reason), then one exported line: count, skipped."],
             ("File format", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
-        NodeVerb.Sub(
-            "store", "import", "Import a file from pigeon store export into this network.", env, ImportAsync, [ImportFile], [],
+        Sub(
+            "store", "import", "Import a file from pigeon store export into this network.", env, ImportAsync, [ImportFile], [ImportBucket],
             ["pigeon store import backup.jsonl"],
             ["One skipped line for each refused or expired item (name, reason), then one imported line: count, skipped."],
             (
@@ -50,37 +47,6 @@ internal static partial class StoreCommand
                     "This peer becomes the owner of the exporter's documents. If anything is refused, the rest is written and the exit code is 1.",
                 ])),
     ];
-
-    private static async Task UsageAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
-    {
-        JObject usage = await node.GetAsync("api/store", ("shares", JTokenType.Array));
-        if (parsed.GetValue(NodeUrl.Json))
-        {
-            env.WriteEvent("store-usage", usage);
-            return;
-        }
-
-        env.Out.WriteLine(
-            $"{Size(usage["bytes"])} of {Size(usage["maxBytes"])}, {Count(usage["entries"])} of {Count(usage["maxEntries"])} entries, "
-            + $"{Count(usage["pending"])} pending; catch-up: {NodeJson.Text(usage["catchUp"])}");
-        foreach (JObject share in NodeJson.Objects(usage["shares"]))
-        {
-            string what = NodeJson.Text(share["kind"]) switch
-            {
-                "removal" => "tombstones",
-                "document" => NodeJson.Raw(share["owner"]) is null ? "shared documents" : $"documents of {NodeJson.Text(share["owner"])}",
-                string kind => $"{kind} {NameOf(share)}",
-            };
-            env.Out.WriteLine($"{Size(share["bytes"]),9}  {Count(share["entries"]),7}  {what}");
-        }
-
-        foreach (JToken owner in usage["blocked"] as JArray ?? [])
-            env.Out.WriteLine($"blocked: {NodeJson.Text(owner)}");
-
-        static string Size(JToken? bytes) => ProgressText.Bytes(NodeJson.Number(bytes) ?? 0);
-
-        static string Count(JToken? count) => (NodeJson.Number(count) ?? 0).ToString(CultureInfo.InvariantCulture);
-    }
 
     private static async Task BlockAsync(NodeClient node, ParseResult parsed, CliEnvironment env, HttpMethod method)
     {
@@ -105,23 +71,25 @@ internal static partial class StoreCommand
         {
             env.Out.WriteLine($"{result["rewritten"]} re-encrypted, {left.Length} left");
             foreach (JObject entry in left)
-                env.Out.WriteLine($"{NodeJson.Text(entry["writer"])}  {NodeJson.Text(entry["kind"])} {NameOf(entry)}");
+                env.Out.WriteLine($"{NodeJson.Text(entry["writer"])}  {NodeJson.Text(entry["kind"])} {NameOf(entry)}{InBucket(entry)}");
         }
 
         if (left.Length > 0)
             throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some entries do not use this peer's current key; check that it has the newest key file, and run this command on the peers that wrote them before you drop the key");
     }
 
+    private static string InBucket(JObject entry) => NodeJson.Raw(entry["bucket"]) is null or "default" ? "" : $" in bucket {NodeJson.Text(entry["bucket"])}";
+
     private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         StoreBackup backup = BackupOf(node, parsed, env);
-        Report("exported", await backup.ExportAsync(UserPath.Of(parsed.GetValue(ExportFile)!)), backup, parsed, env);
+        Report("exported", await backup.ExportAsync(UserPath.Of(parsed.GetValue(ExportFile)!), parsed.GetValue(ExportedBucket)), backup, parsed, env);
     }
 
     private static async Task ImportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         StoreBackup backup = BackupOf(node, parsed, env);
-        Report("imported", await backup.ImportAsync(parsed.GetValue(ImportFile)!), backup, parsed, env);
+        Report("imported", await backup.ImportAsync(parsed.GetValue(ImportFile)!, parsed.GetValue(ImportBucket)), backup, parsed, env);
     }
 
     private static StoreBackup BackupOf(NodeClient node, ParseResult parsed, CliEnvironment env) => new(node, env.Time, (name, reason) =>

@@ -16,13 +16,15 @@ internal static partial class StoreCommand
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        string path = PathOf(parsed, ("space", parsed.GetValue(Space)), ("ttl", NumberOf(parsed, Ttl)), CopiesOf(parsed));
+        string path = PathOf(parsed, ("space", parsed.GetValue(Space)), ("ttl", NumberOf(parsed, Ttl)), CopiesOf(parsed), FlagOf("default", AsDefault, parsed));
         JToken value = await ValueInput.ReadAsync("store put", parsed, env, node.Stopping);
         JObject document = await node.WriteAsync(
             HttpMethod.Put, path, value, parsed.GetValue(IfVersion),
             ("name", JTokenType.String), ("space", JTokenType.String), ("version", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("stored", ("document", document));
+        else if (parsed.GetValue(AsDefault))
+            ValueInput.Write(document["value"] ?? JValue.CreateNull(), env);
         else
             env.Out.WriteLine($"{NodeJson.Text(document["name"])} written, {NodeJson.Text(document["space"])}, version {NodeJson.Text(document["version"])}");
     }
@@ -62,7 +64,7 @@ internal static partial class StoreCommand
         {
             JObject page = await node.GetAsync(
                 Path + Query(
-                    ("prefix", parsed.GetValue(Prefix)), ("owner", owner), ("space", parsed.GetValue(OnlySpace)), ("after", next),
+                    ("prefix", parsed.GetValue(Prefix)), ("owner", owner), ("space", parsed.GetValue(OnlySpace)), ("after", next), BucketOf(parsed),
                     ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))),
                 ("documents", JTokenType.Array));
             JObject[] documents = [.. NodeJson.Objects(page["documents"])];
@@ -88,7 +90,7 @@ internal static partial class StoreCommand
     private static async Task WatchAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         IAsyncEnumerable<JObject> changes = await node.OpenAsync(
-            Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), ("current", parsed.GetValue(Current) ? "true" : null)));
+            Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), FlagOf("current", Current, parsed), BucketOf(parsed)));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
             env.WriteEvent("ready");
@@ -120,7 +122,7 @@ internal static partial class StoreCommand
     }
 
     private static string PathOf(ParseResult parsed, params (string Name, string? Value)[] query) =>
-        PathOf(Path, parsed.GetValue(Name)!, query);
+        PathOf(Path, parsed.GetValue(Name)!, [.. query, BucketOf(parsed)]);
 
     private static string PathOf(string path, string name, params (string Name, string? Value)[] query) => name switch
     {
@@ -131,6 +133,10 @@ internal static partial class StoreCommand
     };
 
     private static string? NumberOf(ParseResult parsed, Option<int?> option) => parsed.GetValue(option)?.ToString(CultureInfo.InvariantCulture);
+
+    private static (string, string?) BucketOf(ParseResult parsed) => ("bucket", parsed.GetValue(Bucket));
+
+    private static (string, string?) FlagOf(string name, Option<bool> option, ParseResult parsed) => (name, parsed.GetValue(option) ? "true" : null);
 
     private static (string, string?) CopiesOf(ParseResult parsed) => ("copies", NumberOf(parsed, Copies));
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 
@@ -59,6 +60,13 @@ internal static partial class StoreCommand
         "--copies", 1, DocumentFields.MaxCopies, "members",
         $"Succeed only when this many other members have the change on their disks, within {DocumentFields.TimeoutSeconds} s [default: do not wait]");
 
+    private static readonly Option<string?> Bucket = BucketOption.One("The bucket, which the peer must keep [default: default]");
+
+    private static readonly Option<bool> AsDefault = new("--default")
+    {
+        Description = "Supply a default (shared unless --space is given): write only if absent, lose to every other write, and print the current value",
+    };
+
     private static readonly Option<bool> Current = new("--current") { Description = "Print existing documents first" };
 
     private static readonly (string Title, IReadOnlyList<string> Lines) Spaces = (
@@ -74,9 +82,9 @@ internal static partial class StoreCommand
     {
         Verb verb = new("store", "Read and write replicated documents through a running peer.")
         {
-            NodeVerb.Sub(
+            Sub(
                 "store", "put", "Write a document.", env, PutAsync, [Name, ValueInput.Text],
-                [Space, IfVersion, Ttl, Copies, ValueInput.File, ValueInput.AsText],
+                [Space, IfVersion, AsDefault, Ttl, Copies, ValueInput.File, ValueInput.AsText],
                 [
                     "pigeon store put list/milk \"2 l\" --space shared",
                     "pigeon store put settings --file settings.json",
@@ -92,7 +100,7 @@ internal static partial class StoreCommand
                         "By default a value is limited to 4 MiB of JSON, or 3 MiB if it is private (storage.document-bytes).",
                         "Numeric input is stored as a number. To keep it as text, put it in quotes: '\"1.10\"'.",
                     ])),
-            NodeVerb.Sub(
+            Sub(
                 "store", "get", "Read a document.", env, GetAsync, [Name], [Owner, InSpace],
                 ["pigeon store get list/milk", "pigeon store get news --owner edge-1", "pigeon store get settings --json | jq .document.version"],
                 ["One document line; its document field is the same as in pigeon store put."],
@@ -102,7 +110,7 @@ internal static partial class StoreCommand
                         "Only the value: strings unquoted, anything else as JSON. If the document is not found, the exit code is 1 (not_found).",
                         $"On a terminal control characters are escaped and {Printable.MaxLength:#,0} characters shown; redirected output is complete.",
                     ])),
-            NodeVerb.Sub(
+            Sub(
                 "store", "list", "List the documents, by name.", env, ListAsync, [], [Prefix, Owner, OnlySpace, Limit],
                 ["pigeon store list", "pigeon store list --prefix list/ --space shared", "pigeon store list --json | jq -r .document.name"],
                 ["One document-listed line for each; its document field has name, space, writer, timestamp (ms since 1970), version, bytes, arrived, isReadable."],
@@ -115,11 +123,11 @@ internal static partial class StoreCommand
                         "read     whether this peer can read it, or the percentage received so far",
                         "name     prefixed with its owner, if it has one; pigeon store get accepts this form",
                     ])),
-            NodeVerb.Sub(
+            Sub(
                 "store", "delete", "Delete a document.", env, DeleteAsync, [Name], [Owner, InSpace, IfVersion, Copies],
                 ["pigeon store delete list/milk"],
                 ["One deleted line: name, deleted (false: the document did not exist)."]),
-            NodeVerb.Sub(
+            Sub(
                 "store", "watch", "Print document changes until Ctrl+C.", env, WatchAsync, [], [Prefix, Current],
                 ["pigeon store watch --prefix list/", "pigeon store watch --json"],
                 [
@@ -133,13 +141,13 @@ internal static partial class StoreCommand
                 ("revoke", "Revoke a peer's read access to a private document. It may keep what it has already read."),
             ])
         {
-            verb.Subcommands.Add(NodeVerb.Sub(
+            verb.Subcommands.Add(Sub(
                 "store", name, description, env, (node, parsed, _) => ChangeReadersAsync(node, parsed, env, name), [Name, Reader], [],
                 [$"pigeon store {name} diary edge-1"],
                 ["One stored line, as in pigeon store put; document.readers lists the readers' ids."]));
         }
 
-        foreach (Verb more in CollectionVerbs(env).Concat(MaintenanceVerbs(env)))
+        foreach (Verb more in CollectionVerbs(env).Concat(UsageVerbs(env)).Concat(MaintenanceVerbs(env)))
             verb.Subcommands.Add(more);
         verb.Sections = NodeVerb.Help(
             [
@@ -153,6 +161,22 @@ internal static partial class StoreCommand
                     "each subcommand's help lists the fields, for example pigeon store put --help.",
                 ]));
         return verb;
+    }
+
+    // Creates a subcommand with --bucket. An older peer would ignore the bucket or the default, and overwrite another document.
+    private static Verb Sub(
+        string parent, string name, string description, CliEnvironment env, Func<NodeClient, ParseResult, CliEnvironment, Task> handler,
+        Argument[] arguments, Option[] options, string[] examples, string[] json, params (string Title, IReadOnlyList<string> Lines)[] more)
+    {
+        Option? own = Array.Find(options, option => option.Name == Bucket.Name);
+        return NodeVerb.Sub(parent, name, description, env, RunAsync, arguments, own is null ? [Bucket, .. options] : options, examples, json, more);
+
+        async Task RunAsync(NodeClient node, ParseResult parsed, CliEnvironment environment)
+        {
+            if (parsed.GetResult(own ?? Bucket) is not null || (options.Contains(AsDefault) && parsed.GetValue(AsDefault)))
+                StoreBackup.RequireBuckets(await node.GetAsync("api/store", ("shares", JTokenType.Array)));
+            await handler(node, parsed, environment);
+        }
     }
 
     private static Option<string?> SpaceOption(string description)

@@ -9,6 +9,15 @@ namespace PeerPigeon.Dashboard.Documents;
 /// <summary>Formats document names, spaces and values for display.</summary>
 internal static class DocumentText
 {
+    public const string DefaultBucket = "default";
+
+    /// <summary>The storage of a bucket. A custom implementation of the mesh may have only the default one.</summary>
+    /// <exception cref="MeshException">The name is invalid.</exception>
+    public static IMeshStorage StorageOf(IPeerPigeonMesh mesh, string bucket) => bucket == DefaultBucket ? mesh.Storage : mesh.Storage.Bucket(bucket);
+
+    /// <summary>What keeps the drafts of different buckets apart. It is empty for the default one.</summary>
+    public static string DraftPrefix(string bucket) => bucket == DefaultBucket ? "" : $"bucket:{bucket}:";
+
     /// <summary>The name of a space.</summary>
     public static string Of(DocumentSpace space) => space.ToString().ToLowerInvariant();
 

@@ -300,7 +300,9 @@ public sealed class DocumentEntry
             return new(RejectReason.BadNumber, "life must be 1 to time + 1");
         if (Item.Length > MaxItemLength || !NetworkName.IsWellFormed(Item))
             return new(RejectReason.BadValue, $"item exceeds {MaxItemLength} characters, or contains half of a surrogate pair");
-        if (Kind == DocumentKind.Document ? Item.Length > 0 : IsPrivate || (Key.IsOwned && Kind is not (DocumentKind.Part or DocumentKind.Removal)))
+        if (Kind == DocumentKind.Document
+            ? Item.Length > 0
+            : IsPrivate || (Key.IsOwned && Kind is not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note)))
             return new(RejectReason.BadValue, "a document cannot have an item, and a map, set or counter cannot be owned or private");
         if (Parts is < 0 or > MaxParts || (Parts > 0 && (Kind != DocumentKind.Document || IsDeleted)))
             return new(RejectReason.BadValue, $"a document has at most {MaxParts} parts, and other kinds of entry have none");

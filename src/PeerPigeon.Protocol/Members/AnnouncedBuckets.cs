@@ -7,7 +7,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>The named buckets that a member keeps: <c>*</c> for all, or their ids, of six bytes each, big-endian, in base64url.</summary>
 internal sealed record AnnouncedBuckets
 {
-    /// <summary>The most ids that fit into an announcement beside the largest profile.</summary>
+    /// <summary>Beside the largest profile, this many ids leave room in an announcement for a path of about 25 hops.</summary>
     public const int MaxCount = 128;
 
     public const ulong MaxId = (1UL << (8 * IdBytes)) - 1;

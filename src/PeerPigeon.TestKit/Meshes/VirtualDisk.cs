@@ -79,7 +79,8 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
             [.. disk._written.Where(row => row.Key.Network == network)
                 .Select(row => new IndexedRow(row.Key.Number, row.Value.Index, row.Value.IsPending))]);
 
-        public ValueTask<IReadOnlyList<NetworkName>> ListNetworksAsync() => new([.. disk._written.Keys.Select(row => row.Network).Distinct().Order()]);
+        public ValueTask<IReadOnlyList<NetworkName>> ListNetworksAsync() =>
+            new([.. disk._written.Keys.Select(row => row.Network).Distinct().Order()]);
 
         public StoredEntry? Read(NetworkName network, ulong number) => disk._written.GetValueOrDefault((network, number));
 

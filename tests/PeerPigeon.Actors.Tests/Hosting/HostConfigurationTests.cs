@@ -71,6 +71,28 @@ public sealed class HostConfigurationTests
     }
 
     [Fact]
+    public async Task Buckets_of_the_options_override_those_of_hocon_and_an_empty_list_keeps_none()
+    {
+        IConfiguration configuration = Configuration(
+            """{ "A": { "Buckets": ["prices", "default"] }, "B": { "Buckets": [] }, "C": { "MaxPeers": 4 }, "D": { "Buckets": ["old"] } }""",
+            ("D__Buckets", "sales, stock"));
+        string[] names = ["A", "B", "C", "D"];
+
+        await using WarnedHost host = await WarnedHost.StartAsync(akka =>
+        {
+            akka.AddHocon(HoconConfig.Parse("peerpigeon.storage.buckets = [logs]"), HoconAddMode.Prepend);
+            foreach (string name in names)
+                akka.WithPeerPigeon(name, configuration.GetSection(name));
+        });
+
+        StorageUsage[] usages =
+            await Task.WhenAll(names.Select(name => host.Services.GetRequiredKeyedService<IPeerPigeonMesh>(name).Storage.GetUsageAsync()));
+        Assert.Equal(
+            ["default prices", "", "logs", "sales stock"],
+            usages.Select(usage => string.Join(' ', usage.Buckets.Where(one => one.IsKept).Select(one => one.Name).Order(StringComparer.Ordinal))));
+    }
+
+    [Fact]
     public async Task Each_mesh_has_its_own_section_and_code_runs_after_the_configuration()
     {
         IConfiguration configuration = Configuration("""{ "A": { "NetworkName": "a", "MaxPeers": 5 }, "B": { "NetworkName": "b" } }""");
@@ -115,6 +137,7 @@ public sealed class HostConfigurationTests
     [InlineData("""{ "PeerPigeon": { "SignalingUrls": ["hub"] } }""", "SignalingUrls")]
     [InlineData("""{ "PeerPigeon": { "NodeType": "edge" } }""", "NodeType (edge) must be Member, Server or Leaf")]
     [InlineData("""{ "PeerPigeon": { "NodeType": "Member, Leaf" } }""", "must be Member, Server or Leaf")]
+    [InlineData("""{ "PeerPigeon": { "Buckets": ["a b"] } }""", "Buckets: bucket name 'a b' contains white space")]
     [InlineData("""{ "PeerPigeon": { "node-type": "leaf" } }""", "write NodeType")]
     public void A_missing_section_or_an_unusable_option_is_refused_by_name(string json, string named)
     {

@@ -58,6 +58,28 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
+    public async Task Storage_shows_usage_and_keepers_and_a_bucket_that_is_not_kept_is_explained()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await stage.Mesh.Storage.Map("<b>stock").SetAsync("apple", 3);
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", 1280)).AliveAsync();
+
+        await BrowserPage.ContainsTextAsync(look.Test("buckets"), "this peer");
+        await BrowserPage.ContainsTextAsync(look.Test("shares"), "map <b>stock");
+        await stage.Mesh.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(1));
+        await look.UseAsync(look.Button("Find what departed members left"));
+        await BrowserPage.ContainsTextAsync(look.Test("to-prune"), "nothing");
+        Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
+        await look.UseAsync(look.Button("Prune"));
+        await BrowserPage.ContainsTextAsync(look.Test("store-result"), "Pruned");
+
+        await look.Page.GotoAsync($"{stage.Url}/data?bucket=photos");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "does not keep bucket 'photos'");
+        await BrowserPage.ContainsTextAsync(look.Test("buckets"), "not kept here");
+        Assert.Empty(look.Errors);
+    }
+
+    [BrowserFact]
     public async Task Draft_is_kept_when_the_document_changes_and_both_values_are_shown()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();

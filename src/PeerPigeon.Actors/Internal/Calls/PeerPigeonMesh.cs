@@ -144,6 +144,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>A warning that document storage is running out of space; null if it is not.</summary>
     internal string? StorageShortage => _view.Documents.Shortage ?? DiskShortage();
 
+    /// <inheritdoc cref="DocumentsView.IsCatchingUp" />
+    internal bool IsCatchingUp => _view.Documents.IsCatchingUp;
+
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
     internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];
 

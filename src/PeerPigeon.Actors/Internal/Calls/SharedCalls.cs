@@ -47,7 +47,9 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         return async (places, stop) =>
         {
             (places, isFirst) = (isFirst ? null : places, false);
-            ImmutableArray<StorageProtocol.Item> added = await ItemsAsync(places, stop);
+            ImmutableArray<StorageProtocol.Item> added = places is null
+                ? (await ReadAllAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name), static items => items.All.IsEmpty, stop)).All
+                : await ItemsAsync(places, stop);
             List<StorageProtocol.Item> removed = [];
             foreach (ulong place in places ?? [.. known.Keys])
             {
@@ -63,6 +65,10 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
 
     protected Task<TAnswer> AskAsync<TAnswer>(StorageProtocol.ICommand command, CancellationToken stop) => storage.AskAsync<TAnswer>(command, stop);
 
+    /// <summary>Reads the whole value. A joining peer first waits for the items of other members.</summary>
+    protected Task<TAnswer> ReadAllAsync<TAnswer>(StorageProtocol.ICommand command, Func<TAnswer, bool> isEmpty, CancellationToken stop) =>
+        storage.Reads.ReadAsync<TAnswer>(command, answer => isEmpty(answer) ? CatchUpReads.Finding.Nothing : CatchUpReads.Finding.Partial, stop);
+
     protected async Task<bool> SetAsync(string item, RawJson value, CancellationToken stop) =>
         (await AskAsync<StorageProtocol.Changed>(new StorageProtocol.SetItem(kind, name, item, value), stop)).Existed;
 
@@ -72,6 +78,7 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         using CancellationTokenRegistration ending = storage.OnShutdown(feed.Complete);
         try
         {
+            await storage.RequireKeptAsync(stop);
             Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> read = Follow();
             while (await feed.WaitAsync(stop))
                 yield return await read(feed.Take(), stop);
@@ -181,5 +188,5 @@ internal sealed class SharedCounter(StorageCalls storage, string name) : SharedC
         (await AskAsync<StorageProtocol.Total>(new StorageProtocol.Count(Name, amount), cancellationToken)).Value;
 
     public override async Task<long> GetAsync(CancellationToken cancellationToken = default) =>
-        (await AskAsync<StorageProtocol.Total>(new StorageProtocol.GetTotal(Name), cancellationToken)).Value;
+        (await ReadAllAsync<StorageProtocol.Total>(new StorageProtocol.GetTotal(Name), static total => total.Value == 0, cancellationToken)).Value;
 }

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -10,7 +9,7 @@ namespace PeerPigeon.Actors;
 /// <param name="view">Provides the home network and the storage status.</param>
 /// <param name="messaging">Fetches the keys of readers.</param>
 /// <param name="bucket">The bucket; null for the default one.</param>
-internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCalls messaging, BucketName? bucket = null) : IMeshStorage
+internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, MessagingCalls messaging, BucketName? bucket = null) : IMeshStorage
 {
     /// <summary>The bucket that the calls refer to.</summary>
     internal BucketName Scope { get; } = bucket ?? BucketName.Default;
@@ -19,9 +18,14 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
 
     public int PendingCount => State?.PendingCount ?? 0;
 
-    public CatchUpState CatchUp => State?.CatchUp ?? CatchUpState.Pending;
+    public CatchUpState CatchUp => (State ?? view.Documents.Find(BucketName.DefaultId))?.CatchUp ?? CatchUpState.Pending;
 
-    private BucketState? State => view.Documents.Find(Scope.IdIn(view.Networks?.Find(NetworkName)));
+    /// <summary>Null if the bucket has no store.</summary>
+    internal BucketState? State => view.Documents.Find(Id);
+
+    internal CatchUpReads Reads => field ??= new(this, calls, view);
+
+    private ulong Id => Scope.IsDefault ? BucketName.DefaultId : Scope.IdIn(view.Networks?.Find(NetworkName));
 
     public IMeshStorage Bucket(string name) => new StorageCalls(calls, view, messaging, BucketName.Parse(Checked(name)));
 
@@ -43,25 +47,6 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
 
     public Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) =>
         AskAsync<StorageProtocol.Total>(new StorageProtocol.Block(owner, IsBlocked: false), cancellationToken);
-
-    public async Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default)
-    {
-        const int AtOnce = 32;      // this many rewrites share one commit
-        var rewritten = 0;
-        List<StaleEntry> left = [];
-        for (var branch = 0; branch < DocumentStore.Width; branch++)
-        {
-            StorageProtocol.Stale stale = await AskAsync<StorageProtocol.Stale>(new StorageProtocol.FindStale(branch), cancellationToken);
-            foreach (StorageProtocol.Rewrite[] chunk in stale.All.Select(one => one.Call).OfType<StorageProtocol.Rewrite>().Chunk(AtOnce))
-                rewritten += (await Task.WhenAll(chunk.Select(call => AskAsync<StorageProtocol.Done>(call, cancellationToken)))).Length;
-            // Check again: a member that still has the earlier key may have written meanwhile.
-            if (!stale.All.IsEmpty)
-                stale = await AskAsync<StorageProtocol.Stale>(new StorageProtocol.FindStale(branch), cancellationToken);
-            left.AddRange(stale.All.Select(one => one.Entry));
-        }
-
-        return new(rewritten, [.. left.OrderBy(entry => entry.Name, StringComparer.Ordinal)]);
-    }
 
     public async Task<Document> StoreAsync(string name, JToken value, StoreOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -87,7 +72,9 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     public async Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return await FindAsync(new StorageProtocol.Get(name, options ?? DocumentOptions.Default), cancellationToken);
+        return Bind((await Reads.ReadAsync<StorageProtocol.Found>(
+            new StorageProtocol.Get(name, options ?? DocumentOptions.Default),
+            static found => found.Document is null ? CatchUpReads.Finding.Nothing : CatchUpReads.Finding.Complete, cancellationToken)).Document);
     }
 
     public async Task<DocumentUpdate> UpdateAsync(
@@ -129,7 +116,11 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
         query ??= new();
         ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1, nameof(query));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(query.Limit, 1000, nameof(query));
-        return AskAsync<DocumentPage>(new StorageProtocol.List(query), cancellationToken);
+        return Reads.ReadAsync<DocumentPage>(
+            new StorageProtocol.List(query),
+            static page => page.Documents.IsEmpty ? CatchUpReads.Finding.Nothing
+                : page.Documents.Any(document => document.Arrived < document.Bytes) ? CatchUpReads.Finding.Complete : CatchUpReads.Finding.Partial,
+            cancellationToken);
     }
 
     public ISharedMap Map(string name) => new SharedMap(this, Checked(name));
@@ -153,12 +144,23 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
     /// <summary>Ends a subscription loop when the host stops, because the host may be waiting for it.</summary>
     internal CancellationTokenRegistration OnShutdown(Action complete) => view.Ending.Answers.Register(complete);
 
+    /// <summary>Fails if the bucket is not kept, because a subscription would wait for ever.</summary>
+    internal async Task RequireKeptAsync(CancellationToken stop)
+    {
+        // The settings are known once the mesh has started.
+        if (view.Documents.Settings is null)
+            await calls.Actor.WaitAsync(stop);
+        if (view.Documents.Settings?.Buckets is { } buckets && !buckets.Keeps(Scope))
+            throw buckets.NotKept(Scope);
+    }
+
     private async IAsyncEnumerable<DocumentChange> ReadAsync(DocumentFeed feed, [EnumeratorCancellation] CancellationToken stop)
     {
         Feeds.Hold(feed);
         using CancellationTokenRegistration ending = OnShutdown(feed.Complete);
         try
         {
+            await RequireKeptAsync(stop);
             await foreach (DocumentChange change in feed.ReadAsync(stop))
             {
                 Bind(change.Document);
@@ -202,6 +204,8 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view, MessagingCall
         return document;
     }
 
-    internal Task<T> AskAsync<T>(StorageProtocol.ICommand command, CancellationToken stop) =>
-        calls.PublishAsync<T>(new MeshProtocol.UseStorage(command) { Bucket = Scope }, stop);
+    internal Task<T> AskAsync<T>(StorageProtocol.ICommand command, CancellationToken stop) => AskAsync<T>(command, id: null, stop);
+
+    private Task<T> AskAsync<T>(StorageProtocol.ICommand command, ulong? id, CancellationToken stop) =>
+        calls.PublishAsync<T>(new MeshProtocol.UseStorage(command) { Bucket = Scope, BucketId = id }, stop);
 }

@@ -14,7 +14,7 @@ internal static class Watches
     {
         for (DocumentQuery? query = new() { Prefix = prefix, Limit = PageSize }; query is not null;)
         {
-            DocumentPage page = await storage.ListAsync(query, stop);
+            DocumentPage page = await UntilCaughtUpAsync(() => storage.ListAsync(query, stop));
             foreach (DocumentInfo listed in page.Documents.Where(listed => listed.Arrived == listed.Bytes))
             {
                 if (await ReadAsync(storage, listed, stop) is { } change)
@@ -31,9 +31,25 @@ internal static class Watches
     public static async IAsyncEnumerable<T> Value<T>(
         ISharedValue<T> value, IAsyncEnumerable<T> changes, [EnumeratorCancellation] CancellationToken stop)
     {
-        yield return await value.GetAsync(stop);
+        yield return await UntilCaughtUpAsync(() => value.GetAsync(stop));
         await foreach (T change in changes.WithCancellation(stop))
             yield return change;
+    }
+
+    // A watch has no deadline, so it outlasts a download that takes longer than a read waits.
+    private static async Task<T> UntilCaughtUpAsync<T>(Func<Task<T>> read)
+    {
+        while (true)
+        {
+            try
+            {
+                return await read();
+            }
+            catch (MeshException refused) when (refused.IsCatchingUp)
+            {
+                // Read again.
+            }
+        }
     }
 
     // Returns null if the document is gone since it was listed; the subscription reports that change.
@@ -41,7 +57,7 @@ internal static class Watches
     {
         try
         {
-            Document? document = await storage.GetAsync(listed.Name, new() { Space = listed.Space }, stop);
+            Document? document = await UntilCaughtUpAsync(() => storage.GetAsync(listed.Name, new() { Space = listed.Space }, stop));
             return document is null ? null : new(listed.Name, document, IsDeleted: false);
         }
         catch (MeshException refused) when (refused.Code == MeshErrors.NotReadable)

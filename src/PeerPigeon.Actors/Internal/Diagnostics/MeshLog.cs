@@ -157,6 +157,28 @@ public static class MeshLog
         new(1508, nameof(ClockDiffers)), LogLevel.WarningLevel,
         "The clock of member {Peer} is {Seconds} s {Direction} this peer's; synchronize the clocks, because they order concurrent writes and expire documents");
 
+    /// <summary>A stored bucket is no longer among this peer's buckets, and holds its own writes.</summary>
+    /// <remarks>Connect the peer to a keeper with a state directory, list the bucket again, or run <c>pigeon store prune --dropped</c>.</remarks>
+    public static readonly LogLine BucketHandedOver = new(
+        new(1520, nameof(BucketHandedOver)), LogLevel.WarningLevel,
+        "Bucket '{Bucket}' is no longer kept (storage.buckets), but stays on the disk until another member has stored this peer's writes");
+
+    /// <summary>A stored bucket that is no longer among this peer's buckets was erased.</summary>
+    public static readonly LogLine BucketErased = new(
+        new(1521, nameof(BucketErased)), LogLevel.InfoLevel, "Bucket '{Bucket}' is no longer kept (storage.buckets); erased its entries ({Count})");
+
+    /// <summary>A peer that keeps all buckets ignores further ones; logged once an hour.</summary>
+    /// <remarks>Raise <c>storage.max-buckets</c>, or list the buckets that the peer needs.</remarks>
+    public static readonly LogLine TooManyBuckets = new(
+        new(1522, nameof(TooManyBuckets)), LogLevel.WarningLevel,
+        "Buckets of other members are missing here, because this peer has {Count} (storage.max-buckets); raise the limit, or list the buckets to keep");
+
+    /// <summary>Stored entries need a network key that this peer lacks; logged after the start and every six hours.</summary>
+    /// <remarks>Check the peer's key file. If the key was dropped on purpose, run <c>pigeon store prune --unreadable</c>.</remarks>
+    public static readonly LogLine DocumentsUnreadable = new(
+        new(1523, nameof(DocumentsUnreadable)), LogLevel.WarningLevel,
+        "Entries ({Count}) in bucket '{Bucket}' are skipped, because this peer lacks their network key; check its key file, or prune them");
+
     /// <summary>A hub rejected a request, for example to join a network; logged once for each reason and connection.</summary>
     /// <remarks>Ask the hub's operator for access.</remarks>
     public static readonly LogLine HubRefused = new(
@@ -284,7 +306,8 @@ public static class MeshLog
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsOutdated,
-        DocumentsDamaged, DocumentsOrphaned, ClockDiffers, HubJoined, HubLost, IdInUse,
+        DocumentsDamaged, DocumentsOrphaned, ClockDiffers,
+        BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, HubJoined, HubLost, IdInUse,
         HubRefused, WaitingForOthers,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed,

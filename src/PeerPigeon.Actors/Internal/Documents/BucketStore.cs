@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The documents of one bucket: wires up the store's components and executes the application's calls.</summary>
 internal sealed class BucketStore
 {
-    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3), HandOverTimeout = TimeSpan.FromSeconds(30);
 
     private readonly StorageContext _context;
     private readonly DocumentTable _table;
@@ -23,19 +23,22 @@ internal sealed class BucketStore
     private readonly SharedWrites _shared;
     private readonly CounterWrites _counters;
     private readonly CounterUpkeep _counterUpkeep;
-    private readonly BlockedOwners _blocked;
+    private readonly RetiredOwners _retired;
+    private readonly BucketNameNote _nameNote;
     private readonly DocumentExpiry _expiry;
     private readonly DeletionHorizon _horizon;
     private readonly LegacyDocumentFeed _legacyFeed;
     private readonly Action _publishCounts;
     private bool _suppressEvents = true;      // suppresses change events for entries that are loaded, or lost from the disk
     private bool _isStopped;
+    private int _calls;
 
-    public BucketStore(StorageContext context, RunClock run, Capacity capacity, CacheBudget cache, Action publishCounts)
+    public BucketStore(StorageContext context, SharedByBuckets shared, Capacity capacity, BlockedOwners? blocked)
     {
-        (_context, _run, _publishCounts, Network) = (context, run, publishCounts, context.Bucket.KeyNetwork);
+        RunClock run = shared.Run;
+        (_context, _run, _publishCounts, Network) = (context, run, shared.PublishCounts, context.Bucket.KeyNetwork);
         (MeshContext mesh, IActorClock clock, NetworkName network) = (context.Mesh, context.Clock, Network);
-        _table = new(mesh, context.Bucket, capacity, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, cache, OnLost));
+        _table = new(mesh, context.Bucket, capacity, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, shared.Cache, OnLost));
         (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
         EntryIndex index = new(_table.Encryption);
         (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
@@ -46,14 +49,24 @@ internal sealed class BucketStore
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
-        (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
+        (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, clock));
         _horizon = new(mesh, _table, _pending, writers);
-        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
+        Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
         _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
         Sync.Compared += _ => _horizon.OnCompared();
         Sync.ClockReported += _expiry.OnClock;
+        (_retired, _nameNote) = (new(context, _table, writers), new(context, _table, writers));
+        _retired.Ended += Sync.Resync;
+        Pruning = new(mesh, _table, run, _retired, _counters, new(_table, _names, writers, _writes, _shared));
+        Dropped = Bucket.IsKept ? null : new(context, _table, then => Sync.Confirmations.Begin(then, members: 1, HandOverTimeout));
+        if (Dropped is { } dropped)
+        {
+            Sync.Compared += _ => dropped.OnCompared();
+            dropped.HandOverEnded += Bucket.IsDefault ? Sync.Resync : Leave;
+        }
+
         Queues = Bucket.IsDefault ? new(context, _table, writers, _writes, Sync) : null;
         _legacyFeed = new(
             label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
@@ -89,6 +102,21 @@ internal sealed class BucketStore
 
     public bool IsLoaded { get; private set; }
 
+    /// <summary>Whether it takes part in replication.</summary>
+    public bool IsActive => Bucket.IsKept || Bucket.IsDefault || Dropped!.IsHandingOver;
+
+    /// <summary>Whether closing it would lose nothing.</summary>
+    public bool IsIdle => _table.Entries.Count == 0 && _calls == 0 && Bucket.State.CatchUp != CatchUpState.Pending;
+
+    public int PendingCount => _pending.Count;
+
+    public BlockedOwners Blocked { get; }
+
+    public Pruning Pruning { get; }
+
+    /// <summary>Null if the bucket is kept.</summary>
+    public DroppedBucket? Dropped { get; }
+
     public DocumentSync Sync { get; }
 
     /// <summary>Null for a named bucket.</summary>
@@ -102,7 +130,8 @@ internal sealed class BucketStore
     {
         if (_loader.Restore(rows, Sync.OnPending, _commits) is > 0 and var forged)
             MeshLog.DocumentsDamaged.To(_context.Log, forged);
-        _blocked.Sweep();
+        Blocked.Sweep();
+        Dropped?.Begin();
         _expiry.PurgeQueues();
         _horizon.OnLoaded();
         Sync.OnLoaded();
@@ -127,7 +156,14 @@ internal sealed class BucketStore
             case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;
             case AwaitCopies m: Sync.AwaitCopies(m.Members, m.Within, replyTo.Tell); break;
             case Get m when _names.FindElsewhere(m.Name, m.Options) is { } key: LookUp(m, key, replyTo); break;
-            case IWrite m: Write(m, replyTo.Tell); break;
+            case IWrite m:
+                _calls++;
+                Write(m, answer =>
+                {
+                    _calls--;
+                    replyTo.Tell(answer);
+                });
+                break;
             default: replyTo.Tell(Read(command)); break;
         }
     }
@@ -142,8 +178,7 @@ internal sealed class BucketStore
         GetTotal m => _counters.Get(m.Name),
         List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
         GetReceipt m => Queues!.Outbox.GetReceipt(m.MessageId),
-        GetUsage => DocumentUsage.Of(_table.Replica, _blocked.Owners),
-        FindStale m => new Reencryption(_context.Mesh, _table, _names).Find(m.Branch),
+        FindStale m => FindStale(m.Branch),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
     };
 
@@ -161,12 +196,10 @@ internal sealed class BucketStore
         _expiry.PurgeQueues();
         _horizon.Purge();
         _counterUpkeep.RunMaintenance();
+        _retired.RunMaintenance();
         Sync.OnMembers(isAnyNew: false);
         CheckRows();
     }
-
-    /// <summary>Publishes the number of pending changes to the mesh view, and returns it.</summary>
-    public int PublishPending() => Bucket.State.PendingCount = _pending.Count;
 
     /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
     public void End(string reason)
@@ -198,7 +231,7 @@ internal sealed class BucketStore
                 case Count m: _counters.Count(m, End); break;
                 case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
-                case Block m: _blocked.Set(m, answer => { Sync.Resync(); End(answer); }); break;
+                case Block m: Blocked.Set(m, End); break;
                 case EndCompatibility: Sync.EndCompatibility(End); break;
                 case DeferredWrite m: m.Run(End); break;
                 case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
@@ -228,13 +261,43 @@ internal sealed class BucketStore
         }
     }
 
-    private IEnumerable<IDocumentFeed> Feeds => _context.View.DocumentFeeds.Where(feed => feed.Bucket == Bucket.Name);
+    // A document may arrive before the bucket's name.
+    private IEnumerable<IDocumentFeed> Feeds => _context.View.DocumentFeeds.Where(feed => Bucket.Name is { } name
+        ? feed.Bucket == name
+        : feed.Bucket.IdIn(_context.Mesh.Ports.Networks?.Find(Bucket.Home)) == Bucket.Id);
 
-    private void Publish(IReadOnlyList<EntryHead> heads) => Sync.OnWritten(heads);
+    // The commits go on, because they erase the rows.
+    private void Leave()
+    {
+        Memory.Clear();
+        Sync.End(new(MeshErrors.BucketNotKept, $"bucket '{Bucket}' is no longer kept, and has been erased"));
+    }
 
-    private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || _horizon.IsOutdated(head)
-        || (_commits.IsBehind && !head.IsDeletion)
-        || (head.Kind == DocumentKind.Note && !Custody.IsNote(head) && (!LegacyMembers.IsNote(head) || Sync.Legacy.IsOutdated(head)));
+    private Stale FindStale(int branch)
+    {
+        Stale stale = new Reencryption(_context.Mesh, _table, _names).Find(branch);
+        if (branch == 0 && _table.Entries.Count > 0)
+        {
+            _nameNote.Invalidate();
+            _nameNote.Refresh();
+        }
+
+        return new([.. stale.All.Select(one => one with { Entry = one.Entry with { Bucket = Bucket.ToString() } })]);
+    }
+
+    private void Publish(IReadOnlyList<EntryHead> heads)
+    {
+        Sync.OnWritten(heads);
+        if (heads is [{ Kind: not DocumentKind.Note }, ..])
+            _nameNote.Refresh();
+    }
+
+    private bool IsUnwanted(EntryHead head) => Blocked.Blocks(head) || _expiry.IsOutdated(head) || _horizon.IsOutdated(head)
+        || (_commits.IsBehind && !head.IsDeletion) || Dropped?.Refuses(head) == true || _retired.Refuses(head)
+        || (head.Kind == DocumentKind.Note && !AcceptsNote(head));
+
+    private bool AcceptsNote(EntryHead note) => Custody.IsNote(note) || _retired.Accepts(note) || _nameNote.Accepts(note)
+        || (Bucket.IsDefault && LegacyMembers.IsNote(note) && !Sync.Legacy.IsOutdated(note));
 
     // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>
@@ -267,6 +330,8 @@ internal sealed class BucketStore
     // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
     private void CheckRows()
     {
+        if (DocumentUsage.CountUnreadable(_table) is > 0 and var unreadable)
+            MeshLog.DocumentsUnreadable.To(_context.Log, unreadable, Bucket);
         if (_isStopped || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
             return;
         storage.FindDamagedAsync(Network).AsTask().PipeTo(

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Akka.Configuration;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
@@ -41,6 +43,9 @@ public sealed record DocumentSettings
     /// <summary>The buckets that this peer keeps.</summary>
     internal BucketSettings Buckets { get; init; } = BucketSettings.Default;
 
+    /// <summary>The peers whose retirement of departed owners this peer obeys.</summary>
+    internal ImmutableHashSet<PeerIdentity> Operators { get; init; } = [];
+
     internal static DocumentSettings Read(SettingsReader read, IReadOnlyList<string>? buckets = null)
     {
         var settings = new DocumentSettings
@@ -53,10 +58,14 @@ public sealed record DocumentSettings
             CacheBytes = read.Size("storage.cache-bytes", 65_536, 1L << 40),
             QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
             Buckets = BucketSettings.Read(read, buckets),
+            Operators = [.. read.Texts("storage.operators").Select(OperatorOf)],
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),
             DeletionsKept = read.Days("storage.deletions-kept", 365, 36_500),      // longer than DocumentOrder.DeletionLead
         };
         SettingsReader.AtLeast("storage.compare-every", settings.CompareEvery, "storage.compare-after", settings.CompareAfter);
         return settings;
     }
+
+    private static PeerIdentity OperatorOf(string text) => PeerId.TryParse(text, out PeerId id) ? id : throw new ConfigurationException(
+        $"peerpigeon.storage.operators holds {Labels.Quote(text)}, which is not a peer id; use the {PeerId.TextLength} characters from pigeon status");
 }

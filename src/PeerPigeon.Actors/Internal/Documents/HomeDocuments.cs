@@ -1,71 +1,83 @@
-using PeerPigeon.Core;
+using Akka.Actor;
 using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of one home network: has a <see cref="BucketStore"/> for each bucket, and routes calls and messages to them.</summary>
-/// <remarks>The default bucket always has a store, because durable messages and local notes live in it.</remarks>
+/// <summary>The documents of one home network: routes calls and messages to the <see cref="BucketStore"/> of their bucket.</summary>
 internal sealed class HomeDocuments
 {
     private readonly StorageContext _context;
-    private readonly BucketSettings _settings;
-    private readonly NetworkCipher? _cipher;
+    private readonly BucketClock _clock;
     private readonly RunClock _run;
-    private readonly CacheBudget _cache;
     private readonly Capacity _capacity;
-    private readonly Dictionary<ulong, long> _quotas;
     private readonly BucketKeepers _keepers;
-    private readonly SortedDictionary<ulong, BucketStore> _stores = [];
+    private readonly BucketLists? _lists;      // null unless this peer keeps all buckets
+    private readonly StoreOperations _operations;
+    private ulong _storedIds;      // changes with the set of buckets that have entries
+    private bool _hasCaughtUp;
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
-        (_context, Network) = (context with { Transport = new(context, network) }, network);
+        _clock = new(context.Clock);
+        (_context, Network) = (context = context with { Transport = new(context, network) }, network);
         DocumentSettings settings = context.Mesh.Settings.Documents;
-        (_settings, _cipher) = (settings.Buckets, context.Mesh.Ports.Networks?.Find(network));
-        (_run, _cache, _capacity) = (new(context.Mesh, context.Clock, context.Random), new(settings.CacheBytes), new(settings.Store, context.Mesh.Self));
-        _quotas = _settings.Quotas.Where(quota => quota.Key != BucketName.Wildcard)
-            .ToDictionary(quota => BucketName.Parse(quota.Key).IdIn(_cipher), quota => quota.Value);
-        _keepers = new(context, network);
-        context.View.Documents.Clear();
-        Default = Add(BucketName.DefaultId, BucketName.Default);
-        foreach (BucketName name in _settings.Names.Where(name => !name.IsDefault))
-            Add(name.IdIn(_cipher), name);
+        (_run, _capacity) = (new(context.Mesh, context.Clock, context.Random), new(settings.Store, context.Mesh.Self));
+        Buckets = new(context, network, new(_run, _capacity, new(settings.CacheBytes), PublishCounts));
+        _keepers = new(context with { Clock = _clock }, network);
+        _lists = settings.Buckets.KeepsAll ? new(context with { Clock = _clock }, _keepers, id => Buckets.Offer(id) is not null) : null;
+        _operations = new(context, Buckets, _keepers, _capacity);
+        Buckets.Opened += store =>
+        {
+            _keepers.Feed(store, isAnyNew: true);
+            store.Start();
+        };
     }
 
     public NetworkName Network { get; }
 
-    public BucketStore Default { get; }
+    public BucketTable Buckets { get; }
 
-    public IEnumerable<BucketStore> Stores => _stores.Values;
+    public BucketStore Default => Buckets.Default;
 
-    public bool IsOpen(BucketName bucket) => _stores.ContainsKey(bucket.IdIn(_cipher));
-
-    /// <summary>Adds the stores of the buckets that an earlier run has left in the storage.</summary>
-    public void AddStored(IReadOnlyList<NetworkName> stored)
-    {
-        foreach (ulong id in stored.Select(name => Bucket.IdOf(name, Network)).OfType<ulong>().Where(id => !_stores.ContainsKey(id)))
-        {
-            if (_settings.KeepsAll)
-                Add(id, name: null);
-        }
-    }
+    /// <summary>The stores that take part in replication.</summary>
+    public IReadOnlyList<BucketStore> Active => [.. Buckets.All.Where(store => store.IsActive)];
 
     /// <summary>Starts to replicate, after all stores have been loaded.</summary>
     public void Start()
     {
+        IReadOnlyList<BucketStore> loaded = Active;
         OnMembers(isAnyNew: true);
-        foreach (BucketStore store in Stores)
+        foreach (BucketStore store in loaded)
             store.Start();
+    }
+
+    /// <summary>Restarts the wait for other members, because the mesh is joining its network.</summary>
+    public void OnJoining()
+    {
+        foreach (BucketStore store in Active)
+        {
+            store.Sync.CatchUp.Begin();
+            _hasCaughtUp &= store.Bucket.State.CatchUp != CatchUpState.Pending;
+        }
     }
 
     /// <summary>Executes a call of the application.</summary>
     /// <exception cref="MeshException">It is refused.</exception>
-    public void Execute(BucketName bucket, ICommand command, Akka.Actor.IActorRef replyTo)
+    public void Execute(MeshProtocol.UseStorage call, IActorRef replyTo)
     {
-        BucketStore store = command is Enqueue or GetReceipt or GetUsage or Block or EndCompatibility ? Default : Find(bucket);
-        store.Execute(command, replyTo);
+        switch (call.Command)
+        {
+            case GetUsage: replyTo.Tell(_operations.GetUsage(call.Bucket)); break;
+            case ListBuckets: replyTo.Tell(new BucketIds([.. Active.Select(store => store.Bucket.Id)])); break;
+            case Block m: _operations.Block(m, replyTo.Tell); break;
+            case Prune m: replyTo.Tell(_operations.Plan(StoreOf(call), m.Options)); break;
+            case Enqueue or GetReceipt or EndCompatibility: Default.Execute(call.Command, replyTo); break;
+
+            // Durable messages live in the default bucket, whether or not it is kept.
+            case AwaitCatchUp or AwaitCopies when call is { Bucket.IsDefault: true, BucketId: null }: Default.Execute(call.Command, replyTo); break;
+            default: StoreOf(call).Execute(call.Command, replyTo); break;
+        }
     }
 
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
@@ -73,65 +85,67 @@ internal sealed class HomeDocuments
     {
         if (!DocumentMessage.TryRead(received.Content, out DocumentMessage? message, out _))
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
-        else
-            (_stores.GetValueOrDefault(message.Bucket) ?? TryOpen(message.Bucket))?.Sync.OnMessage(received.From, message);
+        else if (message.Step == DocumentStep.Buckets)
+            _lists?.On(received.From, message);
+        else if (Buckets.Offer(message.Bucket) is { IsActive: true } store)
+            store.Sync.OnMessage(received.From, message);
     }
 
     /// <summary>The members or links have changed.</summary>
     public void OnMembers(bool isAnyNew)
     {
         _keepers.Update();
-        foreach (BucketStore store in Stores)
+        foreach (BucketStore store in Active)
             _keepers.Feed(store, isAnyNew);
+        if (_lists is null)
+            return;
+        _lists.OnMembers();
+
+        // At the limit, one refusal ends the loop, because each looks through all stores.
+        foreach (ulong id in _keepers.Announced.Where(id => Buckets.Find(id) is null))
+        {
+            if (Buckets.Offer(id) is null)
+                break;
+        }
     }
 
     /// <summary>Publishes the current counts to the mesh view and the counters.</summary>
     public void PublishCounts()
     {
-        _context.View.Documents.Shortage = DocumentUsage.Shortage(_capacity, Stores);
-        _context.Mesh.Counters.Documents.Update(
-            Stores.Sum(store => store.Table.Entries.Count), Stores.Sum(store => store.PublishPending()), _capacity.Bytes);
+        (int entries, int pending, ulong stored, bool isCatchingUp) = (0, 0, 0, false);
+        BucketStore? nearlyFull = null;
+        foreach (BucketStore store in Buckets.All)
+        {
+            entries += store.Table.Entries.Count;
+            pending += store.Bucket.State.PendingCount = store.PendingCount;
+            stored += store.Table.Entries.Count > 0 ? store.Bucket.Id : 0;
+            isCatchingUp |= store.Bucket is { IsKept: true, State.CatchUp: CatchUpState.Pending };
+            nearlyFull ??= store.Table.Replica.Capacity.IsNearlyFull ? store : null;
+        }
+
+        if (stored != _storedIds)
+            _lists?.Set(Buckets.All.Skip(1).Where(store => store.Table.Entries.Count > 0).Select(store => store.Bucket.Id));
+        _storedIds = stored;
+
+        // Buckets that appear later do not make a running peer unready.
+        CatchUpState state = Default.Bucket.State.CatchUp;
+        _hasCaughtUp |= !isCatchingUp && (_lists is null || state != CatchUpState.Compared || (_lists.HasReceived && _keepers.KnowsAllBuckets));
+        _context.View.Documents.IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending;
+        _context.View.Documents.Shortage = DocumentUsage.Shortage(_capacity, nearlyFull);
+        _context.Mesh.Counters.Documents.Update(entries, pending, _capacity.Bytes);
+        if (!_hasCaughtUp && !isCatchingUp && !_clock.IsRunning(this))
+            _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
     }
 
     /// <inheritdoc cref="BucketStore.End" />
     public void End(string reason)
     {
-        foreach (BucketStore store in Stores)
+        _clock.Stop();
+        foreach (BucketStore store in Buckets.All.ToArray())
             store.End(reason);
     }
 
-    private BucketStore Find(BucketName name)
-    {
-        if (!_settings.Keeps(name))
-            throw _settings.NotKept(name);
-        ulong id = name.IdIn(_cipher);
-        BucketStore store = _stores.GetValueOrDefault(id) ?? TryOpen(id)!;
-        store.Bucket.Name = name;
-        return store;
-    }
-
-    private BucketStore? TryOpen(ulong id)
-    {
-        if (!_settings.KeepsAll)
-            return null;
-        BucketStore store = Add(id, name: null);
-        store.Restore([]);
-        _keepers.Feed(store, isAnyNew: true);
-        store.Start();
-        return store;
-    }
-
-    private BucketStore Add(ulong id, BucketName? name)
-    {
-        bool isDefault = id == BucketName.DefaultId;
-        StorageContext context = _context with
-        {
-            Bucket = new(id, Network, _context.View.Documents.Add(id)) { Name = name },
-            Clock = new BucketClock(_context.Clock),
-            Memory = isDefault ? _context.Memory : new(),
-        };
-        long quota = _quotas.GetValueOrDefault(id, _settings.Quotas.GetValueOrDefault(BucketName.Wildcard, long.MaxValue));
-        Capacity capacity = new(_capacity.Bounds with { MaxBytes = Math.Min(quota, _capacity.Bounds.MaxBytes) }, context.Mesh.Self, _capacity);
-        return _stores[id] = new(context, _run, capacity, _cache, PublishCounts);
-    }
+    private BucketStore StoreOf(MeshProtocol.UseStorage call) => call.BucketId is not { } id
+        ? Buckets.Use(call.Bucket)
+        : Buckets.Find(id) ?? throw new MeshException(MeshErrors.Busy, "the buckets of this peer have changed during the call; try again");
 }

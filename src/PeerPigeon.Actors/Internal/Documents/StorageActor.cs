@@ -67,12 +67,13 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         switch (message)
         {
             case Loaded m: OnLoaded(m); break;
-            case MeshProtocol.UseStorage { Command: AwaitCatchUp } m when !_isLoaded && _home.IsOpen(m.Bucket): OnCall(m); break;
+            case MeshProtocol.UseStorage { Command: AwaitCatchUp } m when !_isLoaded && IsOpen(m.Bucket): OnCall(m); break;
             case MeshProtocol.UseStorage when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case MeshProtocol.UseStorage when !_isLoaded: Stash.Stash(); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
+            case Connecting: IfLoaded(_home.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
             case SessionProtocol.OnDemandLinks m: _context.Memory.OnDemandLinks = m.Links; break;
@@ -80,9 +81,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); IfLoaded(_home.Default.Queues!.OnMembers); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;
             case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.OnMessage(m)); break;
-            case LegacyStored m when m.Record.Network == _home.Network: IfLoaded(() => _home.Default.Legacy.OnStore(m.Record)); break;
+            case LegacyStored m when m.Record.Network == _home.Network && _home.Default.Bucket.IsKept:
+                IfLoaded(() => _home.Default.Legacy.OnStore(m.Record)); break;
             case LegacyLinked m when m.Network == _home.Network: IfLoaded(_home.Default.OnLegacyLinked); break;
-            case DocumentMessageReceived or LegacyStored or LegacyLinked: break;      // from a former home network
+            case DocumentMessageReceived or LegacyStored or LegacyLinked: break;      // from a former home network, or not kept
             case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -98,7 +100,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             then();
     }
 
-    private void ForEachStore(Action<BucketStore> then) => IfLoaded(() => _home.Stores.ToList().ForEach(then));
+    private void ForEachStore(Action<BucketStore> then) => IfLoaded(() => Array.ForEach([.. _home.Active], then));
+
+    private bool IsOpen(BucketName bucket) => _home.Buckets.Find(_home.Buckets.IdOf(bucket)) is not null;
 
     // Lists the stored buckets, and then loads one after the other. After a failure it continues with the step that failed.
     private void Load()
@@ -117,12 +121,12 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             {
                 return Await(storage.ListNetworksAsync(), names =>
                 {
-                    home.AddStored(names);
+                    home.Buckets.AddStored(names);
                     _isListed = true;
                 });
             }
 
-            if (home.Stores.FirstOrDefault(store => !store.IsLoaded) is { } next)
+            if (home.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
             {
                 return storage is IIndexedDocumentStorage indexed
                     ? Await(indexed.LoadIndexAsync(next.Network), next.Restore)
@@ -167,8 +171,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         if (_fault is null)
             return true;
-        foreach (BucketStore store in _home.Stores)
-            store.Sync.CatchUp.Begin();
+        _home.OnJoining();
         MeshLog.DocumentsUnusable.To(_context.Log, _fault);
         RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
         return false;
@@ -191,7 +194,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _context.Networks.Tell(
             new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
-        ForEachStore(store => store.Sync.CatchUp.Begin());
+        IfLoaded(_home.OnJoining);
     }
 
     private void OnHomeCounted(bool isAlone)
@@ -207,7 +210,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         try
         {
-            _home.Execute(call.Bucket, call.Command, Sender);
+            _home.Execute(call, Sender);
         }
         catch (MeshException refused)
         {

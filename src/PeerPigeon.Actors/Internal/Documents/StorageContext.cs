@@ -15,7 +15,7 @@ namespace PeerPigeon.Actors;
 internal sealed record StorageContext(
     MeshContext Mesh, MeshView View, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random, IActorRef Self, ILoggingAdapter Log)
 {
-    /// <summary>The bucket that the components belong to. <see cref="Memory"/> has only its keepers, and <see cref="Clock"/> only its timers.</summary>
+    /// <summary>The bucket of the components. <see cref="Memory"/> has only its keepers, and <see cref="Clock"/> only its timers.</summary>
     public Bucket Bucket { get; init; } = null!;
 
     /// <summary>Shared by all buckets of the home network.</summary>

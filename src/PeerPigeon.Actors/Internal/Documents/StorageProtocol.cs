@@ -48,6 +48,17 @@ internal static class StorageProtocol
     /// <summary>Answered with <see cref="StorageUsage"/>.</summary>
     public sealed record GetUsage : ICommand;
 
+    /// <summary>Answered with <see cref="BucketIds"/>.</summary>
+    public sealed record ListBuckets : ICommand;
+
+    public sealed record BucketIds(ImmutableArray<ulong> All);
+
+    /// <summary>Find what to prune; answered with <see cref="PrunePlan"/>.</summary>
+    public sealed record Prune(PruneOptions Options) : ICommand;
+
+    /// <summary>What would go, and the writes that remove it. Each is answered with <see cref="Done"/>.</summary>
+    public sealed record PrunePlan(ImmutableArray<StorageShare> Shares, ImmutableArray<IWrite> Writes, bool IsOperator);
+
     /// <summary>Find what is encrypted with an earlier network key in a branch of the hash tree; answered with <see cref="Stale"/>.</summary>
     public sealed record FindStale(int Branch) : ICommand;
 
@@ -134,6 +145,9 @@ internal static class StorageProtocol
 
     /// <summary>The home network has changed.</summary>
     public sealed record MoveHome(NetworkName Network);
+
+    /// <summary>The mesh has begun to connect.</summary>
+    public sealed record Connecting;
 
     /// <summary>The home network's actors started or restarted, so the storage actor must register with the router.</summary>
     public sealed record RouterStarted;

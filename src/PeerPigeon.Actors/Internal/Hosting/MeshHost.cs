@@ -154,6 +154,7 @@ internal sealed class MeshHost
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options);
             _view.Publish(settings.Describe(_view.Status));
+            _view.Documents.Settings = settings.Documents;
             _handlers.Capacity = settings.EventsWaiting;
             WarnOfFallback(log);
             SharedSockets sockets = SharedSockets.Of(system);

@@ -67,6 +67,9 @@ public static class MeshProtocol
     internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand
     {
         public BucketName Bucket { get; init; } = BucketName.Default;
+
+        /// <summary>Selects a store by id instead, whether or not its name is known and it is still kept.</summary>
+        public ulong? BucketId { get; init; }
     }
 
     /// <summary>Accepts newcomers to the home network through this hub connection, in addition to the mesh's own.</summary>

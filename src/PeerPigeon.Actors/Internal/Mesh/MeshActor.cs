@@ -53,6 +53,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         mesh = mesh.WithOwnFaultFlag();
         (_view, _unlisted, _subscriptions) = (view, unlisted, retained.Subscriptions);
         view.SetCounters(mesh.Counters);
+        view.Documents.Settings = mesh.Settings.Documents;
         view.Serializer.LogTo(_log);
         view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
@@ -316,8 +317,10 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         {
             WarnOfName(Status.OriginalNetworkName);
             JoinHome();
+            _storage.Tell(new StorageProtocol.Connecting());      // before the reply, so that the next read already waits
         }
 
+        _view.IsHubLost = false;
         Watch(hub);
         _report.Change(MeshStatusChange.Connecting, $"connecting to {WebSocketSignalingConnector.Describe(hub)}", Status with { SignalingUrl = hub, IsActive = true, Connected = false });
         Sender.Tell(new Done());

@@ -45,9 +45,12 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     [
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
-        Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords, Protocol.Capabilities.Documents,
-        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.CausalDocuments, Protocol.Capabilities.Quiet,
+        Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords,
+        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.Quiet,
         Protocol.Capabilities.DocumentFeeds,
+        .. Settings.Documents.Buckets.Keeps(BucketName.Default)
+            ? [Protocol.Capabilities.Documents, Protocol.Capabilities.CausalDocuments]
+            : ImmutableArray<string>.Empty,
         .. Settings.NodeType switch
         {
             NodeType.Server => [Protocol.Capabilities.Server],

@@ -54,12 +54,14 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
 
     public void On(SignalingProtocol.HubJoined joined)
     {
+        view.IsHubLost = false;
         string who = joined.Description is { } hub ? $"{hub.Name} {hub.Version}" : "hub";
         Change(MeshStatusChange.Connected, $"connected to {who} at {Redact(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });
     }
 
     public void On(SignalingProtocol.HubLost lost)
     {
+        view.IsHubLost |= lost.Next is null || lost.Pause > TimeSpan.Zero;
         MeshStatus next = Status with { Connected = false, Hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress } };
         if (lost.IsOwnAddress)
         {

@@ -128,6 +128,9 @@ public sealed class MeshView
     internal MeshStatus WithCounters(MeshStatus status) =>
         _counters is { } counters ? status with { Traffic = counters.Traffic.Totals, OnDemandLinkCount = counters.OnDemandLinks.Open.Count } : status;
 
+    /// <summary>Whether the last attempt to reach a hub has failed, and no other hub is being tried at once.</summary>
+    internal volatile bool IsHubLost;
+
     /// <summary>The state of the document store.</summary>
     internal DocumentsView Documents { get; } = new();
 

@@ -20,7 +20,7 @@ internal sealed class Bucket(ulong id, NetworkName home, BucketState state)
     public bool IsDefault => id == BucketName.DefaultId;
 
     /// <summary>The id as operators see it.</summary>
-    public string IdText => id.ToString("x12", CultureInfo.InvariantCulture);
+    public string IdText => TextOf(id);
 
     /// <summary>The network name in the bucket's keys and rows. Signatures cover keys, so no entry is valid in another bucket.</summary>
     public NetworkName KeyNetwork => IsDefault ? home : NetworkName.Parse(PrefixOf(home) + IdText);
@@ -28,8 +28,16 @@ internal sealed class Bucket(ulong id, NetworkName home, BucketState state)
     /// <summary>Null while a member that keeps all buckets knows only the id.</summary>
     public BucketName? Name { get; set; }
 
+    /// <summary>Whether the settings include it.</summary>
+    public bool IsKept { get; init; }
+
+    /// <summary>When it was opened, or last used by the application.</summary>
+    public DateTimeOffset UsedAt { get; set; }
+
     /// <summary>Whether this is the default bucket of a member that does not keep it, and so holds only durable messages.</summary>
     public bool KeepsOnlyQueues { get; set; }
+
+    public static string TextOf(ulong id) => id.ToString("x12", CultureInfo.InvariantCulture);
 
     /// <summary>The id of the bucket whose rows are stored under a name; null if they do not belong to a named bucket of this home network.</summary>
     public static ulong? IdOf(NetworkName keyNetwork, NetworkName home) =>
@@ -52,4 +60,7 @@ internal sealed class BucketState
 
     /// <summary>Whether this peer has the documents that the bucket's other keepers have.</summary>
     internal volatile CatchUpState CatchUp;
+
+    /// <summary>Set by the first read that has waited in vain for the bucket to catch up. Later reads return what has arrived.</summary>
+    internal volatile bool IsSlow;
 }

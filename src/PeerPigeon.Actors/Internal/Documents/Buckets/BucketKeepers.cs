@@ -10,6 +10,9 @@ namespace PeerPigeon.Actors;
 /// <param name="home">The home network.</param>
 internal sealed class BucketKeepers(StorageContext context, NetworkName home)
 {
+    // Members without the default bucket still hold durable messages, whose receipts should arrive before this peer counts as caught up.
+    private static readonly TimeSpan QueueExchange = TimeSpan.FromSeconds(3);
+
     private ImmutableArray<MemberFact> _indexed = [];
     private ILookup<ulong, MemberFact> _byBucket = Enumerable.Empty<MemberFact>().ToLookup(_ => 0UL);
 
@@ -19,6 +22,9 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
     /// <summary>The buckets that members list by id.</summary>
     public IEnumerable<ulong> Announced => _byBucket.Select(bucket => bucket.Key);
 
+    /// <summary>Whether every bucket is announced by a known member, or listed by one that keeps all.</summary>
+    public bool KnowsAllBuckets { get; private set; }
+
     public IEnumerable<MemberFact> Of(ulong bucket) => bucket == BucketName.DefaultId
         ? _indexed.Where(member => member.Capabilities.Contains(Capabilities.Documents))
         : OfAll.Concat(_byBucket[bucket]);
@@ -26,12 +32,16 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
     /// <summary>Indexes the current members.</summary>
     public void Update()
     {
-        if (_indexed == context.Memory.Members)
-            return;
-        _indexed = context.Memory.Members;
-        OfAll = [.. _indexed.Where(member => member.Buckets is { IsAll: true })];
-        _byBucket = _indexed.SelectMany(member => member.Buckets?.Ids ?? [], (member, id) => (member, id))
-            .ToLookup(pair => pair.id, pair => pair.member);
+        if (_indexed != context.Memory.Members)
+        {
+            _indexed = context.Memory.Members;
+            OfAll = [.. _indexed.Where(member => member.Buckets is { IsAll: true })];
+            _byBucket = _indexed.SelectMany(member => member.Buckets?.Ids ?? [], (member, id) => (member, id))
+                .Where(pair => pair.id != BucketName.DefaultId).ToLookup(pair => pair.id, pair => pair.member);
+        }
+
+        KnowsAllBuckets = context.Mesh.Settings.Documents.Buckets.KeepsAll
+            && (OfAll.Any(Serves) || Knows(new() { Bucket = MemberSelector.AnyBucket }));
     }
 
     /// <summary>Reports the current keepers to a store.</summary>
@@ -42,14 +52,21 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         if (!store.Bucket.IsDefault)
             isAnyNew = Filter(store.Bucket.Id, store.Memory);
         store.Sync.OnMembers(isAnyNew);
-        if (IsOnlyKeeper(store.Bucket.Id) && !store.Bucket.IsDefault)
-            store.Memory.IsAlone = true;
-        if (store.Memory.IsAlone && !store.Bucket.IsDefault)
-            store.Sync.CatchUp.OnAlone();
+        bool isOnlyKeeper = !store.Bucket.KeepsOnlyQueues && IsOnlyKeeper(store.Bucket.Id);
+        if (!store.Bucket.IsDefault)
+        {
+            store.Memory.IsAlone |= isOnlyKeeper;
+            if (store.Memory.IsAlone)
+                store.Sync.CatchUp.OnAlone();
+        }
+        else if (!isOnlyKeeper || _indexed.IsEmpty)
+            context.Clock.Cancel(this);
+        else if (store.Bucket.State.CatchUp == CatchUpState.Pending && !context.Clock.IsRunning(this))
+            context.Clock.Once(this, QueueExchange, store.Sync.CatchUp.OnAlone);
     }
 
     /// <summary>Whether the member list is complete for a selector. A leaf first has to ask its uplink for those members.</summary>
-    public bool Knows(MemberSelector selector)
+    private bool Knows(MemberSelector selector)
     {
         if (context.Memory.Directory is not { Directory: DirectoryState.Complete } directory)
             return false;
@@ -70,7 +87,13 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         return isAnyNew;
     }
 
-    // A leaf knows the servers, and follows the other keepers only if no server keeps the bucket. There may be thousands.
-    private bool IsOnlyKeeper(ulong bucket) =>
-        !Of(bucket).Any(member => member.Capabilities.Contains(Capabilities.Server)) && Knows(new() { Bucket = bucket }) && !Of(bucket).Any();
+    private bool IsOnlyKeeper(ulong bucket) => bucket == BucketName.DefaultId
+        ? context.Memory.Links is { Count: > 0 } links
+            && links.Entries.Values.All(link => link.Capabilities?.Contains(Capabilities.Documents) == false)
+            && Knows(new() { Bucket = bucket }) && !Of(bucket).Any()
+        : !Of(bucket).Any(Serves) && Knows(new() { Bucket = bucket }) && !Of(bucket).Any();
+
+    // A leaf follows the keepers of a bucket only if none serves it, because there may be thousands.
+    private bool Serves(MemberFact member) =>
+        member.Capabilities.Contains(Capabilities.Server) || context.Memory.Links.Find(member.Id) is { Role: LinkRole.Uplink };
 }

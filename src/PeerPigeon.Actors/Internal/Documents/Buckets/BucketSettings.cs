@@ -15,6 +15,9 @@ internal sealed record BucketSettings(ImmutableArray<BucketName> Names, bool Kee
     /// <summary>The size limits by bucket name. The wildcard stands for each bucket that has none of its own.</summary>
     public ImmutableDictionary<string, long> Quotas { get; init; } = [];
 
+    /// <summary>The number of buckets that a member which keeps all accepts from others.</summary>
+    public int MaxCount { get; init; } = 1024;
+
     /// <summary>Whether it keeps any bucket besides the default one.</summary>
     public bool HasNamed => KeepsAll || Names.Any(name => !name.IsDefault);
 
@@ -31,16 +34,20 @@ internal sealed record BucketSettings(ImmutableArray<BucketName> Names, bool Kee
     /// <param name="chosen">The buckets of the mesh's options, which override the setting.</param>
     public static BucketSettings Read(SettingsReader read, IReadOnlyList<string>? chosen)
     {
-        const string Quotas = "storage.bucket-bytes";
+        const string Path = "storage.bucket-bytes";
         IReadOnlyList<string> names = chosen ?? read.Texts("storage.buckets");
         if (Validate(names) is { } error)
             throw new ConfigurationException($"{(chosen is null ? "peerpigeon.storage.buckets" : nameof(MeshOptions.Buckets))}: {error}");
-        return Of(names) with { Quotas = ImmutableDictionary<string, long>.Empty.SetItems(read.Entries(Quotas).Select(QuotaOf)) };
+        return Of(names) with
+        {
+            Quotas = ImmutableDictionary<string, long>.Empty.SetItems(read.Entries(Path).Select(QuotaOf)),
+            MaxCount = read.Count("storage.max-buckets", 1, DocumentMessage.MaxNumbers),
+        };
 
         KeyValuePair<string, long> QuotaOf((string Name, string Value) entry) =>
             entry.Name != BucketName.Wildcard && BucketName.Validate(entry.Name) is { } bad
-                ? throw new ConfigurationException($"peerpigeon.{Quotas}: {bad}")
-                : new(Labels.NormalizeName(entry.Name), SettingsReader.SizeOf($"{Quotas}.\"{entry.Name}\"", entry.Value, 65_536, 1L << 40));
+                ? throw new ConfigurationException($"peerpigeon.{Path}: {bad}")
+                : new(Labels.NormalizeName(entry.Name), SettingsReader.SizeOf($"{Path}.\"{entry.Name}\"", entry.Value, 65_536, 1L << 40));
     }
 
     /// <summary>The named buckets for this member's announcement; null if it keeps none.</summary>

@@ -10,8 +10,13 @@ internal sealed class DocumentsView
     /// <summary>A warning that the store is nearly full; null if it is not.</summary>
     internal volatile string? Shortage;
 
-    /// <summary>Whether the store is loading, or a bucket has not caught up.</summary>
-    public bool IsCatchingUp => _buckets is var buckets && (buckets.IsEmpty || buckets.Values.Any(state => state.CatchUp == CatchUpState.Pending));
+    /// <summary>Whether the buckets that this peer keeps have not all caught up since it joined. Readiness waits for them.</summary>
+    internal volatile bool IsCatchingUp = true;
+
+    /// <summary>Null until the mesh has started.</summary>
+    internal volatile DocumentSettings? Settings;
+
+    public TimeSpan CatchUpTimeout => (Settings ?? DocumentSettings.Default).CatchUpTimeout;
 
     public BucketState? Find(ulong bucket) => _buckets.GetValueOrDefault(bucket);
 
@@ -19,5 +24,5 @@ internal sealed class DocumentsView
 
     public void Remove(ulong bucket) => _buckets = _buckets.Remove(bucket);
 
-    public void Clear() => _buckets = [];
+    public void Clear() => (_buckets, IsCatchingUp) = ([], true);
 }

@@ -5,6 +5,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The owners whose documents this peer refuses to store. Each is persisted as a local note entry that is not replicated.</summary>
+/// <remarks>The notes are in the default bucket. The instance of another bucket follows that one, its <c>home</c>.</remarks>
 internal sealed class BlockedOwners
 {
     private const string Label = "blocked";
@@ -13,17 +14,18 @@ internal sealed class BlockedOwners
     private readonly MeshContext _mesh;
     private readonly DocumentTable _table;
     private readonly Writers _writers;
-    private readonly SortedDictionary<PeerIdentity, EntryHead> _notes = [];
+    private readonly SortedDictionary<PeerIdentity, EntryHead> _notes;
+    private readonly BlockedOwners? _home;
 
-    public BlockedOwners(MeshContext mesh, DocumentTable table, Writers writers)
+    public BlockedOwners(MeshContext mesh, DocumentTable table, Writers writers, BlockedOwners? home)
     {
-        (_mesh, _table, _writers) = (mesh, table, writers);
+        (_mesh, _table, _writers, _home, _notes) = (mesh, table, writers, home, home?._notes ?? []);
         table.Replica.Added += head => Update(head, isBlocked: true);
         table.Replica.Dropped += head => Update(head, isBlocked: false);
     }
 
     /// <inheritdoc cref="ISyncHost.Blocked" />
-    public ImmutableArray<ulong> Prefixes { get; private set; } = [];
+    public ImmutableArray<ulong> Prefixes { get => _home?.Prefixes ?? field; private set; } = [];
 
     public ImmutableArray<PeerId> Owners => [.. _notes.Keys.Select(owner => owner.Id)];
 
@@ -56,7 +58,8 @@ internal sealed class BlockedOwners
     }
 
     /// <summary>Drops any remaining entries of blocked owners.</summary>
-    public void Sweep() => Drop(Blocks);
+    /// <returns>The number of dropped documents.</returns>
+    public int Sweep() => _notes.Count == 0 ? 0 : Drop(Blocks);
 
     private int Drop(Func<EntryHead, bool> isBlocked)
     {

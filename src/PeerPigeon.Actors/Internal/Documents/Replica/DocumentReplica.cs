@@ -1,5 +1,4 @@
 using System.Globalization;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

@@ -74,7 +74,7 @@ internal sealed class EntryHead
     public bool IsFrozen => Traits.HasFlag(EntryTraits.Frozen);
 
     /// <summary>Whether it records a deletion, and so is accepted by a full store.</summary>
-    public bool IsDeletion => IsDeleted || Kind is DocumentKind.Removal or DocumentKind.Cleared;
+    public bool IsDeletion => IsDeleted || Kind is DocumentKind.Removal or DocumentKind.Cleared || RetirementNote.IsNote(this);
 
     /// <summary>Whether it belongs to durable messages, which are hidden from the application's documents and have their own limit.</summary>
     public bool IsQueued => !IsDeleted && QueueKey.IsReserved(Name.AsSpan(Traits.HasFlag(EntryTraits.Owned) ? PeerId.TextLength + 2 : 0));

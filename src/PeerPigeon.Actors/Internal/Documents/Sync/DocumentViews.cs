@@ -69,7 +69,9 @@ internal sealed class DocumentViews
 
     /// <summary>Whether other members may have a version.</summary>
     public bool IsOffered(EntryHead head) =>
-        (head.Kind != DocumentKind.Note || LegacyMembers.IsNote(head) || Custody.IsNote(head)) && (_withheld.Count == 0 || !_withheld.Contains(head));
+        (head.Kind != DocumentKind.Note || LegacyMembers.IsNote(head) || Custody.IsNote(head) || RetirementNote.IsNote(head)
+            || BucketNameNote.IsNote(head))
+        && (_withheld.Count == 0 || !_withheld.Contains(head));
 
     private void Invalidate(EntryHead head)
     {

@@ -1,0 +1,71 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>Delays the reads of a joining peer, so that it does not report absence before it has looked.</summary>
+/// <remarks>A read waits outside the storage actor and the limit of calls in flight, so other calls go on.</remarks>
+/// <param name="storage">The calls of one bucket.</param>
+/// <param name="calls">Sends the waits.</param>
+/// <param name="view">Tells whether the mesh is connecting.</param>
+internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshView view)
+{
+    // A peer whose download goes on reports nothing as absent. Its reads wait for this many times storage.catch-up-timeout, and then fail.
+    private const int TimeoutsUntilBusy = 10;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>How far a result can be relied on before the peer has caught up.</summary>
+    public enum Finding
+    {
+        /// <summary>The document was found, or the listing shows the progress of a download.</summary>
+        Complete,
+
+        /// <summary>Some entries were found, but more may be on their way.</summary>
+        Partial,
+
+        /// <summary>Nothing was found.</summary>
+        Nothing,
+    }
+
+    // Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.
+    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || !view.IsHubLost);
+
+    private bool IsPending => storage.CatchUp == CatchUpState.Pending;
+
+    /// <exception cref="MeshException">The read is refused, the host is stopping, or the peer has found nothing and is still catching up.</exception>
+    public async Task<T> ReadAsync<T>(StorageProtocol.ICommand command, Func<T, Finding> judge, CancellationToken stop)
+    {
+        TimeSpan waited = TimeSpan.Zero;
+        while (true)
+        {
+            bool wasPending = IsPending;
+            T result = await storage.AskAsync<T>(command, stop);
+            Finding finding = judge(result);
+            if (finding == Finding.Complete || !(wasPending || IsPending) || !MayWait(finding))
+                return result;
+
+            // An empty result is cheap to read again, and may be the next to arrive.
+            do
+            {
+                if (view.Ending.HasBegun)
+                    return finding == Finding.Partial ? result : throw MeshCalls.HasEnded();
+                if (finding == Finding.Nothing && waited >= view.Documents.CatchUpTimeout * TimeoutsUntilBusy)
+                    throw StillDownloading(waited);
+                await calls.AskAsync<StorageProtocol.CaughtUp>(
+                    new MeshProtocol.UseStorage(new StorageProtocol.AwaitCatchUp(Interval)) { Bucket = storage.Scope }, stop);
+                waited += Interval;
+                if (finding == Finding.Partial && waited >= view.Documents.CatchUpTimeout && storage.State is { } state)
+                    state.IsSlow = true;
+            }
+            while (finding == Finding.Partial && IsPending && MayWait(finding));
+        }
+    }
+
+    private MeshException StillDownloading(TimeSpan waited) => new(
+        MeshErrors.Busy,
+        $"nothing was found after {waited.TotalSeconds:0} s, but this peer is still downloading bucket '{storage.Scope}'; "
+        + "call WaitUntilCaughtUpAsync first, or read again later")
+    {
+        IsCatchingUp = true,
+    };
+
+    private bool MayWait(Finding finding) => IsConnecting && !(finding == Finding.Partial && storage.State?.IsSlow == true);
+}

@@ -1,0 +1,75 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Erases a stored bucket that is no longer kept, but only after another member has this peer's own writes on its disk.</summary>
+/// <param name="context">The bucket.</param>
+/// <param name="table">Its documents.</param>
+/// <param name="confirm">Waits for a while until one member has confirmed all local writes, and calls back with the reply.</param>
+internal sealed class DroppedBucket(StorageContext context, DocumentTable table, Action<Action<object>> confirm)
+{
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5), MaxRetry = TimeSpan.FromHours(1);
+
+    private bool _isConfirming;
+
+    /// <summary>Raised when a bucket that was replicating has been erased.</summary>
+    public event Action? HandOverEnded;
+
+    /// <summary>Whether the bucket is still stored, and replicates until its own writes are confirmed.</summary>
+    public bool IsHandingOver { get; private set; }
+
+    /// <summary>The entries that erasing removes.</summary>
+    public IEnumerable<EntryHead> Entries => table.Entries.All.Where(head => !Stays(head));
+
+    /// <summary>Erases the loaded bucket, or starts to hand it over.</summary>
+    public void Begin()
+    {
+        IsHandingOver = Entries.Any(head => head.Kind != DocumentKind.Note && head.Writer.SameBytes(context.Mesh.Self));
+        if (IsHandingOver)
+            MeshLog.BucketHandedOver.To(context.Log, context.Bucket);
+        else
+            Erase();
+    }
+
+    /// <summary>Asks for the confirmation, because this peer has compared the bucket with a keeper.</summary>
+    public void OnCompared() => Confirm(FirstRetry);
+
+    /// <summary>Whether to refuse an entry. A confirmation covers the versions that have replaced own writes, so those are still needed.</summary>
+    public bool Refuses(EntryHead head) =>
+        !Stays(head) && !(IsHandingOver && (head.Kind is DocumentKind.Removal or DocumentKind.Part || table.Entries.At(head.Place).Count > 0));
+
+    public void Erase()
+    {
+        bool wasHandingOver = IsHandingOver;
+        (IsHandingOver, context.Bucket.KeepsOnlyQueues) = (false, context.Bucket.IsDefault);
+        context.Clock.Cancel(this);
+        table.Abandon(head => !Stays(head));
+        EntryHead[] erased = [.. Entries];
+        Array.ForEach(erased, table.Replica.Drop);
+        if (erased.Length > 0)
+            MeshLog.BucketErased.To(context.Log, context.Bucket, erased.Length);
+        if (wasHandingOver)
+            HandOverEnded?.Invoke();
+    }
+
+    // Durable messages need their owners' removals, which record what has been handled.
+    private bool Stays(EntryHead head) => context.Bucket.IsDefault
+        && (head is { Kind: DocumentKind.Note } or { Kind: DocumentKind.Removal, Owner: not null }
+            || QueueKey.IsReserved(head.Name.AsSpan(head.Owner is null ? 0 : PeerId.TextLength + 2)));
+
+    private void Confirm(TimeSpan retry)
+    {
+        if (!IsHandingOver || _isConfirming)
+            return;
+        _isConfirming = true;
+        confirm(answer =>
+        {
+            _isConfirming = false;
+            if (answer is StorageProtocol.Done)
+                context.Clock.Next(Erase);
+            else
+                context.Clock.Once(this, retry, () => Confirm(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
+        });
+    }
+}

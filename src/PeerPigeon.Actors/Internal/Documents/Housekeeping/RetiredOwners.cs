@@ -1,0 +1,180 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Drops and refuses the documents of the owners that an operator has retired with a <see cref="RetirementNote"/>.</summary>
+/// <remarks>
+/// Every member stores and passes on all notes, but obeys only its own and those of <c>storage.operators</c>. An owner never obeys a note about
+/// itself: it answers with a later note, which ends its retirement. Notes expire after <c>storage.deletions-kept</c>.
+/// </remarks>
+internal sealed class RetiredOwners
+{
+    // Each end of a retirement causes comparisons, and any member can write that it has returned.
+    private static readonly TimeSpan GatherReturns = TimeSpan.FromSeconds(10);
+
+    private readonly StorageContext _context;
+    private readonly DocumentTable _table;
+    private readonly Writers _writers;
+    private readonly Dictionary<EntryHead, RetirementNote> _obeyed = [];
+    private readonly Dictionary<PeerIdentity, long> _returned = [];
+    private readonly HashSet<EntryHead> _notes = [];
+    private long _ownRetiredAt = -1, _oldestOwnPrivate = long.MaxValue;
+    private bool _isDue, _isAnswering, _mustSweep, _hasEnded;
+
+    public RetiredOwners(StorageContext context, DocumentTable table, Writers writers)
+    {
+        (_context, _table, _writers) = (context, table, writers);
+        table.Replica.Added += OnAdded;
+        table.Replica.Dropped += OnDropped;
+    }
+
+    /// <summary>Raised when a retirement has ended, so that documents which were refused are wanted again.</summary>
+    public event Action? Ended;
+
+    private PeerId? Self => _context.Mesh.Ports.Key?.Id;
+
+    /// <summary>Whether a version is removed with its owner. Durable messages and the records of deletions stay.</summary>
+    public static bool IsRemovable(EntryHead head) =>
+        head is { Kind: DocumentKind.Document or DocumentKind.Part, IsDeleted: false, IsQueued: false } && head.Traits.HasFlag(EntryTraits.Owned);
+
+    /// <summary>Whether to store a received note.</summary>
+    public bool Accepts(EntryHead head) => RetirementNote.IsNote(head) && !IsOutdated(head);
+
+    public bool Refuses(EntryHead head)
+    {
+        if (_obeyed.Count == 0 || !IsRemovable(head) || head.Owner is not { } owner || Self?.SameBytes(owner) == true)
+            return false;
+        if (head is { IsHeld: false, IsPrivate: true })
+            _table.Describe(head);
+        (ulong prefix, long returned) = (DocumentViews.PrefixOf(owner), _returned.GetValueOrDefault(owner, -1));
+        return _obeyed.Any(note => note.Key.Time > returned && note.Value.Covers(prefix, head));
+    }
+
+    /// <summary>Writes the notes that retire owners, and replies with <see cref="StorageProtocol.Done"/>.</summary>
+    /// <param name="owners">The owners of which all documents go.</param>
+    /// <param name="others">The note about the private documents of other owners, if any.</param>
+    /// <param name="end">Receives the reply.</param>
+    /// <exception cref="MeshException">They cannot be written.</exception>
+    public void Retire(IEnumerable<PeerId> owners, RetirementNote? others, Action<object> end)
+    {
+        if (Self is not { } self)
+            throw new MeshException(MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot sign a retirement; omit the id");
+        EntryHead[] own = [.. _notes.Where(note => note.Owner?.SameBytes(self) == true)];
+        ulong[][] lists = [.. owners.Select(DocumentViews.PrefixOf).Chunk(RetirementNote.OwnersPerList)];
+        string[] free = [.. Enumerable.Range(0, RetirementNote.MaxLists).Select(RetirementNote.ItemOf)
+            .Except(own.Select(note => note.Item), StringComparer.Ordinal)];
+        if (lists.Length > free.Length)
+            throw new MeshException(
+                MeshErrors.StoreFull,
+                $"this peer has written {RetirementNote.MaxLists - free.Length} of {RetirementNote.MaxLists} lists of retired owners within "
+                + "storage.deletions-kept; prune less often, or on another operator");
+        long time = _returned.Values.Concat(own.Select(note => note.Time)).Select(earlier => earlier + 1).Append(_writers.Run.Now).Max();
+        List<EntryHead> notes = [.. lists.Zip(free, (list, item) => Make(item, new RetirementNote(list.ToHashSet()).ToJson(), time))];
+        if (others is not null)
+            notes.Add(Make(RetirementNote.PrivateItem, others.ToJson(), time));
+        _writers.Entries.Write(RetirementNote.Label, notes, deleted: [], refused =>
+        {
+            Review();
+            end(refused ?? (object)new StorageProtocol.Done());
+        });
+    }
+
+    /// <summary>Drops expired notes, and repeats an answer that could not be written.</summary>
+    public void RunMaintenance()
+    {
+        Array.ForEach([.. _notes.Where(IsOutdated)], _table.Replica.Drop);
+        Review();
+    }
+
+    private bool IsOutdated(EntryHead note) =>
+        Math.Abs((double)_writers.Run.Now - note.Time) >= _context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+
+    private void OnAdded(EntryHead head)
+    {
+        if (head is { IsPrivate: true, IsQueued: false } && head.Time < _oldestOwnPrivate && Self is { } self && head.Owner?.SameBytes(self) == true)
+        {
+            _oldestOwnPrivate = head.Time;
+            foreach (EntryHead note in _notes.Where(note => note.Item == RetirementNote.PrivateItem))
+                CheckOwn(note, Read(note));
+        }
+
+        if (head.Kind != DocumentKind.Note || !RetirementNote.IsNote(head) || head.Owner is not { } signer)
+            return;
+        _notes.Add(head);
+        if (head.Item == RetirementNote.ReturnedItem)
+        {
+            _returned[signer] = head.Time;
+            _hasEnded |= _obeyed.Count > 0;
+        }
+        else if (Read(head) is { } note)
+        {
+            CheckOwn(head, note);
+            if (Self?.SameBytes(signer) == true || _context.Mesh.Settings.Documents.Operators.Contains(signer))
+                (_obeyed[head], _mustSweep) = (note, true);
+        }
+
+        ReviewSoon();
+    }
+
+    private void OnDropped(EntryHead head)
+    {
+        if (head.Kind != DocumentKind.Note || !_notes.Remove(head))
+            return;
+        if (head.Item == RetirementNote.ReturnedItem)
+            _returned.Remove(head.Owner!.Value);
+        _hasEnded |= _obeyed.Remove(head);
+        ReviewSoon();
+    }
+
+    private RetirementNote? Read(EntryHead note) => _table.Cache.Find(note) is { } found ? RetirementNote.Read(note.Item, found.Entry.Value) : null;
+
+    private void CheckOwn(EntryHead head, RetirementNote? note)
+    {
+        if (note is null || Self is not { } self || head.Time <= _ownRetiredAt)
+            return;
+        bool isListed = note.Owners.Contains(DocumentViews.PrefixOf(self));
+        if (note.Before is null ? !isListed : isListed || _oldestOwnPrivate >= note.Before)
+            return;
+        _ownRetiredAt = head.Time;
+        ReviewSoon();
+    }
+
+    // Deferred, because the table is in the middle of a change.
+    private void ReviewSoon()
+    {
+        if (!_isDue)
+            _context.Clock.Next(Review);
+        _isDue = true;
+    }
+
+    private void Review()
+    {
+        (bool mustSweep, bool hasEnded, _isDue, _mustSweep, _hasEnded) = (_mustSweep, _hasEnded, false, false, false);
+        if (mustSweep)
+            Drop(Refuses);
+        if (hasEnded && !_context.Clock.IsRunning(this))
+            _context.Clock.Once(this, GatherReturns, () => Ended?.Invoke());
+        if (_isAnswering || Self is not { } self || _ownRetiredAt <= _returned.GetValueOrDefault(self, -1))
+            return;
+        try
+        {
+            _isAnswering = true;
+            EntryHead answer = Make(RetirementNote.ReturnedItem, RawJson.From(1), Math.Max(_ownRetiredAt, _writers.Run.Now));
+            _writers.Entries.Write(RetirementNote.Label, [answer], deleted: [], _ => _isAnswering = false);
+        }
+        catch (MeshException)
+        {
+            _isAnswering = false;      // the store is full; maintenance tries again
+        }
+    }
+
+    private EntryHead Make(string item, RawJson value, long time) =>
+        _writers.Entries.Make(RetirementNote.Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+            DhtKey.Owned(_table.Network, Self!.Value, RetirementNote.Label), value, _context.Mesh.Self, time, kind: DocumentKind.Note, item: item));
+
+    private void Drop(Func<EntryHead, bool> isRetired)
+    {
+        _table.Abandon(isRetired);
+        Array.ForEach([.. _table.Entries.All.Where(isRetired)], _table.Replica.Drop);
+    }
+}

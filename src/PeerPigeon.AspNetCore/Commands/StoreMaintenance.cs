@@ -1,0 +1,60 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>The maintenance calls that the HTTP API and JSON Lines share. Without the field <c>bucket</c> they cover all buckets.</summary>
+internal static class StoreMaintenance
+{
+    /// <summary>The largest value of <c>olderThan</c>: 100 years.</summary>
+    public const int MaxDays = 36_500;
+
+    /// <summary><c>bucket</c>, <c>wait</c> (seconds).</summary>
+    public static async Task<JObject> UsageAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
+    {
+        (IMeshStorage storage, bool isScoped) = (DocumentFields.Bucket(home, fields), fields.Has("bucket"));
+        TimeSpan? wait = fields.OptionalNumber("wait", 1, DocumentFields.MaxTimeoutSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
+        bool mayWait = wait is not null && await storage.WaitUntilCaughtUpAsync(wait.Value, stop) != CatchUpState.Pending && !isScoped;
+        StorageUsage usage = await storage.GetUsageAsync(stop);
+        if (mayWait && usage.Buckets.Where(IsPending).Select(bucket => bucket.Name).OfType<string>().ToArray() is { Length: > 0 } pending)
+        {
+            foreach (string bucket in pending)
+            {
+                if (await home.Bucket(bucket).WaitUntilCaughtUpAsync(wait!.Value, stop) == CatchUpState.Pending)
+                    break;
+            }
+
+            usage = await storage.GetUsageAsync(stop);
+        }
+
+        return isScoped || usage.Buckets.IsEmpty
+            ? MeshJson.Of(usage, storage.NetworkName, storage.CatchUp, storage.PendingCount)
+            : MeshJson.Of(
+                usage, storage.NetworkName, usage.Buckets.Any(IsPending) ? CatchUpState.Pending : storage.CatchUp,
+                usage.Buckets.Sum(bucket => bucket.PendingCount));
+
+        static bool IsPending(BucketUsage bucket) => bucket is { IsKept: true, CatchUp: CatchUpState.Pending };
+    }
+
+    /// <summary><c>bucket</c>, <c>dryRun</c>, <c>olderThan</c> (days), <c>owner</c> (a list of ids), <c>unreadable</c>, <c>dropped</c>.</summary>
+    public static async Task<JObject> PruneAsync(IMeshStorage home, CommandFields fields, CancellationToken stop)
+    {
+        // A misspelt field must not turn a dry run into a real one.
+        fields.WithOnly(["bucket", "dryRun", "olderThan", "owner", "unreadable", "dropped"]);
+        PruneOptions options = new()
+        {
+            DryRun = fields.OptionalFlag("dryRun"),
+            AllBuckets = !fields.Has("bucket"),
+            Owners = [.. (fields.OptionalText("owner")?.Split(',') ?? []).Select(OwnerOf)],
+            Unreadable = fields.OptionalFlag("unreadable"),
+            DroppedBuckets = fields.OptionalFlag("dropped"),
+        };
+        if (fields.OptionalNumber("olderThan", 0, MaxDays) is { } days)
+            options = options with { OlderThan = TimeSpan.FromDays(days) };
+        return MeshJson.Of(await DocumentFields.Bucket(home, fields).PruneAsync(options, stop), options.DryRun);
+    }
+
+    private static PeerId OwnerOf(string text) => PeerId.TryParse(text, out PeerId id) ? id : throw new MeshException(
+        MeshErrors.BadPeerId, $"'owner' has '{Printable.Brief(text)}'; give all {PeerId.TextLength} characters of the id, as the store's usage shows it");
+}

@@ -1,0 +1,79 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.Simulation.Tests.Documents;
+
+/// <summary>Reads of a peer that has not caught up yet.</summary>
+public sealed class JoiningReadTests : BucketBench
+{
+    [Theory]
+    [InlineData("default")]
+    [InlineData("settings")]
+    public void First_reads_of_a_joining_peer_see_what_the_network_has(string bucket)
+    {
+        SimulatedPeer server = Add(bucket);
+        Put(server, bucket, "interval", "60");
+        Do(() => In(server, bucket).Map("limits").SetAsync("upper", 9));
+        Do(() => In(server, bucket).Counter("visits").AddAsync(5));
+        World.Advance(Minute);
+        SimulatedPeer device = Add(bucket);
+        IMeshStorage storage = In(device, bucket);
+        Do(() => storage.Map("limits").SetAsync("lower", 1));
+        Assert.Equal(CatchUpState.Pending, storage.CatchUp);
+
+        (string?, int, long, int) read = Run(async () =>
+        {
+            var (document, map, counter, page) =
+                (storage.GetAsync<string>("interval"), storage.Map("limits").GetAsync(), storage.Counter("visits").GetAsync(), storage.ListAsync());
+            return (await document, (await map).Count, await counter, (await page).Documents.Length);
+        });
+
+        Assert.Equal(("60", 2, 5L, 1), read);
+    }
+
+    [Fact]
+    public void Peer_that_connects_late_waits_again()
+    {
+        SimulatedPeer[] peers = Members(2);
+        RestartOffline(peers[1]);
+        Store(peers[0], "interval", "60");
+        World.Advance(Minute);
+
+        Assert.Equal("60", Run(async () =>
+        {
+            await peers[1].Mesh.ConnectAsync();
+            return await peers[1].Mesh.Storage.GetAsync<string>("interval");
+        }));
+    }
+
+    [Fact]
+    public void Peer_that_is_offline_or_has_no_hub_answers_at_once()
+    {
+        SimulatedPeer peer = Members(2)[1];
+        RestartOffline(peer);
+        DateTimeOffset start = World.Now;
+
+        Assert.Null(Read(peer, "interval"));
+        Do(() => peer.Mesh.ConnectAsync(new("ws://absent.invalid")));
+        Assert.Null(Read(peer, "interval"));
+
+        Assert.Equal(CatchUpState.Pending, peer.Mesh.Storage.CatchUp);
+        Assert.InRange(World.Now - start, TimeSpan.Zero, 2 * Second);
+    }
+
+    [Fact]
+    public void Waiting_read_can_be_cancelled_and_delays_no_write()
+    {
+        Members(1);
+        SimulatedPeer device = Add("default");
+        using CancellationTokenSource stop = new();
+
+        Assert.ThrowsAny<OperationCanceledException>(() => Do(async () =>
+        {
+            Task<Document?> read = device.Mesh.Storage.GetAsync("interval", cancellationToken: stop.Token);
+            await device.Mesh.Storage.StoreAsync("other", 1, Shared);
+            Assert.False(read.IsCompleted);
+            stop.Cancel();
+            await read;
+        }));
+    }
+}
