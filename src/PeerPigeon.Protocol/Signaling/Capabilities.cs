@@ -68,6 +68,9 @@ public static class Capabilities
     /// <summary>Follows the document changes of its partners instead of floods, and knows buckets and custodians.</summary>
     internal const string DocumentFeeds = "storage/3";
 
+    /// <summary>Stores documents on a disk, and so is preferred as a custodian.</summary>
+    internal const string Disk = "disk/1";
+
     /// <summary>Accepts notices that broadcasts are queued for it, or were skipped.</summary>
     public const string Backlog = "backlog/1";
 
@@ -104,5 +107,5 @@ public static class Capabilities
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk);
 }

@@ -25,6 +25,9 @@ internal sealed class ReleasedStore(bool isCausal)
         row => DocumentStore.LeafOf(row.Key.Place),
         row => (row.Value.Entry.Causality is null ? row.Key.Place : (row.Key.Place & ~BelowLeaf) | (row.Key.Id & BelowLeaf), row.Key.Id, row.Value.Entry)))[leaf];
 
+    /// <summary>Makes the next run of a peer a released member with this store.</summary>
+    public void InstallAt(SimulatedPeer peer) => peer.StandIn = ReleasedStoreActor.StandInFor(this);
+
     /// <returns>Whether the entry is new, and is kept.</returns>
     public bool Add(ProvenEntry proven)
     {

@@ -85,5 +85,42 @@ public sealed class CatchUpTests : DocumentBench
         Assert.Empty(peers[1].Disk.VersionsOf("family:note"));
     }
 
-    private SimulatedPeer Add() => World.Add(new() { NetworkName = "family", AllowGlobalFallback = false }, TimeSpan.Zero);
+    [Fact]
+    public void Member_that_lacks_documents_is_not_enough_for_a_newcomer()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Do(() => peers[1].Mesh.Storage.BlockOwnerAsync(peers[0].Id));
+        for (var i = 0; i < 20; i++)
+            Store(peers[0], $"d{i}", new string('x', 5000), DocumentSpace.Public);
+        World.Advance(Minute);
+        peers[0].Leave();
+        peers[1].Crash();
+        peers[1].Join();
+        World.Advance(Minute);
+        LimitUpload(peers[2], bytesPerSecond: 10_000);
+
+        SimulatedPeer newcomer = Add();
+
+        Assert.Equal(CatchUpState.Compared, Run(() => newcomer.Mesh.Storage.WaitUntilCaughtUpAsync(Minute / 2)));
+        Assert.Equal(20, Names(newcomer).Length);
+    }
+
+    [Fact]
+    public void Newcomers_that_have_met_only_each_other_are_no_source_for_the_next()
+    {
+        SimulatedPeer server = Add(mesh => mesh.NodeType = NodeType.Server);
+        World.Advance(Minute);
+        for (var i = 0; i < 20; i++)
+            Store(server, $"d{i}", new string('x', 5000));
+        server.Leave();
+        Members(4);
+        LimitUpload(server, bytesPerSecond: 20_000);
+        server.Join();
+        World.Advance(Second);
+
+        SimulatedPeer next = Add();
+
+        Assert.Equal(CatchUpState.Compared, Run(() => next.Mesh.Storage.WaitUntilCaughtUpAsync(Minute)));
+        Assert.Equal(20, Names(next).Length);
+    }
 }

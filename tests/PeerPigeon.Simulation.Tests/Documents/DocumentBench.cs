@@ -36,6 +36,33 @@ public abstract class DocumentBench : IDisposable
         return peers;
     }
 
+    internal SimulatedPeer Add(Action<MeshOptions>? configure = null)
+    {
+        MeshOptions options = new() { NetworkName = "family", AllowGlobalFallback = false };
+        configure?.Invoke(options);
+        return World.Add(options, TimeSpan.Zero);
+    }
+
+    /// <summary>The bytes on all links during an action.</summary>
+    internal long Meter(Action act)
+    {
+        long before = World.Links.Counters.BytesDelivered;
+        act();
+        return World.Links.Counters.BytesDelivered - before;
+    }
+
+    /// <summary>The time until a condition holds; the limit if it does not.</summary>
+    internal TimeSpan TimeUntil(Func<bool> condition, TimeSpan limit)
+    {
+        DateTimeOffset start = World.Now;
+        while (!condition() && World.Now - start < limit)
+            World.Advance(limit / 200);
+        return World.Now - start;
+    }
+
+    internal SimulatedPeer[] NeighboursOf(SimulatedPeer peer) =>
+        [.. World.Peers.Where(other => peer.Mesh.GetPeers().Any(link => link.PeerId == other.Id))];
+
     internal T Run<T>(Func<Task<T>> call) => World.Runtime.Run(call, Minute);
 
     internal void Do(Func<Task> call) => Run(async () =>

@@ -97,7 +97,7 @@ internal sealed class DurableInbox(QueueStore store, PeerId sender, Func<string,
             if (message.Outcome is not null)
                 return WriteReceipt(message);
             if (HasGap(message))
-                return AskSender();
+                return store.IsFull ? QueueStore.RetryDelay : AskSender();
             if (unserved.Contains(message.Topic!) || findEndpoint(message.Topic!) is not { } endpoint)
             {
                 unserved.Add(message.Topic!);

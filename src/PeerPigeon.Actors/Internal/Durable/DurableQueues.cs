@@ -16,7 +16,7 @@ internal sealed class DurableQueues
 
     public DurableQueues(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, DocumentSync sync)
     {
-        (_store, _addresses, _compareWith) = (new(context, table, writers, writes), new(context, table, writers, writes), sync.CompareWith);
+        (_store, _addresses, _compareWith) = (new(context, table, writers, writes), new(context, table, writers, writes), sync.CompareLater);
         _outbox = new(_store, _addresses);
         table.DocumentChanged += OnChanged;
         sync.ClockReported += (member, time) => _inboxes.GetValueOrDefault(member)?.OnClock(time);

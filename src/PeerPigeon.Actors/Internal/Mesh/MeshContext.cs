@@ -51,6 +51,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         .. Settings.Documents.Buckets.Keeps(BucketName.Default)
             ? [Protocol.Capabilities.Documents, Protocol.Capabilities.CausalDocuments]
             : ImmutableArray<string>.Empty,
+        .. Ports.Documents is Core.MemoryDocumentStorage ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Disk],
         .. Settings.NodeType switch
         {
             NodeType.Server => [Protocol.Capabilities.Server],

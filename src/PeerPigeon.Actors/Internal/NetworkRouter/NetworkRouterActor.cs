@@ -117,6 +117,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case Unicast m: _unicast.Send(m); break;
             case SendRouted m: _unicast.Send(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m); break;
+            case SessionProtocol.ILinkRequest m: Context.Parent.Tell(m); break;
             case MembersProtocol.Need m: _handlers.GetValueOrDefault(Subtypes.Member)?.Tell(m); break;
             case LinkRecordsReceived m: OnLinkRecords(m); break;
             case LearnRoute m: OnAnnounced(m); break;

@@ -90,7 +90,6 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case HubAvailability m: _meshSignals.OnHub(m); _hubReports.OnHub(m); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m); _streams.Tell(m); _router.Tell(m); break;
-            case ToRouter { Command: SessionProtocol.ILinkRequest m }: _streams.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
             case ToDht m: _dht.Forward(m.Command); break;
             case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;

@@ -35,7 +35,8 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
         HashSet<PeerId> holders = isActive ? [.. custody.OtherHolders] : [];
         _members = !isActive ? [] : [.. Memory.Holders.Keys.Where(member => !Memory.Keepers.ContainsKey(member)).Where(member =>
             Memory.Links.Contains(member) || holders.Contains(member.ToLowerCase())
-            || (custody.CustodiansOf(member) is var custodians && (custodians.Length == 0 || custodians.Any(context.Mesh.Self.SameBytes))))];
+            || (context.Transport.Network.WasComplete && custody.CustodiansOf(member) is var custodians
+                && (custodians.Length == 0 || custodians.Any(context.Mesh.Self.SameBytes))))];
         IEnumerable<PeerId> linked = Memory.Links.ChangesSince(_links).OfType<LinkChange.Opened>().Select(link => link.Entry.Peer);
         foreach (PeerId member in isActive ? _members.Except(before).Union(linked.Where(_members.Contains)) : [])
             ScheduleWith(member);

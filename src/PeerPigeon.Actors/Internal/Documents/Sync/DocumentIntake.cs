@@ -124,7 +124,7 @@ internal sealed class DocumentIntake(
         if (isUnwanted(head) || (context.Bucket.KeepsOnlyQueues && !OfferedEntries.IsForQueues(head)) || table.Replica.Replaces(head) is null)
             return OnOlder(head);
         if (!table.Wants(head) || (source != EntrySource.Partner && Custody.Covers(head) && !Accepts(head)))
-            return RecordVerdict.Expired;
+            return RecordVerdict.Expired;      // not wanted at present, so it is not remembered
         head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
         RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.Now);
         if (verdict == RecordVerdict.Accept)

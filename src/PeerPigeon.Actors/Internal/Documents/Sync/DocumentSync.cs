@@ -63,6 +63,7 @@ internal sealed class DocumentSync : ISyncHost
         _custody.Changed += ReviewSoon;
         _custody.Entitled += member => _partners.Find(member)?.Outgoing?.Reset();
         _intake.PublicVersionLost += head => _partners.Announce(head, source: null, isFlooded: false);
+        table.Replica.Dropped += _ => _refused.CheckSoon();
         _refused.BecamePartial += OnStatusChanged;
         _refused.RoomAppeared += Resync;
     }
@@ -70,7 +71,7 @@ internal sealed class DocumentSync : ISyncHost
     /// <summary>Raised with the wall clock that a member reports during a comparison.</summary>
     public event Action<PeerId, long>? ClockReported;
 
-    /// <summary>Raised when this peer has fetched all entries of a member that fit into its store.</summary>
+    /// <summary>Raised when this peer has fetched all that it accepts of a member, and with its own id when it has caught up.</summary>
     public event Action<PeerId>? Compared;
 
     public CatchUp CatchUp { get; }
@@ -152,13 +153,11 @@ internal sealed class DocumentSync : ISyncHost
         Confirmations.Begin(reply, members, within);
     }
 
-    /// <summary>Fetches what a member has and this peer lacks.</summary>
-    public void CompareWith(PeerId member)
+    /// <summary>Fetches what a member has and this peer lacks, after a delay that paces a caller who keeps asking.</summary>
+    public void CompareLater(PeerId member)
     {
-        if (_context.Memory.Holders.ContainsKey(member) && !_context.Memory.Keepers.ContainsKey(member))
-            _scheduler.ScheduleWith(member);
-        else
-            _partners.CompareOnce(member);
+        if (!_context.Clock.IsRunning((nameof(CompareLater), member)))
+            _context.Clock.Once((nameof(CompareLater), member), _context.Mesh.Settings.Documents.CompareAfter, () => CompareWith(member));
     }
 
     /// <summary>Compares with all partners again, because this peer now accepts other versions than before.</summary>
@@ -211,6 +210,8 @@ internal sealed class DocumentSync : ISyncHost
         }
 
         _unreliable.OnHeard(from, message.Step is DocumentStep.Compared or DocumentStep.Changes ? message.IsPartial : null);
+        if (message.Step == DocumentStep.Fetch)
+            Confirmations.OnFetched();
         switch (message.Step)
         {
             case <= DocumentStep.Entries: _comparison.On(from, message); break;
@@ -282,6 +283,14 @@ internal sealed class DocumentSync : ISyncHost
         if (_context.Transport.Network.Links.Count > 0)
             _unreliable.OnSilent(member);
         _sources.OnUnreachable(member);
+    }
+
+    private void CompareWith(PeerId member)
+    {
+        if (_context.Memory.Holders.ContainsKey(member) && !_context.Memory.Keepers.ContainsKey(member))
+            _scheduler.ScheduleWith(member);
+        else
+            _partners.CompareOnce(member);
     }
 
     // The last step may have been the completion of the member list, and not a comparison.

@@ -20,9 +20,12 @@ internal sealed record Keeper(PeerId Id, bool KeepsDefault, bool IsServer, bool 
     public ulong Number { get; } = DocumentViews.PrefixOf(Id);
 
     public static Keeper Of(PeerId id, ImmutableArray<string> capabilities) => new(
-        id, capabilities.Contains(Capabilities.Documents), capabilities.Contains(Capabilities.Server), capabilities.Contains(Capabilities.Leaf));
+        id, capabilities.Contains(Capabilities.Documents), capabilities.Contains(Capabilities.Server), capabilities.Contains(Capabilities.Leaf))
+    {
+        HasDisk = capabilities.Contains(Capabilities.Disk),
+    };
 
-    public static Keeper Of(MeshContext mesh) => Of(mesh.Self, mesh.Capabilities) with { HasDisk = mesh.HasState };
+    public static Keeper Of(MeshContext mesh) => Of(mesh.Self, mesh.Capabilities);
 
     /// <summary>Its weight in rendezvous hashing, from the finalizer of SplitMix64. The lowest weight wins.</summary>
     public ulong WeightFor(ulong key)

@@ -14,6 +14,9 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     // A store that stays near its limit has room after each deletion, so it compares less and less often.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromMinutes(10);
 
+    // Room also appears through other buckets, without an event.
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
+
     private TwoGenerationDictionary<(ulong Place, ulong Id, ulong Member), bool> _versions = new(MaxVersions);
     private long? _bytesNeeded, _queueBytes;
     private TimeSpan _pause;
@@ -67,20 +70,28 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
 
     public void OnDiskBehind() => Note(() => IsWaitingForDisk = true);
 
+    public void CheckSoon()
+    {
+        if (IsPartial && !clock.IsRunning(this))
+            clock.Once(this, CheckInterval, Check);
+    }
+
     public void Clear()
     {
         (_versions, _bytesNeeded, _queueBytes, IsWaitingForDisk) = (new(MaxVersions), null, null, false);
         clock.Cancel(this);
+        clock.Cancel(nameof(PollInterval));
     }
 
     private void Note(Action change)
     {
         bool wasPartial = IsPartial;
         change();
+        if (IsWaitingForDisk)
+            CheckSoon();
         if (wasPartial)
             return;
-        // Polled, because room also appears through other buckets.
-        clock.Every(this, CheckInterval, Check);
+        clock.Every(nameof(PollInterval), PollInterval, Check);
         BecamePartial?.Invoke();
     }
 
@@ -88,8 +99,14 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     {
         TimeSpan since = clock.Now - _retriedAt;
         bool hasRoom = (_bytesNeeded <= Capacity.FreeBytes && Capacity.FreeEntries > 0) || table.Entries.QueueBytes < _queueBytes;
-        if (isDiskBehind() || !(IsWaitingForDisk || (hasRoom && since >= _pause)))
+        if (!IsWaitingForDisk && !hasRoom)
             return;
+        if (isDiskBehind() || (!IsWaitingForDisk && since < _pause))
+        {
+            CheckSoon();
+            return;
+        }
+
         _pause = since > 4 * _pause ? CheckInterval : TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, MaxPause.Ticks));
         _retriedAt = clock.Now;
         RoomAppeared?.Invoke();

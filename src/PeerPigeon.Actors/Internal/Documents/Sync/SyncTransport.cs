@@ -30,6 +30,9 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
 
     private IActorClock Clock => context.Clock;
 
+    public void Tell(NetworkRouterProtocol.ICommand command) =>
+        context.Networks.Tell(new NetworkProtocol.ToRouter(home, command), ActorRefs.NoSender);
+
     public void Send(PeerId to, DocumentMessage message)
     {
         RawJson payload = message.Encode();
@@ -122,8 +125,6 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Now - DateTimeOffset.UnixEpoch))
             Tell(new SessionProtocol.LinkWanted(member, HasTunnel: false));
     }
-
-    private void Tell(NetworkRouterProtocol.ICommand command) => context.Networks.Tell(new NetworkProtocol.ToRouter(home, command), ActorRefs.NoSender);
 
     private Path PathTo(PeerId member)
     {

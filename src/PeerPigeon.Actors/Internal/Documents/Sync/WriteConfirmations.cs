@@ -19,11 +19,15 @@ internal sealed class WriteConfirmations(
     // Extra members to ask beyond the required number, and rounds in which the writes should reach the neighbours by themselves.
     private const int Spare = 3, RoundsOfGossip = 4;
 
+    // The places in a request to a member that may have none of them yet.
+    private const int FewPlaces = 32;
+
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(10), MaxDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecruitAfter = TimeSpan.FromSeconds(5), ConfirmationLifetime = TimeSpan.FromSeconds(5);
 
     private readonly List<Wait> _waits = [];
     private readonly TwoGenerationDictionary<PeerIdentity, (long Epoch, long LastWrite)> _confirmed = new(1024);
+    private DateTimeOffset _fetchedAt;
 
     private StorageMemory Memory => context.Memory;
 
@@ -36,7 +40,7 @@ internal sealed class WriteConfirmations(
     /// <param name="everything">Whether to wait for other members' entries too.</param>
     public void Begin(Action<object> reply, int members, TimeSpan within, bool everything = false)
     {
-        Wait wait = new(reply, members, pending.LastWrite, everything) { ProgressAt = Clock.Now };
+        Wait wait = new(reply, members, pending.LastWrite, everything) { ProgressAt = Clock.Now, HalfTime = Clock.Now + (within / 2) };
         if (!PlacesOf(wait, since: null).Any())
         {
             reply(new StorageProtocol.Done());
@@ -51,6 +55,9 @@ internal sealed class WriteConfirmations(
             + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate")));
         AskAll(wait);
     }
+
+    /// <summary>A partner has fetched entries from this peer.</summary>
+    public void OnFetched() => _fetchedAt = Clock.Now;
 
     public void End(MeshProtocol.Refused refused)
     {
@@ -84,7 +91,9 @@ internal sealed class WriteConfirmations(
         int missing = wait.Members - wait.Copies.Keys.Count(member => IsConfirmed(wait, member));
         foreach (PeerId member in members.Take(missing + Math.Max(Spare, wait.Recruits.Count + 1)))
             Ask(wait, member);
-        if (Clock.Now - wait.ProgressAt >= RecruitAfter)
+        // Partners that are still fetching may be on their way, and more of them would only share the line.
+        if (Clock.Now - wait.ProgressAt >= RecruitAfter && (Clock.Now - _fetchedAt >= RecruitAfter || Clock.Now >= wait.HalfTime)
+            && wait.Recruits.Count < wait.Members + Spare)
             Recruit(wait, members.Where(member => !custodians.Contains(member.ToLowerCase())));
         Clock.Once(wait, TimeSpan.FromTicks(Math.Min(MaxDelay.Ticks, FirstDelay.Ticks << Math.Min(wait.Round++, 10))), () => AskAll(wait));
     }
@@ -112,7 +121,7 @@ internal sealed class WriteConfirmations(
         if (copy.IsAsked)
             return;
         copy.IsAsked = true;
-        queries.Ask(member, copy.Remaining, isDiskNeeded: true, report =>
+        queries.Ask(member, copy.Remaining.Take(copy.IsProgressing ? int.MaxValue : FewPlaces), isDiskNeeded: true, report =>
         {
             copy.IsAsked = false;
             if (report is not null && _waits.Contains(wait))
@@ -134,7 +143,7 @@ internal sealed class WriteConfirmations(
         if (hasLost)
             copy.Remaining.UnionWith(PlacesOf(wait, since: null));
         copy.Remaining.ExceptWith(report.Places);
-        (copy.Epoch, copy.ConfirmedAt) = (epoch, Clock.Now);
+        (copy.Epoch, copy.ConfirmedAt, copy.IsProgressing) = (epoch, Clock.Now, report.Places.Length == report.Asked);
         if (report.Places.Length > 0)
             wait.ProgressAt = Clock.Now;
         if (copy.Remaining.Count == 0)
@@ -171,6 +180,8 @@ internal sealed class WriteConfirmations(
 
         public DateTimeOffset ProgressAt { get; set; }
 
+        public DateTimeOffset HalfTime { get; init; }
+
         public Dictionary<PeerIdentity, Copy> Copies { get; } = [];
 
         public HashSet<PeerIdentity> WithoutDisk { get; } = [];
@@ -189,5 +200,7 @@ internal sealed class WriteConfirmations(
         public DateTimeOffset? ConfirmedAt { get; set; }
 
         public bool IsAsked { get; set; }
+
+        public bool IsProgressing { get; set; }
     }
 }

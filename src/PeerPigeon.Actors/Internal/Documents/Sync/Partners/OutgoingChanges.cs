@@ -16,8 +16,10 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
 
     private const int MaxBatch = 256, MaxKnown = 4096;
 
-    // Leaves time for an eager copy to arrive by another path.
-    private static readonly TimeSpan LazyDelay = TimeSpan.FromMilliseconds(250), AckTimeout = TimeSpan.FromSeconds(3);
+    // Leaves time for an eager copy to arrive by another path. One end waits twice as long, so that their announcements do not cross.
+    private static readonly TimeSpan LazyDelay = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan AckTimeout = TimeSpan.FromSeconds(3), IdleDelay = TimeSpan.FromHours(1);
 
     private readonly HashSet<ulong> _known = [];      // versions that the partner has announced
     private long _acknowledged = sync.Log.End;
@@ -95,10 +97,12 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     }
 
     private TimeSpan DelayOf(ChangeLog.Change change, EntryHead head) =>
-        partner.MutualInterest != PartnerInterest.Prompt && !Custody.Covers(head) ? sync.Context.Mesh.Settings.Documents.CompareEvery
+        partner.MutualInterest != PartnerInterest.All && !IsPrivate(head) ? IdleDelay
         : change.IsFlooded ? sync.Context.Mesh.Settings.Documents.CompareAfter
-        : partner.IsLazy && IsSmall(head) ? LazyDelay
+        : partner.IsLazy && IsSmall(head) ? LazyDelay * (partner.Id < sync.Context.Mesh.Self ? 1 : 2)
         : TimeSpan.Zero;
+
+    private static bool IsPrivate(EntryHead head) => Custody.Covers(head) || Custody.IsNote(head);
 
     private static bool IsSmall(EntryHead head) => head is { Size: <= EagerBytes, Parts: 0 };
 

@@ -2,16 +2,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>How soon a partner wants to hear of changes. Of the two ends' interests, the greater one applies to both.</summary>
+/// <summary>The changes that a partner wants to hear of at once. Of the two ends' interests, the greater one applies to both.</summary>
 internal enum PartnerInterest
 {
     /// <summary>It compares once, or only returns the other end's interest.</summary>
     None,
 
-    /// <summary>It expects changes from its neighbours first, except for private documents.</summary>
-    Backup,
+    /// <summary>Those of private documents. It gets the others from its neighbours.</summary>
+    Private,
 
-    Prompt,
+    All,
 }
 
 /// <summary>The state of the synchronization with one member that has <c>storage/3</c>.</summary>

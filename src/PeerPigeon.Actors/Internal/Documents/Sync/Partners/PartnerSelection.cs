@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Chooses the partners for one bucket: the linked keepers, a parent, and the other holders of private documents.</summary>
+/// <summary>Chooses the partners for one bucket: the linked keepers, the other holders of private documents, and a parent if one is needed.</summary>
 /// <remarks>
-/// The keepers are ranked, and each has a reliable parent of a better rank, so they stay connected when the members between them do not keep the
-/// bucket or are full. A neighbour is the parent where possible.
+/// The keepers are ranked. Where some members do not keep the bucket, each keeper has a reliable parent of a better rank, so they form a tree. Where
+/// all do, the links connect them except at unreliable or released members, whose neighbours all take the best reliable keeper as their parent.
 /// </remarks>
 internal sealed class PartnerSelection(StorageContext context, UnreliableMembers unreliable, Custody custody)
 {
@@ -16,42 +16,54 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
 
     private StorageMemory Memory => context.Memory;
 
+    private Keeper Self => Keeper.Of(context.Mesh) with { KeepsDefault = !context.Bucket.KeepsOnlyQueues };
+
     public Dictionary<PeerIdentity, PartnerInterest> Choose(bool isSelfPartial)
     {
         Dictionary<PeerIdentity, PartnerInterest> interests = [];
         foreach (PeerId holder in custody.OtherHolders.Where(holder => Memory.Keepers.ContainsKey(holder)))
-            interests[holder] = PartnerInterest.Backup;
+            interests[holder] = PartnerInterest.Private;
         Keeper[] linked = [.. Memory.Links.Entries.Keys.Select(peer => Memory.Keepers.GetValueOrDefault(peer)).OfType<Keeper>()];
-        _parent = ChooseParent(linked, isSelfPartial)?.Id;
-        if (_parent is { } parent)
-            interests[parent] = IsOverlayEnough(linked) ? PartnerInterest.Backup : PartnerInterest.Prompt;
-        foreach (PeerId member in linked.Select(keeper => keeper.Id).Concat(custody.Recruits.Where(member => Memory.Keepers.ContainsKey(member))))
-            interests[member] = PartnerInterest.Prompt;
+        bool doAllKeep = context.Bucket.IsDefault && Memory.Keepers.Values.Append(Self).All(keeper => keeper.KeepsDefault || keeper.IsLeaf);
+        // Until the member list is complete, the neighbours and the sources for catching up do.
+        if (context.Transport.Network.WasComplete)
+            _parent = (doAllKeep && !Self.IsLeaf ? ChooseDetour(isSelfPartial) : ChooseParent(linked, isSelfPartial))?.Id;
+        // A leaf knows few members, and has to ask for more.
+        if (Self.IsLeaf && !isSelfPartial && Memory.Keepers.Count > 0 && Memory.Keepers.Values.All(unreliable.IsPartial))
+            context.Transport.Tell(new MembersProtocol.Need(new() { Bucket = context.Bucket.Id }));
+        IEnumerable<PeerId> prompt = linked.Select(keeper => keeper.Id).Concat(custody.Recruits).Concat(_parent is { } parent ? [parent] : []);
+        foreach (PeerId member in prompt.Where(member => Memory.Keepers.ContainsKey(member)))
+            interests[member] = PartnerInterest.All;
         return interests;
     }
 
-    private bool IsOverlayEnough(Keeper[] linked) => context.Bucket.IsDefault && !Array.Exists(linked, unreliable.Contains)
-        && !context.Bucket.KeepsOnlyQueues && Memory.Keepers.Values.All(keeper => keeper.KeepsDefault || keeper.IsLeaf);
+    private Keeper? ChooseDetour(bool isSelfPartial)
+    {
+        (int, ulong) own = RankOf(Self);
+        bool isCut = Memory.Links.Entries.Values.Any(link => link.Role != LinkRole.Leaf
+            && (Memory.Keepers.GetValueOrDefault(link.Peer) is { } keeper ? unreliable.Contains(keeper) : Memory.Holders.ContainsKey(link.Peer)));
+        return !isCut ? null : Memory.Keepers.Values
+            .Where(keeper => !unreliable.Contains(keeper) && (unreliable.Count < MaxTried || keeper.Id == _parent) && IsFullKeeper(keeper))
+            .Where(keeper => isSelfPartial || RankOf(keeper).CompareTo(own) < 0).MinBy(RankOf);
+    }
 
     private Keeper? ChooseParent(Keeper[] linked, bool isSelfPartial)
     {
-        Keeper self = Keeper.Of(context.Mesh) with { KeepsDefault = !context.Bucket.KeepsOnlyQueues };
-        Keeper? current = _parent is { } id ? Memory.Keepers.GetValueOrDefault(id) : null;
-        // No keeper chooses a partial one, so that needs a parent whatever its rank.
-        bool IsBetter(Keeper keeper) => (ClassOf(keeper), keeper.Number).CompareTo((ClassOf(self), self.Number)) < 0;
-        bool IsGood(Keeper keeper) => !unreliable.Contains(keeper) && (IsBetter(keeper) || (isSelfPartial && IsFullKeeper(keeper)));
-        if (linked.Append(current).OfType<Keeper>().FirstOrDefault(IsGood) is { } known)
-            return known;
-        // Until the member list is complete, the neighbours and the sources for catching up do.
-        if (!context.Transport.Network.WasComplete)
-            return null;
-        return (unreliable.Count < MaxTried ? Best(Memory.Keepers.Values.Where(IsGood)) : null)
-            ?? linked.Append(current).OfType<Keeper>().FirstOrDefault(IsBetter) ?? Best(Memory.Keepers.Values.Where(IsBetter));
+        Keeper self = Self;
+        Keeper[] near = [.. linked.Append(_parent is { } id ? Memory.Keepers.GetValueOrDefault(id) : null).OfType<Keeper>()];
+        return Array.Find(near, IsGood) ?? (unreliable.Count < MaxTried ? Best(Memory.Keepers.Values.Where(IsGood)) : null)
+            ?? Array.Find(near, IsBetter) ?? Best(Memory.Keepers.Values.Where(IsBetter));
 
-        Keeper? Best(IEnumerable<Keeper> keepers) => keepers.MinBy(keeper => (ClassOf(keeper), keeper.WeightFor(self.Number)));
+        bool IsBetter(Keeper keeper) => RankOf(keeper).CompareTo(RankOf(self)) < 0;
+
+        // No keeper chooses a partial one, so that needs a parent whatever its rank.
+        bool IsGood(Keeper keeper) => !unreliable.Contains(keeper) && (IsBetter(keeper) || (isSelfPartial && IsFullKeeper(keeper)));
+
+        Keeper? Best(IEnumerable<Keeper> keepers) => keepers.MinBy(keeper => (RankOf(keeper).Class, keeper.WeightFor(self.Number)));
     }
 
     private bool IsFullKeeper(Keeper keeper) => keeper.KeepsDefault || !context.Bucket.IsDefault;
 
-    private int ClassOf(Keeper keeper) => (IsFullKeeper(keeper) ? 0 : 3) + (keeper.IsServer ? 0 : keeper.IsLeaf ? 2 : 1);
+    private (int Class, ulong Number) RankOf(Keeper keeper) =>
+        ((IsFullKeeper(keeper) ? 0 : 3) + (keeper.IsServer ? 0 : keeper.IsLeaf ? 2 : 1), keeper.Number);
 }

@@ -116,7 +116,7 @@ internal sealed class Partners : IPartnerHost
             return;
         if (message.Step is DocumentStep.Compared or DocumentStep.Changes or DocumentStep.Fetched)
         {
-            if (partner?.Incoming is { } incoming && incoming.Session == session)
+            if (partner?.Incoming is { } incoming && (incoming.Session == session || message.Step == DocumentStep.Fetched))
                 OnAnswer(partner, incoming, message);
             else if (message is { Step: DocumentStep.Changes })
                 _sync.Send(from, new(DocumentStep.Close, [], [], []) { Session = session });
@@ -127,7 +127,7 @@ internal sealed class Partners : IPartnerHost
             StartSession(partner, session, message);
         if (partner?.Outgoing is { } outgoing && outgoing.Session == session && (!outgoing.IsReset || message.Step == DocumentStep.Close))
             OnRequest(partner, outgoing, message);
-        else if (message.Step != DocumentStep.Close)
+        else if (message.Step != DocumentStep.Close && (partner is not null || !isOpening))
             _sync.Send(from, new(DocumentStep.Changes, [], [], []) { Session = session });
     }
 

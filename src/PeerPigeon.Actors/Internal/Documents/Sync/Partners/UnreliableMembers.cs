@@ -11,6 +11,8 @@ internal sealed class UnreliableMembers(StorageMemory memory, Action onChanged)
 
     public bool Contains(Keeper keeper) => keeper.IsSuspected || _members.ContainsKey(keeper.Id);
 
+    public bool IsPartial(Keeper keeper) => _members.TryGetValue(keeper.Id, out (bool IsSilent, long?) known) && !known.IsSilent;
+
     /// <param name="member">A member that has sent something.</param>
     /// <param name="isPartial">Whether it refuses entries; null if the message does not say.</param>
     public void OnHeard(PeerId member, bool? isPartial)

@@ -85,7 +85,7 @@ internal sealed class Custody
     /// <param name="isPlaceHeld">Whether it may replace a version that is held here.</param>
     public bool Accepts(EntryHead head, bool isPlaceHeld)
     {
-        if (isPlaceHeld || !IsSurplus(head) || CustodiansOf(head.Owner!.Value).Length == 0)
+        if (isPlaceHeld || !IsSurplus(head) || (_context.Transport.Network.WasComplete && CustodiansOf(head.Owner!.Value).Length == 0))
             return true;
         if (_declined.Count < MaxDeclined)
             _declined.Add(head.Owner!.Value);
@@ -133,7 +133,8 @@ internal sealed class Custody
                 Entitled?.Invoke(member);
         }
 
-        return _declined.RemoveWhere(owner => CustodiansOf(owner.Id) is var custodians && (custodians.Length == 0 || custodians.Contains(Self))) > 0;
+        return _context.Transport.Network.WasComplete
+            && _declined.RemoveWhere(owner => CustodiansOf(owner.Id) is var custodians && (custodians.Length == 0 || custodians.Contains(Self))) > 0;
     }
 
     private static int? CopiesOf(EntryHead head) =>
@@ -147,6 +148,9 @@ internal sealed class Custody
 
     private PeerId[] Choose(PeerId owner)
     {
+        // A joining peer knows only its neighbours, and would give them all its private documents.
+        if (!_context.Transport.Network.WasComplete)
+            return [];
         (ulong key, int copies) = (DocumentViews.PrefixOf(owner), CopiesOf(owner));
         Keeper self = Keeper.Of(_context.Mesh) with { KeepsDefault = !_context.Bucket.KeepsOnlyQueues };
         IEnumerable<Keeper> ranked = _context.Memory.Keepers.Values.Append(self)

@@ -17,6 +17,8 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
     {
         PeerId owner = key.Owner!.Value;
         PeerId[] holders = [.. custody.CustodiansOf(owner).Prepend(owner)];
+        if (!context.Transport.Network.WasComplete)
+            holders = [.. holders, .. context.Memory.Links.Entries.Keys.Take(2)];      // they name the custodians
         Lookup lookup = new(_lastId = (_lastId + 1) % (1 << 20), EntryHead.PlaceOf(key), owner, name, context.Clock.Now, then);
         lookup.Waiting.UnionWith(holders.Where(holder => context.Memory.Keepers.ContainsKey(holder)).Select(holder => (PeerIdentity)holder));
         // Without a link, an absent document may be missing like any other.

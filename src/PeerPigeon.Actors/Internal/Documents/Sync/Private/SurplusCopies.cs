@@ -30,7 +30,7 @@ internal sealed class SurplusCopies(
     private void Begin()
     {
         (_isRunning, _delay) = (true, TimeSpan.FromTicks(Math.Min(2 * _delay.Ticks, MaxDelay.Ticks)));
-        Custody.Holding[] surplus = context.Transport.Network.WasComplete ? [.. custody.Surplus] : [];
+        Custody.Holding[] surplus = [.. custody.Surplus.Where(HasAgreedCustodians)];
         foreach (Custody.Holding holding in surplus.Take(Custody.MaxHandovers))
             holding.Handovers++;
         foreach (Custody.Holding holding in surplus)
@@ -42,6 +42,11 @@ internal sealed class SurplusCopies(
 
         Next();
     }
+
+    // In a network that exceeds the member list, only the servers are known to all. The owner might not find other custodians.
+    private bool HasAgreedCustodians(Custody.Holding holding) => context.Transport.Network is { WasComplete: true } network
+        && (network.Directory is not { IsPartial: true }
+            || custody.ReliableCustodiansOf(holding.Owner).All(custodian => context.Memory.Keepers[custodian].IsServer));
 
     private void Next()
     {
