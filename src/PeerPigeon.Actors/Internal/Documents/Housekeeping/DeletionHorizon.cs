@@ -15,7 +15,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 {
     private const string Label = "horizon";
 
-    // How far the clock of a member that has forgotten may be ahead.
+    // Covers wrong clocks, and deletions that were made offline and delivered later.
     private const long Tolerance = 30 * TimeSpan.MillisecondsPerDay;
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
@@ -65,9 +65,12 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     {
         if (forgotten <= Forgotten || forgotten > Limit + Tolerance)
             return 0;
-        EntryHead[] stale = _knownUpTo >= forgotten
+        // In a quiet network, a member that is up to date has nothing later than that deletion.
+        bool isCurrent = _knownUpTo >= forgotten + Tolerance
+            || table.Entries.All.Any(head => head.Kind == DocumentKind.Removal && IsSharedCopy(head) && TimeOf(head) == forgotten);
+        EntryHead[] stale = isCurrent
             ? []
-            : [.. table.Entries.All.Where(head => IsSharedCopy(head) && !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) < forgotten)];
+            : [.. table.Entries.All.Where(head => IsSharedCopy(head) && !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= _knownUpTo)];
         foreach (EntryHead head in stale)
             table.Replica.Drop(head);
         Advance(forgotten);
