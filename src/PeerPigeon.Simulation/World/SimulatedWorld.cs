@@ -245,7 +245,8 @@ public sealed partial class SimulatedWorld : IDisposable
         SimulatedPeer peer, IPeerKey key, MeshOptions options, ILinkTransport transport)
     {
         MeshSettings settings = MeshSettings.Parse(_system.Settings.Config, options);
-        (Func<Random> newRandom, ulong? storageSeed) = (peer.Host.NewRandom(_random), peer.StorageSeed);
+        Func<Random> newRandom = peer.Host.NewRandom(_random);
+        SeededRandom? repeated = peer.StorageSeed is { } seed ? new(seed) : null;
         var ports = new MeshPorts
         {
             Signaling = peer.Host.Adapt(new TappedSignaling(this, peer)),
@@ -256,8 +257,8 @@ public sealed partial class SimulatedWorld : IDisposable
             Documents = peer.Memory ?? peer.Disk.Open(),
             StandIn = peer.StandIn,
             WallClock = () => peer.Host.Runtime.Now + peer.ClockSkew,
-            NewRandom = () => storageSeed is { } seed && InternalCurrentActorCellKeeper.Current?.Self.Path.Name == "storage"
-                ? new SeededRandom(seed)
+            NewRandom = () => repeated is not null && InternalCurrentActorCellKeeper.Current?.Self.Path.Name == "storage"
+                ? repeated.Fork()
                 : newRandom(),
         };
         if (options.StatePath is not null)
