@@ -2,16 +2,14 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The episodes of <see cref="LifetimeScenario"/> with documents outside the model: bulk data, and private ones.</summary>
-/// <remarks>The model does not know which device has them, so each episode checks its documents itself and deletes them at its end.</remarks>
+/// <summary>The episodes of <see cref="LifetimeScenario"/> in which stores are full, or half full.</summary>
+/// <remarks>The model does not know which device has the bulk data, so each episode checks its documents itself and deletes them at its end.</remarks>
 internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietChecks quiet)
 {
     private const string Prefix = "bulk/";
 
-    private int _written;
-
-    /// <summary>The number of tombstones that these episodes may have left.</summary>
-    public int Leftovers(bool hasTombstones) => hasTombstones ? _written : 0;
+    /// <summary>The number of documents so far. Each may have left a tombstone for version 0.2.0.</summary>
+    public int Written { get; private set; }
 
     /// <summary>Two devices fill their stores apart, so that the documents do not fit together.</summary>
     public void FillStores()
@@ -26,7 +24,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         fleet.Restart(fleet.Pick(all[..3]));
         fleet.Meet(all[..3]);
         quiet.CheckTraffic();
-        fleet.Call(() => all[2].Storage.StoreAsync($"{Prefix}{++_written}", value, Workload.Shared));      // there is always room for own writes
+        fleet.Call(() => all[2].Storage.StoreAsync($"{Prefix}{++Written}", value, Workload.Shared));      // there is always room for own writes
 
         // Once there is room, every device gets the documents that it had refused.
         DeleteAll(all[0]);
@@ -49,7 +47,7 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         fleet.Synchronize();
         fleet.World.Advance(2 * DeviceFleet.Minute);      // until every writer has learned that its writes have a copy
         fleet.Stop(away);
-        fleet.Call(() => fleet.Server.Storage.DeleteAsync($"{Prefix}{_written}"));
+        fleet.Call(() => fleet.Server.Storage.DeleteAsync($"{Prefix}{Written}"));
         foreach (Device device in present.Concat(present))
         {
             workload.Act(device);
@@ -71,36 +69,11 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         ExpectNames(all, []);
     }
 
-    /// <summary>An owner shares a private document with a reader that is away, and deletes it while any device is away.</summary>
-    public void SharePrivately()
-    {
-        Device[] all = [.. fleet.Regulars];
-        fleet.Meet(all);
-        fleet.Random.Shuffle(all);
-        (Device owner, Device reader, int value) = (all[0], all[1], ++_written);
-        fleet.Meet([owner, .. all[2..]]);
-        string name = fleet.Call(() => owner.Storage.StoreAsync($"{Prefix}{value}", value)).Name;
-        fleet.Call(() => owner.Storage.GrantAsync(name, reader.Peer.Id));
-        fleet.Call(() => owner.Storage.WaitForCopiesAsync(1, DeviceFleet.Minute));
-        fleet.Synchronize();
-        fleet.Meet(all[1..]);
-        ViolationException.ThrowUnless(
-            fleet.Call(() => reader.Storage.GetAsync<int>(name)) == value, ModelChecks.MatchesModel,
-            $"device {reader} cannot read the private document that device {owner} has granted to it");
-
-        Device away = fleet.Pick(all[1..]);
-        fleet.Meet([.. all.Where(device => device != away)]);
-        fleet.Call(() => owner.Storage.DeleteAsync(name));
-        fleet.Synchronize();
-        fleet.Meet(all[1..]);
-        ExpectNames(all, []);
-    }
-
     // A store has 1 MiB.
     private void FillHalf(Device device, string value)
     {
         for (int bytes = fleet.Random.Next(600_000, 750_000); bytes > 0; bytes -= value.Length + 700)
-            fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++_written}", value, Workload.Shared));
+            fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++Written}", value, Workload.Shared));
     }
 
     private string[] Names(Device device) =>

@@ -47,9 +47,6 @@ internal sealed class DeviceFleet : IDisposable
 
     public Device[] Online => [.. _running.Where(device => device.Peer.IsUp)];
 
-    /// <summary>For each operation, the devices with a disk that have ever had it.</summary>
-    public Dictionary<Operation, HashSet<Device>> Holders { get; } = [];
-
     public T Pick<T>(IReadOnlyList<T> among) => among[Random.Next(among.Count)];
 
     public void Log(Device device, string step) => World.Trace.Add(World.Now, "step", device.Peer.IdText, ("device", device.Index), ("step", step));
@@ -157,16 +154,11 @@ internal sealed class DeviceFleet : IDisposable
     }
 
     /// <summary>Notes that devices have exchanged all operations in the buckets that they keep.</summary>
-    public void Share(IReadOnlyList<Device> devices)
+    public static void Share(IReadOnlyList<Device> devices)
     {
         foreach (Device device in devices)
-        {
-            Operation[] news = [.. devices.Where(other => other != device).SelectMany(other => other.Known)
-                .Where(operation => !device.Known.Contains(operation) && device.Keeps(operation.Item)).Distinct()];
-            device.Known = device.Known.Union(news);
-            foreach (Operation operation in device.Peer.HasDisk ? news : [])
-                (Holders.TryGetValue(operation, out HashSet<Device>? holders) ? holders : Holders[operation] = []).Add(device);
-        }
+            device.Known = device.Known.Union(
+                devices.Where(other => other != device).SelectMany(other => other.Known).Where(operation => device.Keeps(operation.Item)));
     }
 
     /// <summary>Ends a run. An actor that has thrown counts as a violation.</summary>

@@ -58,8 +58,18 @@ internal sealed class FaultEpisodes(DeviceFleet fleet, DocumentModel model, Work
             return;
         workload.Act(device, item);
         fleet.Call(() => device.StorageOf(item).WaitForCopiesAsync(1, DeviceFleet.Minute));
-        fleet.Share([device, other]);
+        DeviceFleet.Share([device, other]);
         Replace(device, (device.Peer.Disk.Clear, []));
+    }
+
+    /// <summary>A device that has confirmed copies returns with an empty disk, and is asked again before it has fetched them.</summary>
+    public void LoseConfirmedCopies(Device device, Device writer)
+    {
+        fleet.Meet(device, writer);
+        checks.CheckCopies(writer, copies: 1);
+        Replace(device, (device.Peer.Disk.Clear, []));
+        device.Peer.Join();
+        checks.CheckCopies(writer, copies: 1);
     }
 
     /// <summary>A virtual machine is reverted to a snapshot with memory. It catches up, and goes on working.</summary>

@@ -24,6 +24,7 @@ internal sealed class LifetimeScenario
     private readonly WriterEpisodes _writers;
     private readonly FaultEpisodes _faults;
     private readonly BulkEpisodes _bulk;
+    private readonly PrivateEpisode _private;
     private readonly KeyRotation _rotation;
     private readonly Upgrade _upgrade;
     private readonly SortedDictionary<string, int> _totals = new(StringComparer.Ordinal);
@@ -34,7 +35,7 @@ internal sealed class LifetimeScenario
         _workload = new(fleet, _model, ChooseItems()) { Expiring = Has("expiry") ? 0.4 : 0 };
         (_checks, _quiet) = (new(fleet, _model, _workload), new(fleet, _model, _workload));
         (_writers, _faults, _bulk) = (new(fleet, _workload, _checks), new(fleet, _model, _workload, _checks), new(fleet, _workload, _quiet));
-        (_rotation, _upgrade) = (new(fleet, _model, _workload), new(fleet, _model, _workload));
+        (_private, _rotation, _upgrade) = (new(fleet), new(fleet, _model, _workload), new(fleet, _model, _workload));
     }
 
     /// <summary>The features. A plan enables one of them for every seed.</summary>
@@ -125,7 +126,7 @@ internal sealed class LifetimeScenario
         "rotation" => ("rotations", _rotation.Rotate),
         "full" when !_totals.ContainsKey("fullStores") => ("fullStores", _bulk.FillStores),
         "absence" when !_totals.ContainsKey("absences") => ("absences", _bulk.OutlastDeletions),
-        "private" => ("privateDocuments", _bulk.SharePrivately),
+        "private" when !_totals.ContainsKey("privateDocuments") => ("privateDocuments", _private.Play),
         _ => null,
     };
 
@@ -146,6 +147,7 @@ internal sealed class LifetimeScenario
             >= 22 and < 25 when mayLoseDisk => ("backups", () => device.Backup = (device.Peer.Disk.BackUp(), device.Known)),
             >= 25 and < 29 when mayLoseDisk => ("restores", () => _faults.Restore(device)),
             29 when mayLoseDisk => ("lostDisks", () => _faults.WriteAndLoseDisk(device, other)),
+            32 when mayLoseDisk => ("lostDisks", () => _faults.LoseConfirmedCopies(device, other)),
             30 or 31 when Has("expiry") => ("hours", () => _fleet.Wait(TimeSpan.FromHours(_fleet.Random.Next(1, 6)))),
             _ => ("calls", () => _workload.Act(device)),
         });
@@ -171,7 +173,7 @@ internal sealed class LifetimeScenario
             _fleet.Meet([.. _fleet.Regulars, .. _upgrade.Released]);
         _quiet.CheckTraffic();
         _fleet.Regulars.ForEach(_checks.Check);
-        _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _bulk.Leftovers(_model.HasTombstones)));
+        _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _model.HasTombstones ? _bulk.Written + _private.Written : 0));
         _upgrade.AfterRest();
     }
 }

@@ -39,7 +39,7 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
             $"device {device} reports {item} as absent while it joins device {host}, which has it");
     }
 
-    /// <summary>Waits for copies. The call must succeed if enough devices with a disk are connected, and only if the copies were made.</summary>
+    /// <summary>Waits for copies. The call must succeed if enough devices with a disk are connected, and only if the copies exist.</summary>
     public void CheckCopies(Device device, int copies)
     {
         string bucket = fleet.Pick(device.Buckets);
@@ -48,15 +48,12 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         fleet.Log(device, $"waits for {copies} copies: {isConfirmed}");
         ViolationException.ThrowUnless(
             isConfirmed || connected < copies, CopiesExist, $"device {device} gets no confirmation of {copies} copies from {connected} devices");
-        IEnumerable<Operation> own = workload.Items.Where(item => item.Bucket == bucket)
-            .SelectMany(item => model.Read(item, device.Known, fleet.World.Now).Must)
-            .Where(operation => operation.Device == device.Index && operation.Key == 0);
-        foreach (Operation write in isConfirmed ? own : [])
-        {
-            int made = fleet.Holders.GetValueOrDefault(write, []).Count(holder => holder != device);
-            ViolationException.ThrowUnless(
-                made >= copies, CopiesExist, $"device {device} confirms {copies} copies, but {made} were made of {write.Item}: {write}");
-        }
+        HashSet<ulong> own = [.. device.EntriesOf(bucket).Where(entry => entry.Writer == device.Peer.Id && entry.Causality is { Expires: 0 })
+            .Select(entry => entry.Id)];
+        int made = fleet.Online.Count(
+            other => other != device && other.Peer.HasDisk && own.IsSubsetOf(other.EntriesOf(bucket).Select(entry => entry.Id)));
+        ViolationException.ThrowUnless(
+            !isConfirmed || own.Count == 0 || made >= copies, CopiesExist, $"device {device} confirms {copies} copies of its writes, but {made} exist");
     }
 
     private string? CounterDifference(Device device, Item counter, long total)
