@@ -49,7 +49,7 @@ internal sealed class DocumentModel
             _doubtfulCreations.Add(operation.Number);
         operation.Runs = [.. values.SelectMany(value => value.Runs), operation.Run];
         operation.IsTimely &= seen.All(earlier => earlier.IsTimely);
-        if (heads.Length >= MaxVersions || operation.Runs.Count > MaxRuns || operation.Creations.Count > MaxCreations)
+        if (heads.Length >= MaxVersions || operation.Runs.Count > MaxRuns || operation.Creations.Count > MaxCreations || MeetTombstone(heads, seen))
             _crowded.Add(operation.Item);
         _history.TryAdd(operation.Item, []);
         _history[operation.Item].Add(operation);
@@ -73,7 +73,7 @@ internal sealed class DocumentModel
     private (Operation[] Must, Operation[] May) Versions(Item item, ImmutableHashSet<Operation> known, DateTimeOffset now)
     {
         Operation[] all = [.. On(item, known)], heads = Heads(all);
-        if (heads.Length >= MaxVersions)
+        if (heads.Length >= MaxVersions || MeetTombstone(heads, all))
             _crowded.Add(item);
         // Any member may delete an expired version, and with it a concurrent edit of the same document.
         HashSet<int> expired = [.. all.Where(write => write.Expires <= now + ClockTolerance).SelectMany(write => write.Creations)];
@@ -81,11 +81,7 @@ internal sealed class DocumentModel
         bool isCrowded = _crowded.Contains(item);
         Operation[] may =
             [.. (isCrowded ? heads : Undeleted(heads, all)).Where(write => write.Key >= OldestKey && !(write.Expires <= now - ClockTolerance))];
-        return ([.. may.Where(write => !expired.IsSupersetOf(write.Creations) && (!isCrowded || SurvivesCrowd(write, all)) && !MeetsTombstone(write))], may);
-
-        // A tombstone for version 0.2.0 also deletes an edit that has merged the deleted value with another one.
-        bool MeetsTombstone(Operation write) => HasTombstones && item.Type != ItemType.Element
-            && all.Any(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other) && other.Creations.Overlaps(write.Creations));
+        return ([.. may.Where(write => !expired.IsSupersetOf(write.Creations) && (!isCrowded || SurvivesCrowd(write, all)))], may);
     }
 
     private (Operation[] Must, Operation[] May) Additions(Item counter, ImmutableHashSet<Operation> known)
@@ -98,6 +94,11 @@ internal sealed class DocumentModel
         bool MayDiscard(Operation clearing, Operation addition) => RestoredDevices.Contains(addition.Device) || clearing.Number <= LastMixedOperation
             || (LastMixedOperation > 0 && RestoredDevices.Contains(clearing.Device));
     }
+
+    // A tombstone for version 0.2.0 may also delete an edit that has merged the deleted value with another one, as in a crowded item.
+    private bool MeetTombstone(Operation[] heads, Operation[] all) => HasTombstones && Undeleted(heads, all).Any(write =>
+        write.Item.Type != ItemType.Element
+        && all.Any(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other) && other.Creations.Overlaps(write.Creations)));
 
     // The writes and additions that no operation has replaced, deleted or cleared after seeing them.
     private static Operation[] Heads(Operation[] all) =>
