@@ -37,8 +37,8 @@ public sealed record DocumentMessage(
     private const int UnicastDepth = 4;
 
     private static readonly JsonFieldNames Names = new(
-        "step", "places", "numbers", "entries", "causal", "more", "without", "now", "forgotten", "settled", "request", "bucket", "session", "position", "versions",
-        "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending");
+        "step", "places", "numbers", "entries", "causal", "more", "without", "now", "forgotten", "settled", "request", "bucket", "session",
+        "position", "versions", "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending");
 
     private static readonly string[] Steps =
     [

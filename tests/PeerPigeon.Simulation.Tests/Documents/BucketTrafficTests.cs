@@ -61,5 +61,6 @@ public sealed class BucketTrafficTests(ITestOutputHelper output) : DocumentBench
     private void Put(SimulatedPeer peer, string bucket, string name, int size) =>
         Run(() => peer.Mesh.Storage.Bucket(bucket).StoreAsync(name, new string('x', size), new() { Space = DocumentSpace.Shared }));
 
-    private int Count(SimulatedPeer peer, string bucket) => Run(() => peer.Mesh.Storage.Bucket(bucket).ListAsync(new() { Limit = 1000 })).Documents.Length;
+    private int Count(SimulatedPeer peer, string bucket) =>
+        Run(() => peer.Mesh.Storage.Bucket(bucket).ListAsync(new() { Limit = 1000 })).Documents.Length;
 }

@@ -89,7 +89,11 @@ internal sealed class StorageMemory
     {
         Dictionary<PeerIdentity, Keeper> keepers = [];
         foreach (MemberFact member in Members.Where(member => member.Capabilities.Contains(Capabilities.DocumentFeeds)))
-            keepers[member.Id] = Keeper.Of(member.Id, member.Capabilities) with { IsSuspected = member.IsSuspected, Incarnation = member.Incarnation };
+        {
+            keepers[member.Id] =
+                Keeper.Of(member.Id, member.Capabilities) with { IsSuspected = member.IsSuspected, Incarnation = member.Incarnation };
+        }
+
         foreach (LinkEntry link in Links.Entries.Values)
         {
             if (link.Capabilities is { } capabilities && capabilities.Contains(Capabilities.DocumentFeeds))

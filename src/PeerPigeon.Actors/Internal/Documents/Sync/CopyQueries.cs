@@ -41,19 +41,18 @@ internal sealed class CopyQueries
     public void Ask(PeerId member, IEnumerable<ulong> places, bool isDiskNeeded, Action<CopyReport?> then)
     {
         var count = 0;
-        (ulong Place, EntryHead[] Heads)[] asked = [.. places.Select(place => (place, _table.Entries.At(place).Where(head => !head.IsExpired).ToArray()))
+        (ulong Place, EntryHead[] Heads)[] asked = [.. places
+            .Select(place => (place, _table.Entries.At(place).Where(head => !head.IsExpired).ToArray()))
             .TakeWhile(one => (count += Math.Max(1, one.Item2.Length)) - one.Item2.Length <= NumbersPerRequest)];
         int id = _lastId = (_lastId + 1) % (1 << 20);
         _requests[id] = (member, answer => then(answer is null ? null : Report(asked, answer)));
-        _host.Send(member, new(DocumentStep.Confirm, [], [.. asked.SelectMany(one => one.Heads).Select(NumberOf).Take(DocumentMessage.MaxNumbers)], [])
-        {
-            IsCausal = true, Request = id, HasPending = !isDiskNeeded,
-        });
+        IEnumerable<ulong> numbers = asked.SelectMany(one => one.Heads).Select(NumberOf).Take(DocumentMessage.MaxNumbers);
+        _host.Send(member, new(DocumentStep.Confirm, [], [.. numbers], []) { IsCausal = true, Request = id, HasPending = !isDiskNeeded });
         _context.Clock.Once((this, id), Timeout, () => End(id, answer: null));
     }
 
-    /// <summary>Asks for any number of places, and calls back with those that were confirmed before the first timeout.</summary>
-    public void AskAll(PeerId member, ulong[] places, bool isDiskNeeded, Action<HashSet<ulong>> then)
+    /// <summary>Asks for any number of places, and calls back with those that were confirmed, and whether all were answered.</summary>
+    public void AskAll(PeerId member, ulong[] places, bool isDiskNeeded, Action<HashSet<ulong>, bool> then)
     {
         HashSet<ulong> confirmed = [];
         AskFrom(0);
@@ -62,7 +61,7 @@ internal sealed class CopyQueries
         {
             confirmed.UnionWith(report?.Places ?? []);
             if (report is null || first + report.Asked >= places.Length)
-                then(confirmed);
+                then(confirmed, report is not null);
             else
                 AskFrom(first + report.Asked);
         });
@@ -72,7 +71,8 @@ internal sealed class CopyQueries
     {
         if (message.Step == DocumentStep.Confirm)
             _host.Send(from, Answer(message));
-        else if (message.Request is { } id && _requests.TryGetValue(id, out (PeerId Member, Action<DocumentMessage?>) request) && request.Member.SameBytes(from))
+        else if (message.Request is { } id && _requests.TryGetValue(id, out (PeerId Member, Action<DocumentMessage?>) request)
+            && request.Member.SameBytes(from))
             End(id, message);
     }
 

@@ -118,8 +118,12 @@ internal sealed class DocumentComparison(
         DocumentView view = views.For(round.IsCausal, round.Without);
         ReleasedMember member = MemberOf(round.Other);
         int count = round.Asked.Sum(asked => ListOf(asked.Leaf).Count());
-        for (; count < MaxVersions && round.Asked.Count < MaxVersions && round.Leaves.TryDequeue(out (int Leaf, ulong Hash) next); round.Asked.Add(next))
+        while (count < MaxVersions && round.Asked.Count < MaxVersions && round.Leaves.TryDequeue(out (int Leaf, ulong Hash) next))
+        {
+            round.Asked.Add(next);
             count += ListOf(next.Leaf).Count();
+        }
+
         if (round.Asked.Count > 0)
         {
             member.AskedUntil = clock.Now + MaxTimeout;
@@ -185,7 +189,8 @@ internal sealed class DocumentComparison(
         if (!entries.IsEmpty)
             Send(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
         // A full message may have left out entries, even if all that it had were known.
-        bool isFull = message.Entries.Length == DocumentMessage.MaxEntries || message.Entries.Sum(one => one.Utf8.Length) >= DocumentBatches.EnoughBytes;
+        bool isFull = message.Entries.Length == DocumentMessage.MaxEntries
+            || message.Entries.Sum(one => one.Utf8.Length) >= DocumentBatches.EnoughBytes;
         round.IdleRounds = news > 0 || !entries.IsEmpty ? 0 : round.IdleRounds + 1;
         if (round.IdleRounds > (isFull ? MaxIdleRounds : 0))
             Settle(round, view, member, message.Numbers);

@@ -50,7 +50,7 @@ internal sealed class DocumentSync : ISyncHost
         _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
         OfferedEntries offered = new(table, _views, _custody);
         _partners = new(new(context, table, offered, _views, _intake, new(table.Entries), pending, Send), this);
-        (_selection, _pendingChecks) = (new(context, _unreliable, _custody), new(pending, offered, _queries));
+        (_selection, _pendingChecks) = (new(context, _unreliable, _custody), new(pending, offered, _queries, clock));
         (_surplus, _sources) = (new(context, table, _custody, _queries, _partners, release), new(context, table, catchUp, _custody, CompareWith));
         _comparison = new(table, _views, pending, this, clock, context.Random, OnReleasedEnded);
         (_scheduler, _publisher) = (new(context, _comparison, _custody), new(context, OnFlooded));
@@ -144,9 +144,9 @@ internal sealed class DocumentSync : ISyncHost
         PeerId self = _context.Mesh.Self;
         if (_custody.Holds(self) && Math.Min(members, Custody.MaxCopies) is var copies && copies > _custody.CopiesOf(self))
         {
-            DhtKey key = DhtKey.Owned(_table.Network, self, Custody.CopiesLabel);
+            (DhtKey key, string item) = (DhtKey.Owned(_table.Network, self, Custody.CopiesLabel), copies.ToString(CultureInfo.InvariantCulture));
             EntryHead note = _writers.Entries.Make(Custody.CopiesLabel, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                key, RawJson.From(1), self, Math.Max(_writers.Run.Now, 0), kind: DocumentKind.Note, item: copies.ToString(CultureInfo.InvariantCulture)));
+                key, RawJson.From(1), self, Math.Max(_writers.Run.Now, 0), kind: DocumentKind.Note, item: item));
             _writers.Entries.Write(Custody.CopiesLabel, [note], deleted: [], static _ => { });
         }
 

@@ -41,12 +41,12 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     /// <param name="id">The version.</param>
     /// <param name="member">The member that offers it.</param>
     public bool Contains(ulong place, ulong id, PeerId? member = null) => _versions.Count > 0
-        && (_versions.TryGetValue((place, id, 0), out _) || (member is { } one && _versions.TryGetValue((place, id, DocumentViews.PrefixOf(one)), out _)));
+        && (_versions.TryGetValue((place, id, 0), out _) || _versions.TryGetValue((place, id, NumberOf(member)), out _));
 
     /// <param name="place">The place.</param>
     /// <param name="id">The version.</param>
     /// <param name="member">The member that sent an invalid copy; null if no copy would be accepted.</param>
-    public void Add(ulong place, ulong id, PeerId? member = null) => _versions.Set((place, id, member is { } one ? DocumentViews.PrefixOf(one) : 0), true);
+    public void Add(ulong place, ulong id, PeerId? member = null) => _versions.Set((place, id, NumberOf(member)), true);
 
     /// <summary>Whether an announced version may fit. If not, this peer waits for room.</summary>
     public bool MayFit(VersionNotice version)
@@ -62,10 +62,11 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     public void OnFull(EntryHead head) => Note(() =>
     {
         Add(head.Place, head.Kind == DocumentKind.Part ? 0 : head.Id);
+        long needed = Capacity.FreeEntries <= 0 ? head.Size : Math.Max(head.Size, Capacity.FreeBytes + 1);
         if (head.IsQueued)
             _queueBytes = table.Entries.QueueBytes;
         else
-            _bytesNeeded = Math.Min(Capacity.FreeEntries <= 0 ? head.Size : Math.Max(head.Size, Capacity.FreeBytes + 1), _bytesNeeded ?? long.MaxValue);
+            _bytesNeeded = Math.Min(needed, _bytesNeeded ?? long.MaxValue);
     });
 
     public void OnDiskBehind() => Note(() => IsWaitingForDisk = true);
@@ -82,6 +83,8 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
         clock.Cancel(this);
         clock.Cancel(nameof(PollInterval));
     }
+
+    private static ulong NumberOf(PeerId? member) => member is { } id ? DocumentViews.PrefixOf(id) : 0;
 
     private void Note(Action change)
     {

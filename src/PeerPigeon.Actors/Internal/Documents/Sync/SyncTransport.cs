@@ -19,7 +19,8 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     private const int LinkBytes = 8 * 1024;
 
     private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(150), UploadPoll = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxUploadTime = TimeSpan.FromSeconds(4), LinkWait = TimeSpan.FromSeconds(3), LinkRetry = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxUploadTime = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan LinkWait = TimeSpan.FromSeconds(3), LinkRetry = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<PeerIdentity, Path> _paths = [];
     private readonly OrderedDictionary<(PeerId Peer, ulong Bucket), Action> _waitingUploads = [];

@@ -67,8 +67,12 @@ internal sealed class WriteConfirmations(
 
     private IEnumerable<ulong> PlacesOf(Wait wait, long? since) => since is { } write ? pending.PlacesSince(write)
         : pending.PlacesSince(0).Concat(table.Entries.All
-            .Where(head => (wait.IsEverything || head.Writer.SameBytes(context.Mesh.Self)) && head is { Kind: not DocumentKind.Note, IsExpired: false })
+            .Where(head => (wait.IsEverything || head.Writer.SameBytes(context.Mesh.Self)) && IsKeptByOthers(head))
             .Select(head => head.Place));
+
+    // A member whose store is half full purges old deletions.
+    private bool IsKeptByOthers(EntryHead head) => head is { Kind: not DocumentKind.Note, IsExpired: false }
+        && !(head.IsDeletion && context.Mesh.Stamp(Clock.Now) - head.Time > context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
     private bool IsPresent(PeerIdentity member) =>
         Memory.Keepers.GetValueOrDefault(member) is { } keeper ? !keeper.IsSuspected : Memory.Holders.ContainsKey(member.Id);
@@ -137,8 +141,8 @@ internal sealed class WriteConfirmations(
             return;
         }
 
-        // A released member that restarts has a new incarnation, and may have a new disk.
-        long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation ?? -wait.LastWrite;
+        // A released member that restarts has a new incarnation, and may have a new disk. If that is unknown, its answer holds only for this wait.
+        long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation ?? -wait.HalfTime.UtcTicks;
         bool hasLost = copy.Epoch is not null && copy.Epoch != epoch;
         if (hasLost)
             copy.Remaining.UnionWith(PlacesOf(wait, since: null));

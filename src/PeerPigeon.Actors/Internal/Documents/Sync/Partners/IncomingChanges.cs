@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Gets the versions of one partner: compares once, follows its changes from the start of that comparison, and fetches what is new.</summary>
-/// <remarks>One request is outstanding at a time. After a timeout it probes first, so that a slow line is not asked for the same entries twice.</remarks>
+/// <summary>Gets the versions of one partner: compares once, follows its changes from then on, and fetches what is new.</summary>
+/// <remarks>One request is outstanding at a time. After a timeout it probes first, so that a slow line does not carry an answer twice.</remarks>
 /// <param name="partner">The partner.</param>
 /// <param name="sync">The bucket's components.</param>
 /// <param name="host">Is notified of the progress.</param>
@@ -157,7 +157,10 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     private void Acknowledge(bool isIdle)
     {
-        sync.Send(partner.Id, new(DocumentStep.Ack, [], [], []) { Session = Session, Position = _position, IsEager = _wantsEager, IsSettled = isIdle });
+        sync.Send(partner.Id, new(DocumentStep.Ack, [], [], [])
+        {
+            Session = Session, Position = _position, IsEager = _wantsEager, IsSettled = isIdle,
+        });
         (_mustAck, _wantsEager) = (false, null);
     }
 

@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Decides which versions a partner is offered, and hashes them by range. Parts are left out: they are fetched with their document.</summary>
+/// <summary>Decides which versions a partner is offered, and hashes them by range. Parts are fetched with their document instead.</summary>
 internal sealed class OfferedEntries
 {
     private readonly DocumentTable _table;
@@ -36,7 +36,7 @@ internal sealed class OfferedEntries
 
     /// <summary>The hash and the number of the versions in a range. The hash is 0 if there are none.</summary>
     /// <param name="range">The range.</param>
-    /// <param name="filter">Selects the versions. Blocked owners are not left out, so that the hashes of leaves can be shared by all partners.</param>
+    /// <param name="filter">Selects the versions. Blocked owners are included, so that all partners share the hashes of leaves.</param>
     public (ulong Hash, int Count) Summarize(PlaceRange range, PartnerFilter filter)
     {
         filter = filter with { Without = [] };
@@ -49,7 +49,7 @@ internal sealed class OfferedEntries
             LeafSummary known = SummaryOf(leaf);
             (ulong hash, int count) = filter.IsQueuesOnly ? known.Queues : Add(known.Queues, known.Common);
             if (known.HasPrivate)
-                (hash, count) = Add((hash, count), Summarize(_table.Entries.InLeaf(leaf).Where(head => Custody.Covers(head) && Offers(head, filter))));
+                (hash, count) = Add((hash, count), Summarize(_table.Entries.InLeaf(leaf).Where(Custody.Covers).Where(head => Offers(head, filter))));
             total += count;
             if (count > 0)
                 hashes.Add(hash);

@@ -175,7 +175,9 @@ internal sealed class Partners : IPartnerHost
         {
             case DocumentStep.Compare:
                 DocumentMessage answer = RangeComparison.Answer(request, _sync.Offered, outgoing.Filter) with { Session = outgoing.Session };
-                _sync.Send(partner.Id, request.Interest is null ? answer : _host.Describe(request, answer, partner.Id) with { Epoch = partner.Epoch });
+                if (request.Interest is not null)
+                    answer = _host.Describe(request, answer, partner.Id) with { Epoch = partner.Epoch };
+                _sync.Send(partner.Id, answer);
                 if (request.Interest is { } interest)
                     OnInterest(partner, (PartnerInterest)interest, request.Epoch);
                 break;
@@ -211,7 +213,7 @@ internal sealed class Partners : IPartnerHost
             partner.Incoming?.Compare();
     }
 
-    private void OnAnswer(Partner partner, IncomingChanges incoming, DocumentMessage answer)
+    private static void OnAnswer(Partner partner, IncomingChanges incoming, DocumentMessage answer)
     {
         partner.TheirEpoch = answer.Epoch ?? partner.TheirEpoch;
         partner.Outgoing?.OnAnnounced(answer.Step == DocumentStep.Changes ? answer.Versions : []);

@@ -1,8 +1,12 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>Asks idle partners, one at a time, whether they have stored the pending writes. An acknowledgement also covers refused ones.</summary>
-internal sealed class PendingChecks(PendingEntries pending, OfferedEntries offered, CopyQueries queries)
+internal sealed class PendingChecks(PendingEntries pending, OfferedEntries offered, CopyQueries queries, IActorClock clock)
 {
+    private static readonly TimeSpan RetryWithin = TimeSpan.FromMinutes(1);
+
     private readonly List<Partner> _idle = [];
     private bool _isAsking;
 
@@ -20,14 +24,19 @@ internal sealed class PendingChecks(PendingEntries pending, OfferedEntries offer
             if (partner.Outgoing is not { } outgoing)
                 continue;
             ulong[] places = [.. pending.Between(outgoing.CheckedWrite, outgoing.LastWrite)
-                .Where(head => head.Kind == Protocol.DocumentKind.Part || offered.Offers(head, outgoing.Filter)).Select(head => head.Place).Distinct()];
+                .Where(head => head.Kind == DocumentKind.Part || offered.Offers(head, outgoing.Filter))
+                .Select(head => head.Place).Distinct()];
             long last = outgoing.LastWrite;
             _isAsking = places.Length > 0;
             if (!_isAsking)
                 continue;
-            queries.AskAll(partner.Id, places, isDiskNeeded: false, _ =>
+            queries.AskAll(partner.Id, places, isDiskNeeded: false, (_, isAnswered) =>
             {
-                (_isAsking, outgoing.CheckedWrite) = (false, last);
+                _isAsking = false;
+                if (isAnswered)
+                    outgoing.CheckedWrite = last;
+                else if (clock.Now - partner.HeardAt < RetryWithin && !_idle.Contains(partner))
+                    _idle.Add(partner);
                 Next();
             });
         }

@@ -51,7 +51,8 @@ internal sealed class Custody
     /// <summary>The members with which this peer has to exchange private documents.</summary>
     public IEnumerable<PeerId> OtherHolders => _holdings.Values.Where(IsResponsible)
         .SelectMany(holding => holding.Custodians.Concat(holding.Readers).Append(holding.Owner))
-        .Concat(_holdings.Values.Where(holding => holding.Readers.Contains(Self)).Concat(Surplus.Take(MaxHandovers)).SelectMany(one => one.Custodians))
+        .Concat(_holdings.Values.Where(holding => holding.Readers.Contains(Self)).Concat(Surplus.Take(MaxHandovers))
+            .SelectMany(one => one.Custodians))
         .Where(member => !member.SameBytes(Self));
 
     /// <summary>The owners of documents that this peer need not hold, first those whose handover was tried least.</summary>

@@ -70,7 +70,8 @@ internal sealed class PrivateLookups(StorageContext context, DocumentTable table
         }
         else if (!answer.HasPending)
         {
-            End(lookup, new(MeshErrors.NotReadable, $"document '{lookup.Name}' is private; ask its owner, {lookup.Owner}, to grant this peer access"));
+            End(lookup, new(
+                MeshErrors.NotReadable, $"document '{lookup.Name}' is private; ask its owner, {lookup.Owner}, to grant this peer access"));
         }
         else if (!lookup.IsArriving)
         {

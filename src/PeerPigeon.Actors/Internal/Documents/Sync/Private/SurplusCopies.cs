@@ -65,7 +65,7 @@ internal sealed class SurplusCopies(
     {
         if (documents.Length > 0 && custodians.TryDequeue(out PeerId custodian))
         {
-            queries.AskAll(custodian, [.. documents.SelectMany(PlacesOf).Distinct()], isDiskNeeded: true, confirmed =>
+            queries.AskAll(custodian, [.. documents.SelectMany(PlacesOf).Distinct()], isDiskNeeded: true, (confirmed, _) =>
             {
                 ILookup<bool, EntryHead> byResult = documents.ToLookup(head => PlacesOf(head).All(confirmed.Contains));
                 partners.Find(custodian)?.Incoming?.Fetch(byResult[false].Select(head => head.Place));
