@@ -46,6 +46,7 @@ public sealed class InvalidArgumentsTests : IDisposable
     [InlineData("join ws://HERE --network a --max-peers 51", "--max-peers '51' must be a whole number of links from 1 to 50")]
     [InlineData("join ws://HERE --network a --max-peers many", "--max-peers 'many' must be a whole number of links from 1 to 50")]
     [InlineData("join ws://HERE --network a --max-peers 2 --min-peers 3", "--min-peers 3 exceeds --max-peers 2")]
+    [InlineData("join ws://HERE --network a --bucket a=b", "--bucket: bucket name 'a=b' contains")]
     [InlineData("join ws://HERE --network a --node-type edge", "--node-type 'edge' is not a node type; use server, leaf or member")]
     [InlineData("join ws://HERE --network a --peer-id abc", "must be 40 hexadecimal characters")]
     [InlineData("join ws://HERE --network a --link carrier", "use webrtc or direct")]

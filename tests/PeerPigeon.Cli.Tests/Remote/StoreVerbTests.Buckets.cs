@@ -1,4 +1,6 @@
 using PeerPigeon.AspNetCore.Tests.Fakes;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Join;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Remote;
@@ -25,6 +27,18 @@ public sealed partial class StoreVerbTests
         }
 
         Assert.Equal(2, await RunAsync("store", "list", "--bucket", "a b"));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("", "--bucket", "")]
+    [InlineData("* a b", "--bucket", "*", "--bucket", "a,b")]
+    public void Join_keeps_the_listed_buckets(string? expected, params string[] options)
+    {
+        var parsed = PigeonProgram.Create(new() { In = Stream.Null, Out = _out, Error = _error })
+            .Parse(["join", "ws://h:1", "--network", "a", .. options]);
+
+        Assert.Equal(expected, JoinCommand.Read(parsed).Buckets is { } buckets ? string.Join(' ', buckets) : null);
     }
 
     [Fact]

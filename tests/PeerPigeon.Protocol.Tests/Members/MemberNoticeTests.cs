@@ -28,6 +28,23 @@ public sealed class MemberNoticeTests
         { """{"kind":"gone","incarnation":1}""", "sequence" },
     };
 
+    [Theory]
+    [InlineData("\"*\"", true, true)]
+    [InlineData("\"AAAAAAAB________\"", true, false)]
+    [InlineData("\"AAAAAAABAA\"", false, false)]
+    [InlineData("\"!AAAAAAB\"", false, false)]
+    [InlineData("[1]", false, false)]
+    public void Buckets_are_a_wildcard_or_ids_and_any_other_value_is_ignored(string buckets, bool keepsFirst, bool keepsSecond)
+    {
+        string json = $$"""{"kind":"alive","incarnation":1,"sequence":1,"lease":1,"capabilities":["a/1"],"buckets":{{buckets}}}""";
+
+        Assert.True(MemberNotice.TryRead(Json(json), out MemberNotice? notice, out _));
+
+        AnnouncedBuckets? read = Assert.IsType<MemberNotice.Alive>(notice).Buckets;
+        Assert.Equal((keepsFirst, keepsSecond), (read?.Contains(1) == true, read?.Contains(2) == true));
+        Assert.Equal(keepsFirst, notice.ToJson().ToString() == json);
+    }
+
     [Fact]
     public void Notice_round_trips()
     {

@@ -61,6 +61,28 @@ public sealed class JoiningReadTests : BucketBench
     }
 
     [Fact]
+    public void Long_download_fails_a_read_that_finds_nothing_but_not_a_watch_or_a_listing()
+    {
+        SimulatedPeer[] peers = Members(2);
+        RestartOffline(peers[1]);
+        for (var i = 0; i < 100; i++)
+            Store(peers[0], $"photo-{i}", new string('x', 30_000));
+        World.Links.LimitBandwidth(peers[1].Id, 8_000, 8_000);
+        peers[1].Join();
+        World.Advance(20 * Second);
+        IMeshStorage storage = peers[1].Mesh.Storage;
+        Task watch = World.Runtime.Begin(async () => await storage.Counter("visits").WatchAsync().FirstAsync());
+
+        Assert.InRange(Names(peers[1]).Length, 1, 99);
+        Assert.Equal(MeshErrors.Busy, Refused(() => World.Runtime.Run(() => storage.GetAsync("interval"), 6 * Minute)));
+        Assert.False(watch.IsCompleted);
+        World.Advance(5 * Minute);
+
+        Assert.True(watch.IsCompletedSuccessfully);
+        Assert.Null(Read(peers[1], "interval"));
+    }
+
+    [Fact]
     public void Waiting_read_can_be_cancelled_and_delays_no_write()
     {
         Members(1);
