@@ -41,6 +41,25 @@ public sealed class LateEntryTests : DocumentBench
     }
 
     [Fact]
+    public void Members_that_reencrypt_at_the_same_time_change_no_value_and_add_no_version()
+    {
+        NetworkKey key = NetworkKey.Create(new Random(1));
+        SimulatedPeer[] peers = Members(3, key);
+        Apart(peers, () => Array.ForEach(peers[..2], peer => Store(peer, "tied", $"{peer.Index}")));
+        string[] before = Values(peers[0], "tied");
+        Assert.Single(peers[0].Disk.Entries.Select(row => row.Entry!.Entry.Causality!.Clock).Distinct());
+        foreach (SimulatedPeer peer in peers)
+            peer.SetNetworkKey(key.Rotate(World.Now, new Random(2)));
+        Restart(peers);
+        World.Advance(Minute);
+
+        Apart(peers, () => Assert.All(peers, peer => Assert.Equal(2, Run(() => peer.Mesh.Storage.ReencryptAsync()).Rewritten)));
+
+        Assert.All(peers, peer => Assert.Equal(before, Values(peer, "tied")));
+        Assert.All(peers, peer => Assert.Equal(2, peer.Disk.Entries.Count));
+    }
+
+    [Fact]
     public void A_copy_with_a_higher_life_does_not_hide_the_descendants_of_its_original()
     {
         SimulatedPeer[] peers = Members(2);

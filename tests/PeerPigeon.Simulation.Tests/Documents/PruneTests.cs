@@ -26,12 +26,12 @@ public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = 
         Depart(away, gone);
 
         PruneResult plan = Run(() => office.Mesh.Storage.PruneAsync(Recent with { DryRun = true }));
-        Assert.Equal([(DocumentKind.Document, gone.Id), (DocumentKind.Counter, null)],
-            plan.Removed.Select(share => (share.Kind, share.Owner)).OrderBy(one => one.Kind));
+        Assert.Equal([(DocumentKind.Document, gone.Id)], plan.Removed.Select(share => (share.Kind, share.Owner)));      // it may be counting offline
         Assert.Equal(4, Names(office).Length);
         Assert.Empty(Run(() => office.Mesh.Storage.PruneAsync(new() { DryRun = true })).Removed);
 
         Assert.True(Run(() => office.Mesh.Storage.PruneAsync(Recent)).IsOperator);
+        Assert.Equal(DocumentKind.Counter, Assert.Single(Run(() => office.Mesh.Storage.PruneAsync(new() { Owners = [gone.Id] })).Removed).Kind);
         away.Join();
         World.Advance(Minute);
 

@@ -53,7 +53,7 @@ internal sealed class BucketStore
         _horizon = new(mesh, _table, _pending, writers);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
-        _counterUpkeep = new(_table, _counters, run, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
+        _counterUpkeep = new(_table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
         Sync.Compared += _ => _horizon.OnCompared();
         Sync.ClockReported += _expiry.OnClock;

@@ -8,12 +8,13 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="counters">Writes the sums.</param>
 /// <param name="run">The wall clock.</param>
+/// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
 /// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
 /// <param name="hasLegacyMembers">Whether clearing a counter deletes the sums, including concurrent additions.</param>
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="clock">The timers.</param>
 internal sealed class CounterUpkeep(
-    DocumentTable table, CounterWrites counters, RunClock run, Func<bool> hasCompared, Func<bool> hasLegacyMembers,
+    DocumentTable table, CounterWrites counters, RunClock run, TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasLegacyMembers,
     Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
@@ -55,8 +56,8 @@ internal sealed class CounterUpkeep(
 
     public void End() => _isStopped = true;
 
-    private bool IsAbandoned(CounterShare share) => share is { IsContinued: false, Latest.Causality: not null }
-        && share.Markers.All(marker => run.Now - (marker.Clock >> Causality.LogicalBits) > AbandonedAfter);
+    private bool IsAbandoned(CounterShare share) => share.Latest.Causality is not null && share.Markers.All(
+        marker => run.Now - (marker.Clock >> Causality.LogicalBits) > (share.IsContinued ? deletionsKept.TotalMilliseconds : AbandonedAfter));
 
     private void Release(string storedName, Func<CounterShare, bool> isFinal)
     {

@@ -31,7 +31,7 @@ internal sealed class Pruning(
         HashSet<PeerIdentity> active = [.. present, .. table.Entries.All.Where(head => head.Time >= before).Select(WriterOf)];
         EntryHead[] documents = [.. table.Entries.All.Where(head => RetiredOwners.IsRemovable(head) && HasDeparted(head))];
         EntryHead[] sums = [.. table.Entries.All.Where(head => head is { Kind: DocumentKind.Counter, IsDeleted: false, Description.IsReadable: true })
-            .Where(HasDeparted)];
+            .Where(IsAbandoned)];
 
         // An owner that does not fit into the note objects by itself.
         int room = (int)(mesh.Settings.Documents.ValueBytes - 256) / 11;
@@ -43,8 +43,11 @@ internal sealed class Pruning(
             [
                 new DeferredWrite(RetirementNote.Label, end => retired.Retire(owners, others, end)),
                 .. sums.Select(sum => sum.Description.Label!).Distinct(StringComparer.Ordinal)
-                    .Select(name => new DeferredWrite(name, end => counters.Absorb(name, HasDeparted, end))),
+                    .Select(name => new DeferredWrite(name, end => counters.Absorb(name, IsAbandoned, end))),
             ]);
+
+        // A member with a state directory may be adding to its sum offline, for months. It has only one sum, so keeping that costs little.
+        bool IsAbandoned(EntryHead sum) => HasDeparted(sum) && (named.Count > 0 || !CounterRuns.AreListed(sum));
 
         bool HasDeparted(EntryHead head) => named.Count > 0 ? named.Contains(WriterOf(head)) : head.Time < before && !active.Contains(WriterOf(head));
     }

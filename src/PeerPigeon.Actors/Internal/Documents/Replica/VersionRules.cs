@@ -107,9 +107,10 @@ internal static class VersionRules
     }
 
     // The clock rules out cycles, which a malicious peer could build from version vectors alone.
-    private static bool Replaces(EntryHead later, EntryHead earlier) =>
-        later.Causality is { } causality && later.Clock > earlier.Clock
-        && (causality.HasSeen(earlier.Causality!.Dot) || (!causality.IsProvisional && earlier.Clock <= causality.Floor));
+    // Members that re-encrypt the same version make the same dot, and one of their results is enough.
+    private static bool Replaces(EntryHead later, EntryHead earlier) => later.Causality is { } causality && (later.Clock > earlier.Clock
+        ? causality.HasSeen(earlier.Causality!.Dot) || (!causality.IsProvisional && earlier.Clock <= causality.Floor)
+        : later.Clock == earlier.Clock && causality.Dot == earlier.Causality!.Dot && CompareAsLegacy(later, earlier) > 0);
 
     // A tombstone without a history stands for a floor, or version 0.2.0 has cleared a map or a set with it.
     private static bool Deletes(EntryHead tombstone, EntryHead version) => tombstone.IsDeleted && tombstone.Life >= version.Causality!.Since

@@ -77,7 +77,9 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         time = Math.Max(time, Math.Max(life, request.HasParts && _lastPartsTime - time is >= 0 and < 60_000 ? _lastPartsTime + 1 : 0));
 
         // A rewrite changes no value, so it must not win over a concurrent edit for being later.
-        long clock = request.Rewritten is null ? run.After(known) : replaced.Max(head => head.Clock) + 1;
+        long clock = request.Rewritten is not { } rewritten ? run.After(known) : replaced.Max(head => head.Clock) + 1
+            // Its new time would decide a tie, so it gets ahead of the versions that it has beaten by one.
+            + (request.IsProvisional ? 0 : visible.SkipWhile(head => head != rewritten).Skip(1).Count(head => head.Clock == rewritten.Clock));
         if (clock > Causality.MaxClock)
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version with the maximum timestamp; delete it first");
         Dot[] inherited =
@@ -92,7 +94,9 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         }
 
         bool isNew = edited is null || isRenewal || inherited.Length == 0;
-        Dot dot = request.IsDefault ? run.NextDefault() : run.NextWrite(clock, held);
+        Dot dot = request is { Rewritten: not null, Key.IsOwned: false } ? new(ReplicaOfRewrite(replaced), request.IsDefault ? 0 : clock)
+            : request.IsDefault ? run.NextDefault()
+            : run.NextWrite(clock, held);
         return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(dot, clock)
         {
             Seen = SeenOf(request, replaced, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
@@ -102,6 +106,9 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
             Expires = request.Expires,
         });
     }
+
+    // The same at every member that rewrites these versions. Ids are hashes, so it is as good as random.
+    private static ulong ReplicaOfRewrite(EntryHead[] replaced) => (replaced.Aggregate(0UL, (hash, head) => hash ^ head.Id) >> 1) | 1;
 
     private static ImmutableArray<Dot> SeenOf(VersionRequest request, EntryHead[] replaced, bool dropsOrigins)
     {
