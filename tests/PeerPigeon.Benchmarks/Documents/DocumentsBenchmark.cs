@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -7,7 +6,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Measures how the start-up time and the memory of an offline peer grow with the documents in its state directory.</summary>
+/// <summary>Measures how the CPU time of a start and the memory grow with the documents in a state directory.</summary>
 /// <remarks>The documents are unsigned, which fills the store faster. A start neither reads nor verifies signatures.</remarks>
 internal static class DocumentsBenchmark
 {
@@ -50,12 +49,13 @@ internal static class DocumentsBenchmark
         List<double> microseconds = [], bytes = [];
         for (var round = 0; round < run.Size(Starts, 1); round++)
         {
-            long before = GC.GetTotalMemory(forceFullCollection: true), start = Stopwatch.GetTimestamp();
+            long before = GC.GetTotalMemory(forceFullCollection: true);
+            TimeSpan start = Environment.CpuUsage.TotalTime;
             await UseAsync(state, buckets, async storage =>
             {
                 Document?[] last = await Task.WhenAll(
                     Enumerable.Range(count - buckets.Length, buckets.Length).Select(i => storage.Bucket(buckets[i % buckets.Length]).GetAsync($"order/{i}")));
-                microseconds.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds / count);
+                microseconds.Add((Environment.CpuUsage.TotalTime - start).TotalMicroseconds / count);
                 bytes.Add((double)(GC.GetTotalMemory(forceFullCollection: true) - before) / count);
                 if (last.Contains(null))
                     throw new BenchmarkFailedException($"documents are missing after a restart with {count} of them");
@@ -64,7 +64,7 @@ internal static class DocumentsBenchmark
 
         string name = $"{count:#,0} documents in {buckets.Length} {(buckets.Length == 1 ? "bucket" : "buckets")}";
         return (
-            run.Show(new($"{name}: start, each", Unit.Microseconds, Spread.Of(microseconds)), smaller.Time),
+            run.Show(new($"{name}: start CPU, each", Unit.Microseconds, Spread.Of(microseconds)), smaller.Time),
             run.Show(new($"{name}: heap, each", Unit.Bytes, Spread.Of(bytes)), smaller.Memory));
     }
 
