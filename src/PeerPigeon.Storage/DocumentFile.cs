@@ -65,7 +65,8 @@ internal sealed class DocumentFile : IDisposable
     {
         // The subquery finds the network's rows in the index and sorts them by rowid, so the table is neither scanned nor read in random order.
         using SqliteCommand command = _connection.Command(
-            "SELECT number, pending, head, head_checksum FROM entries WHERE rowid IN (SELECT rowid FROM entries WHERE network = $network)", "$network");
+            "SELECT number, pending, head, head_checksum FROM entries WHERE rowid IN (SELECT rowid FROM entries WHERE network = $network)",
+            "$network");
         command.Parameters[0].Value = network.WireName;
         List<IndexedRow> found = [];
         using SqliteDataReader rows = command.ExecuteReader();

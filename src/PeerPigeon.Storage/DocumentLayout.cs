@@ -18,8 +18,9 @@ internal static class DocumentLayout
         + "entry BLOB NOT NULL, UNIQUE (network, number))";
 
     private const string MoveBatch =
-        "INSERT OR IGNORE INTO entries SELECT network, number, pending, x'', 0, written, proof, signer, checksum(number, proof, signer, entry), entry "
-        + "FROM documents WHERE (network, number) <= ($network, $number); DELETE FROM documents WHERE (network, number) <= ($network, $number)";
+        "INSERT OR IGNORE INTO entries SELECT network, number, pending, x'', 0, written, proof, signer, "
+        + "checksum(number, proof, signer, entry), entry FROM documents WHERE (network, number) <= ($network, $number); "
+        + "DELETE FROM documents WHERE (network, number) <= ($network, $number)";
 
     private const int BatchBytes = 512 * 1024;
 

@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.Simulation;
 
 /// <summary>The episodes of <see cref="LifetimeScenario"/> in which stores are full, or half full.</summary>
-/// <remarks>The model does not know which device has the bulk data, so each episode checks its documents itself and deletes them at its end.</remarks>
+/// <remarks>The model does not know which device has the bulk data, so each episode checks and deletes its documents itself.</remarks>
 internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietChecks quiet)
 {
     private const string Prefix = "bulk/";
@@ -93,7 +93,8 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
             string[] names = Names(device);
             ViolationException.ThrowUnless(
                 names.SequenceEqual(expected, StringComparer.Ordinal), ModelChecks.MatchesModel,
-                $"device {device} lacks [{string.Join(", ", expected.Except(names))}], and should not list [{string.Join(", ", names.Except(expected))}]");
+                $"device {device} lacks [{string.Join(", ", expected.Except(names))}], "
+                + $"and should not list [{string.Join(", ", names.Except(expected))}]");
         }
     }
 }

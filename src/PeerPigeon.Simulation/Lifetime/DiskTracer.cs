@@ -12,8 +12,8 @@ internal sealed class DiskTracer : WorldObserver
     {
         string row = $"{kept.Slot.Kind} {kept.Slot.Key} {kept.Slot.Item}";
         if (kept.Entry?.Entry is { } entry)
-            row += $" = {(entry.IsDeleted ? "tombstone" : entry.Value.Utf8.Length > ShownBytes ? "…" : entry.Value)} time {entry.Time} life {entry.Life} "
-                + $"first {entry.First.Time} {entry.Causality?.SignedText()}";
+            row += $" = {(entry.IsDeleted ? "tombstone" : entry.Value.Utf8.Length > ShownBytes ? "…" : entry.Value)} time {entry.Time} "
+                + $"life {entry.Life} first {entry.First.Time} {entry.Causality?.SignedText()}";
         peer.World.Trace.Add(peer.World.Now, kept.Entry is null ? "erased" : "stored", peer.IdText, ("device", peer.Index), ("row", row));
     }
 }

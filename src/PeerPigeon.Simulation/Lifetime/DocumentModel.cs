@@ -60,7 +60,8 @@ internal sealed class DocumentModel
     {
         Operation copy = new(write.Number, write.Kind, write.Item, write.Device, run, write.Seen.Add(write))
         {
-            Replaces = [write], Creations = write.Creations, Runs = write.Runs.Add(run), IsTimely = write.IsTimely, Expires = write.Expires, Key = key,
+            Replaces = [write], Creations = write.Creations, Runs = write.Runs.Add(run), IsTimely = write.IsTimely, Expires = write.Expires,
+            Key = key,
         };
         _history[write.Item].Add(copy);
         return copy;

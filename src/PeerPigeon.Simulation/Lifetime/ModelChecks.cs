@@ -53,7 +53,8 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         int made = fleet.Online.Count(
             other => other != device && other.Peer.HasDisk && own.IsSubsetOf(other.EntriesOf(bucket).Select(entry => entry.Id)));
         ViolationException.ThrowUnless(
-            !isConfirmed || own.Count == 0 || made >= copies, CopiesExist, $"device {device} confirms {copies} copies of its writes, but {made} exist");
+            !isConfirmed || own.Count == 0 || made >= copies, CopiesExist,
+            $"device {device} confirms {copies} copies of its writes, but {made} exist");
     }
 
     private string? CounterDifference(Device device, Item counter, long total)

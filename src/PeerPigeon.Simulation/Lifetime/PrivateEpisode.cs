@@ -27,13 +27,15 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
         fleet.Call(() => owner.Storage.GrantAsync(name, reader.Peer.Id));
         fleet.Call(() => owner.Storage.WaitForCopiesAsync(Custodians, DeviceFleet.Minute));
         fleet.Synchronize();
+        ViolationException.ThrowUnless(
+            !others.TrueForAll(device => Holds(device, owner)), QuietChecks.StoreFollowsData, "a private document was sent to every device");
         fleet.Meet([reader, .. others]);
         Expect(reader, name, "1");
         ExpectCustodians(owner, others);
 
-        // Another device takes the place of a custodian that is away.
-        Device away = fleet.Pick([.. others.Where(device => Holds(device, owner))]);
-        others.Remove(away);
+        // Other devices take the place of custodians that are away.
+        Device[] away = [.. others.Where(device => Holds(device, owner)).Take(2)];
+        others.RemoveAll(away.Contains);
         fleet.Meet([reader, .. others]);
         ExpectCustodians(owner, others);
 
@@ -50,7 +52,7 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
 
         fleet.Call(() => owner.Storage.DeleteAsync(name));
         fleet.Synchronize();
-        fleet.Meet([away, reader, .. others]);
+        fleet.Meet([.. away, reader, .. others]);
         foreach (Device device in fleet.Online)
             ViolationException.ThrowUnless(!Holds(device, owner), ModelChecks.MatchesModel, $"device {device} holds a deleted private document");
         fleet.Meet(fleet.Regulars);

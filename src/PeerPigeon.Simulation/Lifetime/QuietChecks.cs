@@ -34,7 +34,8 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
     {
         foreach (Item item in workload.Items.Where(item => !device.Keeps(item)))
             ViolationException.ThrowUnless(
-                !device.EntriesOf(item.Bucket).Any(), StoreFollowsData, $"device {device} stores entries of bucket {item.Bucket}, which it does not keep");
+                !device.EntriesOf(item.Bucket).Any(), StoreFollowsData,
+                $"device {device} stores entries of bucket {item.Bucket}, which it does not keep");
         foreach (IGrouping<string, Item> bucket in workload.Items.Where(device.Keeps).GroupBy(item => item.Bucket, StringComparer.Ordinal))
         {
             int versions = otherVersions + bucket.Sum(item => LiveVersions(device, item));

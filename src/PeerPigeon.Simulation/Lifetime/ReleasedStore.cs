@@ -23,7 +23,8 @@ internal sealed class ReleasedStore(bool isCausal)
 
     public IEnumerable<(ulong Number, ulong Version, DocumentEntry Entry)> InLeaf(int leaf) => (_leaves ??= _entries.ToLookup(
         row => DocumentStore.LeafOf(row.Key.Place),
-        row => (row.Value.Entry.Causality is null ? row.Key.Place : (row.Key.Place & ~BelowLeaf) | (row.Key.Id & BelowLeaf), row.Key.Id, row.Value.Entry)))[leaf];
+        row => (row.Value.Entry.Causality is null ? row.Key.Place : (row.Key.Place & ~BelowLeaf) | (row.Key.Id & BelowLeaf), row.Key.Id,
+            row.Value.Entry)))[leaf];
 
     /// <summary>Makes the next run of a peer a released member with this store.</summary>
     public void InstallAt(SimulatedPeer peer) => peer.StandIn = ReleasedStoreActor.StandInFor(this);

@@ -64,7 +64,10 @@ internal sealed class ReleasedStoreActor(MeshContext mesh, NetworkName network, 
             IReadOnlyList<ulong> own = store.Tree.Branches();
             ImmutableArray<int> differing = [.. Enumerable.Range(message.Places[0], HashTree.Width).Select(branch => branch % HashTree.Width)
                 .Where(branch => own[branch] != message.Numbers[branch])];
-            return new(DocumentStep.Leaves, differing, [.. differing.Take(MaxBranches).SelectMany(store.Tree.LeavesOf)], []) { IsSettled = store.IsCausal };
+            return new(DocumentStep.Leaves, differing, [.. differing.Take(MaxBranches).SelectMany(store.Tree.LeavesOf)], [])
+            {
+                IsSettled = store.IsCausal,
+            };
         }
 
         if (message.Step != DocumentStep.Versions)

@@ -22,10 +22,12 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
         Released.Add(device);
         fleet.Log(device, _store.IsCausal ? "runs 0.3.0" : "runs 0.2.0");
         (model.HasTombstones, model.LastMixedOperation) = (true, _store.IsCausal ? 0 : int.MaxValue);
-        foreach (Item item in workload.Items.Where(item => item is { Type: ItemType.Document, Bucket: Item.DefaultBucket } && fleet.Random.Next(3) == 0))
+        foreach (Item item in workload.Items.Where(item => item is { Type: ItemType.Document, Bucket: Item.DefaultBucket }
+            && fleet.Random.Next(3) == 0))
         {
             workload.RecordWrite(device, item, value => _store.Add(new(
-                DocumentEntry.Create(DhtKey.Plain(device.Peer.Home, item.Name), RawJson.From(value), device.Peer.Id, fleet.World.Now.ToUnixTimeMilliseconds()),
+                DocumentEntry.Create(
+                    DhtKey.Plain(device.Peer.Home, item.Name), RawJson.From(value), device.Peer.Id, fleet.World.Now.ToUnixTimeMilliseconds()),
                 RecordProof.Unsigned)));
         }
 

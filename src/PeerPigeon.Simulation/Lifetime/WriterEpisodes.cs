@@ -66,7 +66,8 @@ internal sealed class WriterEpisodes(DeviceFleet fleet, Workload workload, Model
 
         for (int calls = fleet.Random.Next(3); calls > 0; calls--)
         {
-            workload.Act(host, item, calls > 1 || item.Type == ItemType.Counter ? workload.KindFor(item) : fleet.Pick([OperationKind.Write, OperationKind.Delete]));
+            bool isAny = calls > 1 || item.Type == ItemType.Counter;
+            workload.Act(host, item, isAny ? workload.KindFor(item) : fleet.Pick([OperationKind.Write, OperationKind.Delete]));
             checks.Check(host, item);
         }
     }

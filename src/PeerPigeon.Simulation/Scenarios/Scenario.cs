@@ -123,7 +123,7 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             StorageScenario.Run),
         new(
             "lifetime",
-            "documents go through crowds of writers, restarts, full stores, restores and upgrades; reads match a model, and idle members cost nothing",
+            "documents go through crowds of writers, restarts, full stores, restores and upgrades; reads match a model, and traffic stops",
             3,
             LifetimeScenario.Run)
         {

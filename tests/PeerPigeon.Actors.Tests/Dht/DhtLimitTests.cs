@@ -56,8 +56,8 @@ public sealed class DhtLimitTests : IDisposable
         Probe Read(int holders)
         {
             Probe asker = _bench.Get("a");
-            _bench.AnswerAll(
-                (_, request) => request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, holders-- > 0 ? record : default, []) : null);
+            _bench.AnswerAll((_, request) =>
+                request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, holders-- > 0 ? record : default, []) : null);
             return asker;
         }
     }

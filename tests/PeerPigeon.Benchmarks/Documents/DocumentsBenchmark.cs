@@ -40,7 +40,8 @@ internal static class DocumentsBenchmark
     {
         StoreOptions shared = new() { Space = DocumentSpace.Shared };
         foreach (int[] numbers in Enumerable.Range(from, to - from).Chunk(ConcurrentWrites))
-            await Task.WhenAll(numbers.Select(i => storage.Bucket(buckets[i % buckets.Length]).StoreAsync($"order/{i}", new string('x', 100), shared)));
+            await Task.WhenAll(
+                numbers.Select(i => storage.Bucket(buckets[i % buckets.Length]).StoreAsync($"order/{i}", new string('x', 100), shared)));
     }
 
     private static async Task<(Figure Time, Figure Memory)> MeasureAsync(
@@ -53,8 +54,8 @@ internal static class DocumentsBenchmark
             TimeSpan start = Environment.CpuUsage.TotalTime;
             await UseAsync(state, buckets, async storage =>
             {
-                Document?[] last = await Task.WhenAll(
-                    Enumerable.Range(count - buckets.Length, buckets.Length).Select(i => storage.Bucket(buckets[i % buckets.Length]).GetAsync($"order/{i}")));
+                Document?[] last = await Task.WhenAll(Enumerable.Range(count - buckets.Length, buckets.Length)
+                    .Select(i => storage.Bucket(buckets[i % buckets.Length]).GetAsync($"order/{i}")));
                 microseconds.Add((Environment.CpuUsage.TotalTime - start).TotalMicroseconds / count);
                 bytes.Add((double)(GC.GetTotalMemory(forceFullCollection: true) - before) / count);
                 if (last.Contains(null))

@@ -47,7 +47,7 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
     /// <summary>The number of members whose record was refused only for its time.</summary>
     public int Untimely { get; set; }
 
-    /// <summary>Whether this peer's clock disagrees with most holders of the record. One member cannot claim that, unless it is the only one.</summary>
+    /// <summary>Whether this peer's clock disagrees with most holders of the record. It takes two, if there are two.</summary>
     public bool IsClockWrong => Untimely > Seen.Count && Untimely >= lookup.Nearest(2).Length;
 
     /// <summary>Adds the locally stored record to the result.</summary>
