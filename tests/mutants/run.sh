@@ -5,15 +5,19 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-seeds=20
+seeds=100
 if [[ "${1:-}" == --seeds ]]; then seeds=$2; shift 2; fi
 names=("$@")
 if [[ ${#names[@]} -eq 0 ]]; then
   for patch in tests/mutants/*.patch; do names+=("$(basename "$patch" .patch)"); done
 fi
 
+# A patch for the lifetime scenario names its plan in its first line.
+plan() { sed -n '1s/^plan: //p' "tests/mutants/$1.patch"; }
+
 # The scenario that is about the broken promise comes first; soak mixes all of them.
 scenarios() {
+  if [[ -n $(plan "$1") ]]; then echo lifetime; return; fi
   case $1 in
     ignore-strict) echo strict soak ;;
     disallow-keeps-links) echo disallow soak ;;
@@ -26,9 +30,7 @@ scenarios() {
     misses-are-not-reported | slowest-sets-the-pace) echo slow ;;
     private-in-clear) echo private ;;
     any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
-    own-documents-are-not-loaded | later-write-undoes-deletion | documents-are-not-compared | told-is-taken | owner-is-not-checked) echo storage ;;
-    revoked-reader-stays | documents-of-any-network | count-begins-anew) echo storage ;;
-    concurrent-write-is-dropped | defaults-are-final | clear-deletes-sums | readdition-is-skipped | replica-outlives-its-run) echo storage ;;
+    own-documents-are-not-loaded | told-is-taken | owner-is-not-checked | revoked-reader-stays | documents-of-any-network) echo storage ;;
     *) echo fallback soak ;;
   esac
 }
@@ -44,7 +46,7 @@ for name in "${names[@]}"; do
   caught=
   for scenario in $(scenarios "$name"); do
     for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
-      out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" $([[ $scenario == attack ]] && echo --plan impersonate --nodes 30) --seed "$seed" --json 2>/dev/null) && continue
+      out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" $([[ $scenario == attack ]] && echo --plan impersonate --nodes 30) $([[ $scenario == lifetime ]] && echo --plan "$(plan "$name")") --seed "$seed" --json 2>/dev/null) && continue
       [[ $out == *'"violation"'* ]] || { echo "$name: $scenario did not run" >&2; exit 1; }
       caught=$(grep -o '"checker":"[A-Za-z]*"' <<<"$out" | sort | uniq -c | sort -rn | sed 's/.*:"\(.*\)"/\1/' | paste -sd, - || true)
       echo "$name: $caught ($scenario, seed $seed)"
