@@ -70,7 +70,7 @@ public sealed record StaleEntry(DocumentKind Kind, string? Name, PeerId Writer)
 /// <summary>The usage of one bucket on this peer, and the members that keep it.</summary>
 /// <param name="Name">The name; null if this peer keeps all buckets and has not received it yet.</param>
 /// <param name="Id">The id by which members know the bucket: 12 hexadecimal characters.</param>
-/// <param name="IsKept">Whether this peer keeps it. If not, it holds entries only until another member has stored its own writes.</param>
+/// <param name="IsKept">Whether this peer keeps it. If not, it holds entries only until another member has stored them.</param>
 /// <param name="Keepers">The present members that keep it, including this peer. A leaf knows only some of them.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BucketUsage(string? Name, string Id, bool IsKept, ImmutableArray<PeerId> Keepers)
@@ -125,7 +125,7 @@ public sealed record PruneOptions
     /// </summary>
     public bool Unreadable { get; init; }
 
-    /// <summary>Instead erases a bucket that this peer no longer keeps, although no other member has confirmed this peer's writes.</summary>
+    /// <summary>Instead erases a bucket that this peer no longer keeps, although no other member has confirmed a copy.</summary>
     public bool DroppedBuckets { get; init; }
 }
 

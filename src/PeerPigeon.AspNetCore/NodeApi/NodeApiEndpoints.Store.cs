@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
@@ -40,8 +41,7 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(ReencryptedBody), Json)],
             Problems = [409, 507],
         },
-        new("POST", "/api/store/prune", "Remove what departed members have left behind", async http => await OkAsync(
-            http, await StoreMaintenance.PruneAsync(_commands.Storage, QueryOf(http), http.RequestAborted)))
+        new("POST", "/api/store/prune", "Remove what departed members have left behind", PruneAsync)
         {
             Description = "Other members remove owned documents only if they list this peer in storage.operators. Counters keep their values.",
             Query =
@@ -51,7 +51,7 @@ internal sealed partial class NodeApiEndpoints
                 ("olderThan", "integer", "Days without a write after which an absent member counts as departed. Default: 30."),
                 ("owner", "string", "Prune only these absent members, whenever they last wrote: ids, separated by commas."),
                 ("unreadable", "boolean", "Instead delete the entries that need a network key which this peer lacks, on all members."),
-                ("dropped", "boolean", "Instead erase the buckets that this peer no longer keeps, even if no other member has its writes."),
+                ("dropped", "boolean", "Instead erase the buckets that this peer no longer keeps, even if no other member has a copy."),
             ],
             Responses = [(200, typeof(PrunedBody), Json)],
             Problems = [400, 403, 409, 503, 507],
@@ -66,6 +66,14 @@ internal sealed partial class NodeApiEndpoints
 
     private PeerId OwnerIn(HttpContext http) =>
         _commands.WithNames(CommandFields.Of(new JObject { ["owner"] = (string?)http.Request.RouteValues["owner"] })).Peer("owner");
+
+    // A dry run that is requested in the body must not be carried out.
+    private async Task PruneAsync(HttpContext http)
+    {
+        if ((await BodyAsync(http)).Names.Any())
+            throw new MeshException(MeshErrors.BadCommand, "this call reads no body; put its fields in the query, such as ?dryRun");
+        await OkAsync(http, await StoreMaintenance.PruneAsync(_commands.Storage, QueryOf(http), http.RequestAborted));
+    }
 
     private async Task UsageAsync(HttpContext http) =>
         await OkAsync(http, await StoreMaintenance.UsageAsync(_commands.Storage, QueryOf(http), http.RequestAborted));

@@ -32,7 +32,7 @@ internal static partial class StoreCommand
 
     private static readonly Option<bool> OnlyDropped = new("--dropped")
     {
-        Description = "Instead erase the buckets that this peer no longer keeps, even if no other member has its writes",
+        Description = "Instead erase the buckets that this peer no longer keeps, even if no other member has a copy",
     };
 
     private static IEnumerable<Verb> UsageVerbs(CliEnvironment env) =>

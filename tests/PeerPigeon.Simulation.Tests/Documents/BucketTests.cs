@@ -145,7 +145,7 @@ public sealed class BucketTests : BucketBench
     [Theory]
     [InlineData("prices")]
     [InlineData("default")]
-    public void Dropped_bucket_is_erased_after_its_own_writes_are_handed_over(string bucket)
+    public void Dropped_bucket_is_erased_only_after_it_is_handed_over(string bucket)
     {
         SimulatedPeer keeper = Add(bucket), leaver = Add(bucket), reader = Add(bucket);
         World.Advance(Minute);
@@ -154,14 +154,19 @@ public sealed class BucketTests : BucketBench
         RestartOffline(leaver);
         Put(leaver, bucket, "pear", "4");
 
-        Reconfigure(reader);
-        Reconfigure(leaver);
-        World.Advance(Minute);
-        Assert.Equal(0, Usage(reader).Bytes);
-        Assert.Equal((false, 1), (UsageOf(leaver, bucket).IsKept, UsageOf(leaver, bucket).PendingCount));
-        leaver.Join();
-        World.Advance(Minute);
+        keeper.Leave();
+        foreach (SimulatedPeer peer in (SimulatedPeer[])[reader, leaver])
+        {
+            Reconfigure(peer);
+            peer.Join();
+        }
 
+        World.Advance(2 * Minute);
+        Assert.All([reader, leaver], peer => Assert.True(UsageOf(peer, bucket) is { IsKept: false, Entries: > 0 }));
+        keeper.Join();
+        World.Advance(3 * Minute);
+
+        Assert.Equal(0, Usage(reader).Bytes);
         Assert.Equal("4", Get(keeper, bucket, "pear"));
         Reconfigure(leaver, "*");
         Assert.Equal(0, Usage(leaver).Bytes);

@@ -91,7 +91,7 @@ public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = 
     }
 
     [Fact]
-    public void One_call_removes_private_documents_that_the_operator_does_not_hold()
+    public void One_call_removes_private_documents_that_the_operator_does_not_hold_unless_their_owner_is_active()
     {
         SimulatedPeer office = Add("jobs"), keeper = Add("jobs"), job = Add("jobs"), owner = Add("jobs");
         World.Advance(Minute);
@@ -99,12 +99,17 @@ public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = 
         Do(() => In(job, "jobs").StoreAsync("report", 1));
         Do(() => In(owner, "jobs").StoreAsync("diary", 1));
         Depart(job);
-        Assert.Equal(2, Run(() => In(keeper, "jobs").ListAsync()).Documents.Length);
+        Do(() => office.Mesh.Storage.BlockOwnerAsync(owner.Id));
+        Do(() => In(owner, "jobs").StoreAsync("today", 1));
+        World.Advance(Minute);
+        owner.Leave();
+        World.Advance(Minute);
+        Assert.Equal(3, Run(() => In(keeper, "jobs").ListAsync()).Documents.Length);
 
         Assert.Empty(Run(() => office.Mesh.Storage.PruneAsync(Recent with { AllBuckets = true })).Removed);
         World.Advance(Minute);
 
-        Assert.Equal($"@{owner.Id}/diary", Assert.Single(Run(() => In(keeper, "jobs").ListAsync()).Documents).Name);
+        Assert.Equal([$"@{owner.Id}/diary", $"@{owner.Id}/today"], Run(() => In(keeper, "jobs").ListAsync()).Documents.Select(one => one.Name));
     }
 
     [Fact]

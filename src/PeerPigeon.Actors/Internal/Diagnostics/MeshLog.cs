@@ -157,11 +157,11 @@ public static class MeshLog
         new(1508, nameof(ClockDiffers)), LogLevel.WarningLevel,
         "The clock of member {Peer} is {Seconds} s {Direction} this peer's; synchronize the clocks, because they order concurrent writes and expire documents");
 
-    /// <summary>A stored bucket is no longer among this peer's buckets, and holds its own writes.</summary>
+    /// <summary>A stored bucket is no longer among this peer's buckets.</summary>
     /// <remarks>Connect the peer to a keeper with a state directory, list the bucket again, or run <c>pigeon store prune --dropped</c>.</remarks>
     public static readonly LogLine BucketHandedOver = new(
         new(1520, nameof(BucketHandedOver)), LogLevel.WarningLevel,
-        "Bucket '{Bucket}' is no longer kept (storage.buckets), but stays on the disk until another member has stored this peer's writes");
+        "Bucket '{Bucket}' is no longer kept (storage.buckets), but stays on the disk until another member has stored its entries");
 
     /// <summary>A stored bucket that is no longer among this peer's buckets was erased.</summary>
     public static readonly LogLine BucketErased = new(

@@ -60,7 +60,8 @@ internal sealed class BucketStore
         (_retired, _nameNote) = (new(context, _table, writers), new(context, _table, writers));
         _retired.Ended += Sync.Resync;
         Pruning = new(mesh, _table, run, _retired, _counters, new(_table, _names, writers, _writes, _shared));
-        Dropped = Bucket.IsKept ? null : new(context, _table, then => Sync.Confirmations.Begin(then, members: 1, HandOverTimeout));
+        Dropped = Bucket.IsKept ? null
+            : new(context, _table, (others, then) => Sync.Confirmations.Begin(then, members: 1, HandOverTimeout, others));
         if (Dropped is { } dropped)
         {
             Sync.Compared += _ => dropped.OnCompared();

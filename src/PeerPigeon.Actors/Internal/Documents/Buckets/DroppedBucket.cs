@@ -3,20 +3,21 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Erases a stored bucket that is no longer kept, but only after another member has this peer's own writes on its disk.</summary>
+/// <summary>Erases a stored bucket that is no longer kept, but only after a keeper has its entries on disk. This may be the only copy.</summary>
+/// <remarks>No single keeper may hold all private documents of other owners, so those are handed over last, and delay nothing else.</remarks>
 /// <param name="context">The bucket.</param>
 /// <param name="table">Its documents.</param>
-/// <param name="confirm">Waits for a while until one member has confirmed all local writes, and calls back with the reply.</param>
-internal sealed class DroppedBucket(StorageContext context, DocumentTable table, Action<Action<object>> confirm)
+/// <param name="confirm">Waits for a while until one member has the local writes and the selected entries, and calls back with the reply.</param>
+internal sealed class DroppedBucket(StorageContext context, DocumentTable table, Action<Func<EntryHead, bool>, Action<object>> confirm)
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5), MaxRetry = TimeSpan.FromHours(1);
 
-    private bool _isConfirming;
+    private bool _isConfirming, _hasOnlyPrivate;
 
     /// <summary>Raised when a bucket that was replicating has been erased.</summary>
     public event Action? HandOverEnded;
 
-    /// <summary>Whether the bucket is still stored, and replicates until its own writes are confirmed.</summary>
+    /// <summary>Whether the bucket is still stored, and replicates until its entries are confirmed.</summary>
     public bool IsHandingOver { get; private set; }
 
     /// <summary>The entries that erasing removes.</summary>
@@ -25,7 +26,7 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
     /// <summary>Erases the loaded bucket, or starts to hand it over.</summary>
     public void Begin()
     {
-        IsHandingOver = Entries.Any(head => head.Kind != DocumentKind.Note && head.Writer.SameBytes(context.Mesh.Self));
+        IsHandingOver = Entries.Any(head => head.Kind != DocumentKind.Note);
         if (IsHandingOver)
             MeshLog.BucketHandedOver.To(context.Log, context.Bucket);
         else
@@ -35,7 +36,7 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
     /// <summary>Asks for the confirmation, because this peer has compared the bucket with a keeper.</summary>
     public void OnCompared() => Confirm(FirstRetry);
 
-    /// <summary>Whether to refuse an entry. A confirmation covers the versions that have replaced own writes, so those are still needed.</summary>
+    /// <summary>Whether to refuse an entry. A confirmation covers the versions that have replaced those here, so those are still needed.</summary>
     public bool Refuses(EntryHead head) =>
         !Stays(head) && !(IsHandingOver && (head.Kind is DocumentKind.Removal or DocumentKind.Part || table.Entries.At(head.Place).Count > 0));
 
@@ -58,16 +59,31 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
         && (head is { Kind: DocumentKind.Note } or { Kind: DocumentKind.Removal, Owner: not null }
             || QueueKey.IsReserved(head.Name.AsSpan(head.Owner is null ? 0 : PeerId.TextLength + 2)));
 
+    private bool IsOthersPrivate(EntryHead head) => head.Owner is { } owner && !owner.SameBytes(context.Mesh.Self)
+        && (head.Kind == DocumentKind.Part ? table.Entries.At(head.DocumentPlaceIn(table.Network)).Any(one => one.IsPrivate) : head.IsPrivate);
+
+    // A keeper holds its own documents.
+    private bool IsPresent(PeerId owner) => context.Memory.Keepers.GetValueOrDefault(owner) is { HasDisk: true } keeper
+        && (keeper.KeepsDefault || !context.Bucket.IsDefault);
+
+    private void EraseConfirmed()
+    {
+        _hasOnlyPrivate = true;
+        if (Entries.Any(IsOthersPrivate))
+            Array.ForEach([.. Entries.Where(head => head.Kind != DocumentKind.Removal && !IsOthersPrivate(head))], table.Replica.Drop);
+        Confirm(FirstRetry);
+    }
+
     private void Confirm(TimeSpan retry)
     {
         if (!IsHandingOver || _isConfirming)
             return;
         _isConfirming = true;
-        confirm(answer =>
+        confirm(head => !Stays(head) && (!IsOthersPrivate(head) || (_hasOnlyPrivate && !IsPresent(head.Owner!.Value))), answer =>
         {
             _isConfirming = false;
             if (answer is StorageProtocol.Done)
-                context.Clock.Next(Erase);
+                context.Clock.Next(_hasOnlyPrivate ? Erase : EraseConfirmed);
             else
                 context.Clock.Once(this, retry, () => Confirm(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
         });

@@ -18,6 +18,7 @@ internal sealed class RetiredOwners
     private readonly Dictionary<EntryHead, RetirementNote> _obeyed = [];
     private readonly Dictionary<PeerIdentity, long> _returned = [];
     private readonly HashSet<EntryHead> _notes = [];
+    private Dictionary<PeerIdentity, long>? _lastWrites;
     private long _ownRetiredAt = -1, _oldestOwnPrivate = long.MaxValue;
     private bool _isDue, _isAnswering, _mustSweep, _hasEnded;
 
@@ -33,6 +34,10 @@ internal sealed class RetiredOwners
 
     private PeerId? Self => _context.Mesh.Ports.Key?.Id;
 
+    // The operator does not see most private documents, so each member checks for itself whether an owner is still active.
+    private Dictionary<PeerIdentity, long> LastWrites => _lastWrites ??= _table.Entries.All
+        .GroupBy(head => (PeerIdentity)head.Writer, head => head.Time).ToDictionary(writes => writes.Key, writes => writes.Max());
+
     /// <summary>Whether a version is removed with its owner. Durable messages and the records of deletions stay.</summary>
     public static bool IsRemovable(EntryHead head) =>
         head is { Kind: DocumentKind.Document or DocumentKind.Part, IsDeleted: false, IsQueued: false } && head.Traits.HasFlag(EntryTraits.Owned);
@@ -47,7 +52,7 @@ internal sealed class RetiredOwners
         if (head is { IsHeld: false, IsPrivate: true })
             _table.Describe(head);
         (ulong prefix, long returned) = (DocumentViews.PrefixOf(owner), _returned.GetValueOrDefault(owner, -1));
-        return _obeyed.Any(note => note.Key.Time > returned && note.Value.Covers(prefix, head));
+        return _obeyed.Any(note => note.Key.Time > returned && note.Value.Covers(prefix, head, () => LastWrites.GetValueOrDefault(owner)));
     }
 
     /// <summary>Writes the notes that retire owners, and replies with <see cref="StorageProtocol.Done"/>.</summary>
@@ -83,6 +88,7 @@ internal sealed class RetiredOwners
     public void RunMaintenance()
     {
         Array.ForEach([.. _notes.Where(IsOutdated)], _table.Replica.Drop);
+        _lastWrites = null;
         Review();
     }
 
@@ -91,6 +97,8 @@ internal sealed class RetiredOwners
 
     private void OnAdded(EntryHead head)
     {
+        if (_lastWrites is not null && head.Time > _lastWrites.GetValueOrDefault(head.Writer))
+            _lastWrites[head.Writer] = head.Time;
         if (head is { IsPrivate: true, IsQueued: false } && head.Time < _oldestOwnPrivate && Self is { } self && head.Owner?.SameBytes(self) == true)
         {
             _oldestOwnPrivate = head.Time;

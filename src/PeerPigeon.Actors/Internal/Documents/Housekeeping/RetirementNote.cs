@@ -9,8 +9,8 @@ namespace PeerPigeon.Actors;
 /// <summary>The content of an operator's note that retires departed owners (docs/protocol.md, "Retirement").</summary>
 /// <param name="Owners">The first eight bytes of ids: of the retired owners or, with <paramref name="Before"/>, of those that are exempt.</param>
 /// <param name="Before">
-/// If set, the note retires the private documents of all other owners that are older than this and have no other reader. Few members hold such a
-/// document, so the operator cannot list its owner.
+/// If set, the note retires the private documents of all other owners that have no other reader, unless the owner has written since.
+/// Few members hold such a document, so the operator cannot list its owner.
 /// </param>
 internal sealed record RetirementNote(IReadOnlySet<ulong> Owners, long? Before = null)
 {
@@ -43,10 +43,10 @@ internal sealed record RetirementNote(IReadOnlySet<ulong> Owners, long? Before =
     }
 
     /// <summary>Whether it applies to a version of an owner with this id prefix. The version must have its description.</summary>
-    public bool Covers(ulong owner, EntryHead head) => Before is not { } before
+    public bool Covers(ulong owner, EntryHead head, Func<long> lastWrite) => Before is not { } before
         ? Owners.Contains(owner)
         : head is { Kind: DocumentKind.Document, IsPrivate: true, Description.HasOtherReaders: false } && head.Time < before
-            && !Owners.Contains(owner);
+            && !Owners.Contains(owner) && lastWrite() < before;
 
     public RawJson ToJson()
     {

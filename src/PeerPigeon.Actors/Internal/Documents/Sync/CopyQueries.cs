@@ -83,6 +83,7 @@ internal sealed class CopyQueries
     {
         bool hasDisk = _context.Mesh.HasState;
         IEnumerable<ulong> stored = request.Numbers.GroupBy(DocumentStore.LeafOf).SelectMany(leaf => _table.Entries.InLeaf(leaf.Key)
+            .Where(head => _context.Bucket.IsKept || OfferedEntries.IsForQueues(head))      // the rest is about to be erased
             .Where(head => request.HasPending || (hasDisk && head.IsOnDisk)).Select(NumberOf).Intersect(leaf));
         return new(DocumentStep.Confirmed, [], [.. stored], []) { IsCausal = true, Request = request.Request, IsSettled = hasDisk, Epoch = _epoch };
     }

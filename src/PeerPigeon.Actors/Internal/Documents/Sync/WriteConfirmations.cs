@@ -37,10 +37,10 @@ internal sealed class WriteConfirmations(
     /// <param name="reply">Gets the answer.</param>
     /// <param name="members">The number of copies.</param>
     /// <param name="within">The time limit.</param>
-    /// <param name="everything">Whether to wait for other members' entries too.</param>
-    public void Begin(Action<object> reply, int members, TimeSpan within, bool everything = false)
+    /// <param name="others">Selects entries of other members to wait for too.</param>
+    public void Begin(Action<object> reply, int members, TimeSpan within, Func<EntryHead, bool>? others = null)
     {
-        Wait wait = new(reply, members, pending.LastWrite, everything) { ProgressAt = Clock.Now, HalfTime = Clock.Now + (within / 2) };
+        Wait wait = new(reply, members, pending.LastWrite, others) { ProgressAt = Clock.Now, HalfTime = Clock.Now + (within / 2) };
         if (!PlacesOf(wait, since: null).Any())
         {
             reply(new StorageProtocol.Done());
@@ -67,7 +67,7 @@ internal sealed class WriteConfirmations(
 
     private IEnumerable<ulong> PlacesOf(Wait wait, long? since) => since is { } write ? pending.PlacesSince(write)
         : pending.PlacesSince(0).Concat(table.Entries.All
-            .Where(head => (wait.IsEverything || head.Writer.SameBytes(context.Mesh.Self)) && IsKeptByOthers(head))
+            .Where(head => (wait.Others?.Invoke(head) == true || head.Writer.SameBytes(context.Mesh.Self)) && IsKeptByOthers(head))
             .Select(head => head.Place));
 
     // A member whose store is half full purges old deletions.
@@ -118,7 +118,7 @@ internal sealed class WriteConfirmations(
     {
         if (!wait.Copies.TryGetValue(member, out Copy? copy))
         {
-            bool isKnown = _confirmed.TryGetValue(member, out (long Epoch, long LastWrite) known) && !wait.IsEverything;
+            bool isKnown = _confirmed.TryGetValue(member, out (long Epoch, long LastWrite) known) && wait.Others is null;
             wait.Copies[member] = copy = new([.. PlacesOf(wait, isKnown ? known.LastWrite : null)]) { Epoch = isKnown ? known.Epoch : null };
         }
 
@@ -170,7 +170,7 @@ internal sealed class WriteConfirmations(
         wait.Reply(answer);
     }
 
-    private sealed class Wait(Action<object> reply, int members, long lastWrite, bool isEverything)
+    private sealed class Wait(Action<object> reply, int members, long lastWrite, Func<EntryHead, bool>? others)
     {
         public Action<object> Reply => reply;
 
@@ -178,7 +178,7 @@ internal sealed class WriteConfirmations(
 
         public long LastWrite => lastWrite;
 
-        public bool IsEverything => isEverything;
+        public Func<EntryHead, bool>? Others => others;
 
         public int Round { get; set; }
 
