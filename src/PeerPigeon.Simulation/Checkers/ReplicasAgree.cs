@@ -6,6 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>Checks that, after all faults have healed, every member lists the same document versions and has no pending changes.</summary>
+/// <remarks>A private document is expected only at its owner and its custodians, of which one may be dishonest and not listed.</remarks>
 internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, OnlyReadersRead readers) : Checker(world, findings)
 {
     private const int Page = 50;
@@ -45,17 +46,19 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
     // Returns null if all replicas are equal.
     private static string? Difference(IReadOnlyList<SimulatedPeer> members, Replica?[] replicas)
     {
+        HashSet<string> hidden = [.. members.SelectMany(member => member.Disk.Entries).Select(row => row.Entry!.Entry)
+            .Where(entry => entry.IsPrivate).Select(entry => entry.Key.Name)];
         for (var i = 0; i < members.Count; i++)
         {
             if (replicas[i] is not { } replica || replicas[0] is not { } first)
                 return $"{members[i].Id} does not list its documents";
             if (members[i].Mesh.Storage.PendingCount is > 0 and var pending)
                 return $"{members[i].Id} has {pending} pending changes";
-            if (Difference(first.Documents, replica.Documents) is { } name)
+            if (Difference(first.Documents.RemoveRange(hidden), replica.Documents.RemoveRange(hidden)) is { } name)
                 return $"{members[0].Id} and {members[i].Id} have different versions of '{name}'";
             if (NotOnDisk(members[i], replica.Documents) is { } unwritten)
                 return $"{members[i].Id} has different versions of '{unwritten}' in its listing and on its disk";
-            if (!members[0].Disk.HasSameEntries(members[i].Disk))
+            if (!members[0].Disk.HasSameEntries(members[i].Disk, except: hidden))
                 return $"{members[0].Id} and {members[i].Id} do not have the same conflicts and removals on their disks";
             if (replica.Unreadable is { } unreadable)
                 return $"{members[i].Id} cannot read '{unreadable}', which is not private";
@@ -63,7 +66,21 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
                 return $"the counter is {first.Count} at {members[0].Id}, but {replica.Count} at {members[i].Id}";
         }
 
-        return null;
+        return hidden.Order(StringComparer.Ordinal).Select(name => PrivateDifference(members, replicas, name)).FirstOrDefault(one => one is not null);
+    }
+
+    // A former custodian may keep an older private version until it releases it, but no member may keep a public one.
+    private static string? PrivateDifference(IReadOnlyList<SimulatedPeer> members, Replica?[] replicas, string name)
+    {
+        string?[] versions = [.. replicas.Select(replica => replica!.Documents.GetValueOrDefault(name))];
+        int owner = members.Select(member => $"@{member.Id}/").ToList().FindIndex(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+        string? current = owner >= 0 ? versions[owner] : versions.OfType<string>().CountBy(one => one).MaxBy(one => one.Value).Key;
+        if (current is null || versions.Count(version => version == current) < Math.Min(owner >= 0 ? 3 : 2, members.Count))
+            return $"the private document '{name}' has these versions at the members: {string.Join(", ", versions.Select(one => one ?? "none"))}";
+        return members.Where((member, i) => versions[i] != current
+                && member.Disk.Entries.Any(row => row.Entry!.Entry is { IsPrivate: false, IsDeleted: false, Kind: DocumentKind.Document } entry
+                    && entry.Key.Name == name))
+            .Select(member => $"{member.Id} still has a public version of '{name}'").FirstOrDefault();
     }
 
     private async Task<Replica> ReadAsync(SimulatedPeer member)

@@ -29,12 +29,13 @@ internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, Doc
         ledger.Deleted.Add(deleted);
     }
 
-    /// <summary>Checks the members' disks. Call it after all faults have healed.</summary>
-    public void Check(IEnumerable<SimulatedPeer> members)
+    /// <summary>Checks the members' disks. Call it after all faults have healed. Only some hold a private document.</summary>
+    public void Check(IReadOnlyCollection<SimulatedPeer> members)
     {
         foreach (SimulatedPeer member in members)
         {
-            foreach (DocumentEntry written in ledger.Written.Where(written => written.Key.Network == member.Home && !Has(member, written)))
+            foreach (DocumentEntry written in ledger.Written.Where(written => written.Key.Network == member.Home && !Has(member, written)
+                && (!written.IsPrivate || written.Writer == member.Id || !members.Any(other => Has(other, written)))))
                 Report(
                     $"lost {written.Key}",
                     written.Key.IsFrozen && member.Disk.VersionsOf(written.Key.Stored).Count > 0

@@ -10,8 +10,13 @@ internal sealed class SimulatedDisk(SimulatedPeer peer) : VirtualDisk(() => peer
     /// <summary>The stored entries of the home network.</summary>
     public IReadOnlyList<StoredEntry> Entries => Read(peer.Home);
 
-    public bool HasSameEntries(SimulatedDisk other) =>
-        Entries.Select(row => row.Entry!.Entry.Id).ToHashSet().SetEquals(other.Entries.Select(row => row.Entry!.Entry.Id));
+    public bool HasSameEntries(SimulatedDisk other, IReadOnlySet<string> except)
+    {
+        return IdsOf(this).ToHashSet().SetEquals(IdsOf(other));
+
+        IEnumerable<ulong> IdsOf(SimulatedDisk disk) =>
+            disk.Entries.Select(row => row.Entry!.Entry).Where(entry => !except.Contains(entry.Key.Name)).Select(entry => entry.Id);
+    }
 
     /// <summary>Replaces or removes a document directly on the disk, bypassing the peer.</summary>
     /// <param name="key">The stored key of the document.</param>

@@ -36,7 +36,7 @@ internal sealed class StorageMemory
     /// <summary>Whether one of them does not keep the default bucket.</summary>
     public bool HasQueuesOnlyKeeper => Keepers.Values.Any(keeper => !keeper.KeepsDefault);
 
-    /// <summary>Whether the member list has been complete since the peer joined.</summary>
+    /// <summary>Whether the member list has been complete since the peer was last alone or cut off.</summary>
     public bool WasComplete { get; private set; }
 
     /// <summary>Whether it has, and this peer is not a leaf that follows only some members.</summary>
@@ -60,7 +60,8 @@ internal sealed class StorageMemory
     public bool Set(MembersProtocol.MembersChanged changed)
     {
         (Members, Directory) = (changed.Members, changed);
-        WasComplete = changed.Directory == DirectoryState.Complete || (WasComplete && changed.Directory == DirectoryState.Pending);
+        WasComplete = !Members.IsEmpty
+            && (changed.Directory == DirectoryState.Complete || (WasComplete && changed.Directory == DirectoryState.Pending));
         return Update();
     }
 

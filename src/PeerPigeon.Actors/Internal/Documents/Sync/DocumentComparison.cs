@@ -219,7 +219,7 @@ internal sealed class DocumentComparison(
         {
             _round = null;
             if (round.FirstAnswer is null)
-                host.OnUnreachable(round.Other);
+                host.OnUnreachable(round.Other, isLasting: false);
             onEnded(++member.Failures < MaxFailures ? round.Other : null);
         });
     }

@@ -278,9 +278,9 @@ internal sealed class DocumentSync : ISyncHost
 
     void ISyncHost.OnIdle(Partner partner) => _pendingChecks.OnIdle(partner);
 
-    void ISyncHost.OnUnreachable(PeerId member)
+    void ISyncHost.OnUnreachable(PeerId member, bool isLasting)
     {
-        if (_context.Transport.Network.Links.Count > 0)
+        if (isLasting && _context.Transport.Network.Links.Count > 0)
             _unreliable.OnSilent(member);
         _sources.OnUnreachable(member);
     }

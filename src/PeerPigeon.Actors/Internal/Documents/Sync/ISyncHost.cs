@@ -23,5 +23,7 @@ internal interface ISyncHost
     /// <summary>A partner has fetched all that it accepts of what this peer has announced.</summary>
     void OnIdle(Partner partner);
 
-    void OnUnreachable(PeerId member);
+    /// <param name="member">A member that does not answer.</param>
+    /// <param name="isLasting">Whether a search for a new route has not helped either, so that another member should stand in.</param>
+    void OnUnreachable(PeerId member, bool isLasting);
 }

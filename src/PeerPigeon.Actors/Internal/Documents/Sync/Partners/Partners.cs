@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>Changes flow in both directions while either end has an interest.</remarks>
 internal sealed class Partners : IPartnerHost
 {
-    private const int MaxPartners = 8192, FailuresUntilSilent = 2, FailuresUntilDropped = 3;
+    private const int MaxPartners = 8192, FailuresUntilUnreachable = 2, FailuresUntilSilent = 3;
 
     private static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(10);
 
@@ -149,15 +149,15 @@ internal sealed class Partners : IPartnerHost
 
     public void OnSilent(Partner partner, int failures)
     {
-        if (failures >= FailuresUntilDropped && (partner.MutualInterest == PartnerInterest.None || !Memory.Keepers.ContainsKey(partner.Id)))
+        if (failures >= FailuresUntilSilent && (partner.MutualInterest == PartnerInterest.None || !Memory.Keepers.ContainsKey(partner.Id)))
         {
             if (partner.TheirInterest != PartnerInterest.None)
                 _abandoned.Set(partner.Id, true);
             Remove(partner);
         }
 
-        if (failures == FailuresUntilSilent && partner.HeardAt + TimeSpan.FromSeconds(FailuresUntilSilent) < _sync.Clock.Now)
-            _host.OnUnreachable(partner.Id);
+        if (failures is FailuresUntilUnreachable or FailuresUntilSilent && partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now)
+            _host.OnUnreachable(partner.Id, isLasting: failures == FailuresUntilSilent);
     }
 
     private void StartSession(Partner partner, int session, DocumentMessage open)
