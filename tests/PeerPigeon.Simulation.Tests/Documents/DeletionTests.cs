@@ -42,13 +42,34 @@ public sealed class DeletionTests : DocumentBench
         SimulatedPeer witness = Members(1)[0];
 
         peers[0].ClockSkew = peers[1].ClockSkew = witness.ClockSkew = 400 * Day;
-        witness.Crash();
-        Restart(peers[1]);
+        Restart(peers[1], witness);
         World.Advance(Minute);
         Assert.DoesNotContain(peers[1].Disk.Entries, row => row.Slot.Kind == DocumentKind.Removal);
         Visit(peers[0]);
 
         Assert.All(peers, peer => Assert.Equal(["kept", "unsent"], Names(peer)));
+    }
+
+    [Fact]
+    public void One_start_with_a_clock_that_is_years_ahead_purges_no_deletion()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Store(peers[0], "kept", new string('x', 600_000));
+        Store(peers[0], "deleted", 1);
+        World.Advance(Minute);
+        peers[2].Crash();
+        Assert.True(Delete(peers[0], "deleted"));
+        World.Advance(Minute);
+
+        peers[0].ClockSkew = 800 * Day;
+        Restart(peers[0]);
+        World.Advance(Minute);
+        peers[1].Crash();
+        peers[0].ClockSkew = TimeSpan.Zero;
+        Restart(peers[0], peers[2]);
+        World.Advance(2 * Minute);
+
+        Assert.Equal(["kept"], Names(peers[2]));
     }
 
     [Theory]

@@ -46,17 +46,22 @@ internal sealed class BucketStore
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
         OwnRemovals removals = new(mesh, _table, entries, run, HasLegacyMembers);
         Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
+        AgreedTime agreed = new(run, clock);
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
-        (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, clock));
-        _horizon = new(mesh, _table, _pending, writers);
+        (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, clock));
+        _horizon = new(mesh, _table, _pending, writers, agreed);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
         _counterUpkeep = new(_table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
-        Sync.Compared += _ => _horizon.OnCompared();
-        Sync.ClockReported += _expiry.OnClock;
+        Sync.Compared += _ =>
+        {
+            if (catchUp.HasCompared)
+                _horizon.OnCaughtUp();
+        };
+        Sync.ClockReported += agreed.OnClock;
         (_retired, _nameNote) = (new(context, _table, writers), new(context, _table, writers));
         _retired.Ended += Sync.Resync;
         Pruning = new(mesh, _table, run, _retired, _counters, new(_table, _names, writers, _writes, _shared));

@@ -11,7 +11,8 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="pending">Knows the writes that only this peer has.</param>
 /// <param name="writers">Write the local note that keeps <see cref="Forgotten"/>.</param>
-internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, PendingEntries pending, Writers writers)
+/// <param name="agreed">The time by which removals age.</param>
+internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, PendingEntries pending, Writers writers, AgreedTime agreed)
 {
     private const string Label = "horizon";
 
@@ -20,12 +21,14 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
     private long _latest;      // the time of the latest entry from another member
+    private long _reported;      // the latest horizon of another member
+    private bool _hasCompared;
     private long _knownUpTo;      // the same when this peer last had all entries
 
     /// <summary>The time of the latest forgotten deletion, in milliseconds since 1970; 0 if there is none.</summary>
     public long Forgotten { get; private set; }
 
-    private long Limit => writers.Run.Now - (long)mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+    private long Kept => (long)mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
 
     public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
 
@@ -37,8 +40,15 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         Purge();
     }
 
-    /// <summary>This peer has fetched all entries of another member.</summary>
-    public void OnCompared() => _knownUpTo = Math.Max(_knownUpTo, _latest);
+    /// <summary>This peer has caught up. Only now may it pass on another member's horizon, because others discard their copies on its word.</summary>
+    public void OnCaughtUp()
+    {
+        _knownUpTo = Math.Max(_knownUpTo, _latest);
+        Advance(_reported);
+        if (!_hasCompared)
+            Purge();
+        _hasCompared = true;
+    }
 
     /// <inheritdoc cref="DocumentReplica.Added" />
     public void OnAdded(EntryHead head)
@@ -63,8 +73,9 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     /// <returns>The number of copies that were discarded, and have to be fetched again.</returns>
     public int OnReported(long forgotten)
     {
-        if (forgotten <= Forgotten || forgotten > Limit + Tolerance)
+        if (forgotten <= Math.Max(Forgotten, _reported) || forgotten > writers.Run.Now - Kept + Tolerance)
             return 0;
+        _reported = forgotten;
         // In a quiet network, a member that is up to date has nothing later than that deletion.
         bool isCurrent = _knownUpTo >= forgotten + Tolerance
             || table.Entries.All.Any(head => head.Kind == DocumentKind.Removal && IsSharedCopy(head) && TimeOf(head) == forgotten);
@@ -73,7 +84,6 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
             : [.. table.Entries.All.Where(head => IsSharedCopy(head) && !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= _knownUpTo)];
         foreach (EntryHead head in stale)
             table.Replica.Drop(head);
-        Advance(forgotten);
         return stale.Length;
     }
 
@@ -83,7 +93,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     // Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.
     private bool IsPurgeable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 }
-        && table.Replica.IsHalfFull && TimeOf(head) < Limit;
+        && table.Replica.IsHalfFull && TimeOf(head) < (head.IsDeleted ? writers.Run.Now : agreed.Now) - Kept;
 
     private void Advance(long forgotten)
     {

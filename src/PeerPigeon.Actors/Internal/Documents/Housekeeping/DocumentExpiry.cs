@@ -10,27 +10,22 @@ namespace PeerPigeon.Actors;
 internal sealed class DocumentExpiry
 {
     private const long KeptMilliseconds = 24 * 60 * 60 * 1000, RetryMilliseconds = 60 * 60 * 1000, MaxDelay = 60_000;
-    private const int MaxWitnesses = 3;
 
     private readonly MeshContext _mesh;
     private readonly DocumentTable _table;
     private readonly Writers _writers;
+    private readonly AgreedTime _agreed;
     private readonly IActorClock _clock;
     private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];
     private readonly Dictionary<EntryHead, long> _dueAt = [];
-
-    // The members that have most recently reported their clocks, relative to the monotonic clock, because the local one may be set meanwhile.
-    private readonly List<(PeerId Member, long Offset)> _witnesses = [];
     private bool _isStopped;
 
-    public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, IActorClock clock)
+    public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, AgreedTime agreed, IActorClock clock)
     {
-        (_mesh, _table, _writers, _clock) = (mesh, table, writers, clock);
+        (_mesh, _table, _writers, _agreed, _clock) = (mesh, table, writers, agreed, clock);
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
     }
-
-    private long Monotonic => (long)_clock.Monotonic.TotalMilliseconds;
 
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
     public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires, IsOutlived: var isOutlived }
@@ -42,15 +37,6 @@ internal sealed class DocumentExpiry
     {
         foreach (EntryHead old in _table.Entries.QueueBytes == 0 ? [] : _table.Entries.All.Where(IsOutdatedQueueEntry).ToArray())
             _table.Replica.Drop(old);
-    }
-
-    /// <summary>A member has reported its wall clock.</summary>
-    public void OnClock(PeerId member, long time)
-    {
-        _witnesses.RemoveAll(witness => witness.Member == member);
-        _witnesses.Add((member, Math.Clamp(time, 0, JsonNumber.MaxSafeInteger) - Monotonic));
-        if (_witnesses.Count > MaxWitnesses)
-            _witnesses.RemoveAt(0);
     }
 
     public void End() => _isStopped = true;
@@ -114,8 +100,8 @@ internal sealed class DocumentExpiry
     private void DeleteIfAgreed(EntryHead head)
     {
         SetDue(head, _writers.Run.Now + RetryMilliseconds);
-        if (_witnesses.Count > 0)
-            TryDelete(head, Math.Min(_writers.Run.Now, Monotonic + _witnesses.Min(witness => witness.Offset)) - KeptMilliseconds);
+        if (_agreed.Now is { } now)
+            TryDelete(head, now - KeptMilliseconds);
     }
 
     // Deletes what had expired by the given time, unless a concurrent version that is still valid descends from the same creation.

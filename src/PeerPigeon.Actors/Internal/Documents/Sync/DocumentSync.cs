@@ -237,7 +237,7 @@ internal sealed class DocumentSync : ISyncHost
         {
             Bucket = _context.Bucket.Id,
             Now = isStart ? _writers.Run.Now : null,
-            Forgotten = isStart && _horizon.Forgotten > 0 ? _horizon.Forgotten : null,
+            Forgotten = isStart && _horizon.Forgotten > 0 && !_refused.IsFull ? _horizon.Forgotten : null,
             IsSettled = message.IsSettled || (message is { Step: DocumentStep.Compare, Interest: not null } && CatchUp.HasCompared),
             IsPartial = message.Step is DocumentStep.Compared or DocumentStep.Changes && IsPartial,
         });
