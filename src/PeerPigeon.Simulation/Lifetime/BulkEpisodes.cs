@@ -1,5 +1,3 @@
-using PeerPigeon.Actors;
-
 namespace PeerPigeon.Simulation;
 
 /// <summary>The episodes of <see cref="LifetimeScenario"/> in which stores are full, or half full.</summary>
