@@ -82,6 +82,7 @@ internal sealed partial class NodeApiEndpoints
             if (field is not null)
                 return find(http) is ISharedMap map ? await map.RemoveAsync(field, http.RequestAborted) : throw new MeshException(
                     MeshErrors.BadCommand, $"a {what} has no fields; omit 'field' to clear it");
+            await RequireOnlyNameAsync(http, what);
             await find(http).ClearAsync(http.RequestAborted);
             return true;
         })))
@@ -135,6 +136,18 @@ internal sealed partial class NodeApiEndpoints
         long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? await DefaultAmountAsync(http);
         ISharedCounter counter = StorageOf(http).Counter(NameIn(http, "counters"));
         await OkAsync(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
+    }
+
+    // A caller that names one field or element in an unknown way must not clear them all.
+    private async Task RequireOnlyNameAsync(HttpContext http, string what)
+    {
+        string body = Encoding.UTF8.GetString(await RequestGuard.ReadBodyAsync(http)).Trim();
+        string? extra = QueryOf(http).Names.FirstOrDefault(name => name is not ("bucket" or "copies" or "timeout"));
+        if (extra is not null || body is not ("" or "{}"))
+            throw new MeshException(
+                MeshErrors.BadCommand,
+                $"this call clears the whole {what}, and takes no '{Printable.Brief(extra ?? body)}'; "
+                + "remove one field of a map with ?field=NAME, and one element of a set with POST ?remove");
     }
 
     // Sets and maps take their value in the body, so a caller may send the amount there too. Adding 1 instead would go unnoticed.

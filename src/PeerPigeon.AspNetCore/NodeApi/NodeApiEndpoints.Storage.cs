@@ -162,7 +162,7 @@ internal sealed partial class NodeApiEndpoints
         try
         {
             string? version = headers.IsEmpty
-                ? QueryOf(http).OptionalText("ifVersion")
+                ? QueryOf(http).WithoutLookalikeOf("ifVersion").OptionalText("ifVersion")
                 : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers);
             await writeAsync(name, version);
         }

@@ -163,7 +163,7 @@ internal sealed record DocumentBody(
     [property: Description("Metadata written by a 1.1.3 peer; omitted otherwise.")] JsonNode? Metadata = null,
     [property: Description("Concurrent versions that lose to this one, until the next write; omitted if there are none.")] DocumentBody[]? Conflicts = null,
     [property: Description("When its time to live ends, ms since the Unix epoch; omitted if it has none.")] long? Expires = null,
-    [property: Description("True if created before its writer caught up, so any existing version wins; omitted otherwise.")] bool? Provisional = null);
+    [property: Description("True for a default or a create-only write, which any ordinary write beats; omitted otherwise.")] bool? Provisional = null);
 
 [Description("An earlier version of a document, as reported by later writers.")]
 internal sealed record PastVersionBody(

@@ -44,6 +44,9 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     public async Task<int> ExportAsync(string path, string? only)
     {
         JObject store = await AwaitCatchUpAsync(node, only);
+        // A peer that keeps all buckets accepts any name, and an empty export would replace the last backup.
+        if (only is not (null or "default") && !NodeJson.Objects(store["shares"]).Any())
+            throw new CliException(ExitCodes.Failed, $"pigeon store export: bucket '{CliOptions.Shown(only)}' is empty on this peer; check its name");
         List<(string? Name, JToken? Shares)> buckets = only is not null || store["buckets"] is null ? [(only, store["shares"])] : [];
         foreach (JObject bucket in buckets.Count > 0 ? [] : NodeJson.Objects(store["buckets"]))
         {
@@ -66,9 +69,14 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     public async Task<int> ImportAsync(FileInfo file, string? into)
     {
         // Validate first, so that a damaged file changes nothing.
-        int inBuckets = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(item => item.ContainsKey("bucket"), node.Stopping);
+        HashSet<string?> buckets =
+            await BackupFile.ReadAsync(file, node.Stopping).Select(item => NodeJson.Raw(item["bucket"])).ToHashSetAsync(cancellationToken: node.Stopping);
+        if (into is not null && buckets.Count > 1)
+            throw new CliException(
+                ExitCodes.UsageError,
+                $"pigeon store import: the file has {buckets.Count} buckets, whose names could collide in one; omit --bucket, or export a single bucket");
         JObject store = await AwaitCatchUpAsync(node, into);
-        if (inBuckets > 0)
+        if (buckets.Any(bucket => bucket is not null))
             RequireBuckets(store);
         var count = 0;
         await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Select(item => In(into, item)).Chunk(Concurrency))

@@ -54,7 +54,8 @@ internal sealed class BucketStore
         _horizon = new(mesh, _table, _pending, writers, agreed);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
-        _counterUpkeep = new(_table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
+        _counterUpkeep = new(
+            _table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
         Sync.Compared += _ =>
         {

@@ -21,9 +21,9 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
     private long _latest;      // the time of the latest entry from another member
+    private long _knownUpTo;      // the same when this peer last had all entries
     private long _reported;      // the latest horizon of another member
     private bool _hasCompared;
-    private long _knownUpTo;      // the same when this peer last had all entries
 
     /// <summary>The time of the latest forgotten deletion, in milliseconds since 1970; 0 if there is none.</summary>
     public long Forgotten { get; private set; }
@@ -79,9 +79,13 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         // In a quiet network, a member that is up to date has nothing later than that deletion.
         bool isCurrent = _knownUpTo >= forgotten + Tolerance
             || table.Entries.All.Any(head => head.Kind == DocumentKind.Removal && IsSharedCopy(head) && TimeOf(head) == forgotten);
-        EntryHead[] stale = isCurrent
-            ? []
-            : [.. table.Entries.All.Where(head => IsSharedCopy(head) && !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= _knownUpTo)];
+        if (isCurrent)
+            return 0;
+        EntryHead[] stale =
+        [
+            .. table.Entries.All.Where(IsSharedCopy)
+                .Where(head => !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= _knownUpTo),
+        ];
         foreach (EntryHead head in stale)
             table.Replica.Drop(head);
         return stale.Length;
@@ -92,7 +96,8 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     private bool IsSharedCopy(EntryHead head) => !head.Traits.HasFlag(EntryTraits.Owned) && head.Kind != DocumentKind.Note && !pending.Contains(head);
 
     // Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.
-    private bool IsPurgeable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 }
+    private bool IsPurgeable(EntryHead head) =>
+        head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 }
         && table.Replica.IsHalfFull && TimeOf(head) < (head.IsDeleted ? writers.Run.Now : agreed.Now) - Kept;
 
     private void Advance(long forgotten)

@@ -52,7 +52,9 @@ internal sealed class RetiredOwners
         if (head is { IsHeld: false, IsPrivate: true })
             _table.Describe(head);
         (ulong prefix, long returned) = (DocumentViews.PrefixOf(owner), _returned.GetValueOrDefault(owner, -1));
-        return _obeyed.Any(note => note.Key.Time > returned && note.Value.Covers(prefix, head, () => LastWrites.GetValueOrDefault(owner)));
+        // An owner of a released version cannot answer a note, so what it writes afterwards has to count by itself.
+        return _obeyed.Any(note => note.Key.Time > returned && note.Key.Time >= head.Time
+            && note.Value.Covers(prefix, head, () => LastWrites.GetValueOrDefault(owner)));
     }
 
     /// <summary>Writes the notes that retire owners, and replies with <see cref="StorageProtocol.Done"/>.</summary>

@@ -17,7 +17,8 @@ internal sealed class Origins
     /// <summary>The deleted origins of a replica. The caller must not modify the result.</summary>
     public RangeSet EndedOf(PeerId? owner, ulong replica) => _replicas.GetValueOrDefault(KeyOf(owner, replica))?.Ended ?? new();
 
-    public bool HasEnded(PeerId? owner, Dot origin) => _replicas.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Ended.Contains(origin.Number) == true;
+    public bool HasEnded(PeerId? owner, Dot origin) =>
+        _replicas.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Ended.Contains(origin.Number) == true;
 
     /// <summary>The places that have a version with this origin.</summary>
     public IEnumerable<ulong> PlacesOf(PeerId? owner, Dot origin) => _replicas.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Live

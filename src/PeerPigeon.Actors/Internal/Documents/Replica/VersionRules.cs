@@ -53,7 +53,7 @@ internal static class VersionRules
                 && !versions.Any(other => other != legacy && IsSameWrite(other, legacy));
     }
 
-    /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if versions may have been dropped.</summary>
+    /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if some may have been dropped.</summary>
     public static long FloorOver(IReadOnlyCollection<EntryHead> versions) =>
         versions.Count(version => version.Causality is not null) >= MaxVersions
             ? versions.Max(version => version.Clock)
@@ -90,11 +90,11 @@ internal static class VersionRules
     {
         (EntryHead Head, CounterRuns Runs)[] all =
             [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByLegacyOrder).Select(version => (version, CounterRuns.Of(version)))];
-        return
-        [
-            .. all.Where((one, i) => !all.Where((other, j) => j != i && other.Runs.Includes(one.Runs) && (j < i || !one.Runs.Includes(other.Runs))).Any())
-                .Take(MaxVersions).Select(one => one.Head),
-        ];
+        return [.. all.Where((_, index) => !IsIncluded(index)).Take(MaxVersions).Select(one => one.Head)];
+
+        // Of versions that include each other, the first stays.
+        bool IsIncluded(int index) => all.Where((other, at) => at != index && other.Runs.Includes(all[index].Runs)
+            && (at < index || !all[index].Runs.Includes(other.Runs))).Any();
     }
 
     private static int CompareAsLegacy(EntryHead? left, EntryHead? right)

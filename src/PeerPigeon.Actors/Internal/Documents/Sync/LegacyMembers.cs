@@ -90,7 +90,8 @@ internal sealed class LegacyMembers(MeshContext mesh, DocumentTable table, Stora
         foreach (EntryHead old in Notes.Values.Select(note => note.Head).Where(IsOutdated).ToArray())
             table.Replica.Drop(old);
         // A member without a state directory has a new id at each start. Beyond the limit, the note without an id stands for such members.
-        IEnumerable<string> seen = Present.Select(item => Notes.Count < MaxNotes || Notes.ContainsKey(item) ? item : "").Distinct(StringComparer.Ordinal)
+        IEnumerable<string> seen = Present.Select(item => Notes.Count < MaxNotes || Notes.ContainsKey(item) ? item : "")
+            .Distinct(StringComparer.Ordinal)
             .Where(item => Notes.GetValueOrDefault(item) is not { IsActive: true } note || AgeOf(note.Head) >= NoteEvery.TotalMilliseconds);
         IEnumerable<string> upgraded = Noted.Where(
             item => item == ItemOf(mesh.Self) || (PeerId.TryParse(item, out PeerId id) && memory.Holders.GetValueOrDefault(id)));
@@ -112,8 +113,8 @@ internal sealed class LegacyMembers(MeshContext mesh, DocumentTable table, Stora
         Label,
         [
             .. notes.Select(note => writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, RawJson.From(note.IsActive ? 1 : 0), mesh.Self, Math.Max(writers.Run.Now, Notes.GetValueOrDefault(note.Item).Head?.Time + 1 ?? 0),
-                kind: DocumentKind.Note, item: note.Item))),
+                _key, RawJson.From(note.IsActive ? 1 : 0), mesh.Self,
+                Math.Max(writers.Run.Now, Notes.GetValueOrDefault(note.Item).Head?.Time + 1 ?? 0), kind: DocumentKind.Note, item: note.Item))),
         ],
         deleted: [], then);
 }

@@ -56,8 +56,8 @@ internal sealed class CounterShare(DocumentEncryption encryption, IReadOnlyList<
     public static CounterRun Seal(DocumentEncryption encryption, long id, long clock, long amount) =>
         new(id, clock, unchecked((ulong)amount) ^ PadOf(encryption, id, clock));
 
-    public static long Open(DocumentEncryption encryption, CounterRun run) =>
-        Math.Clamp(unchecked((long)(run.SealedAmount ^ PadOf(encryption, run.Id, run.Clock))), -2 * JsonNumber.MaxSafeInteger, 2 * JsonNumber.MaxSafeInteger);
+    public static long Open(DocumentEncryption encryption, CounterRun run) => Math.Clamp(
+        unchecked((long)(run.SealedAmount ^ PadOf(encryption, run.Id, run.Clock))), -2 * JsonNumber.MaxSafeInteger, 2 * JsonNumber.MaxSafeInteger);
 
     // A keyed hash of a pair that is never used for two amounts.
     private static ulong PadOf(DocumentEncryption encryption, long id, long clock) =>

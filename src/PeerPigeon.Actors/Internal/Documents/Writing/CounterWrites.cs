@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Reads and writes replicated counters. Each writer has its own sum; clearing a counter writes a marker with the amount seen of each.</summary>
+/// <summary>Reads and writes replicated counters. Each writer has its own sum; clearing writes a marker with the amount seen of each.</summary>
 /// <remarks>A peer with a state directory continues its sum after a restart (<see cref="CounterRuns"/>).</remarks>
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
@@ -117,7 +117,8 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
         {
             CounterRun? current = runs.Runs.Where(run => IsCurrent(share!.Latest, run)).Select(run => (CounterRun?)run).FirstOrDefault();
             long before = current is { } known ? CounterShare.Open(table.Encryption, known) : 0;
-            runs = runs.With(CounterShare.Seal(table.Encryption, current?.Id ?? writers.Origins.Next(owner: null).Number, clock, before + (long)amount));
+            long id = current?.Id ?? writers.Origins.Next(owner: null).Number;
+            runs = runs.With(CounterShare.Seal(table.Encryption, id, clock, before + (long)amount));
         }
 
         EntryHead next = Make(
@@ -137,9 +138,8 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
         {
             Origins = share.Latest.Causality?.Origins ?? [], Seen = share.IsContinued ? runs.ToDots() : [],
         };
-        return Make(
-            key, new(name, share.Latest.Item, RawJson.From(total)), DocumentKind.Cleared, (share.Sums.Concat(share.Markers).Max(head => head.Time), 1),
-            causality);
+        long time = share.Sums.Concat(share.Markers).Max(head => head.Time);
+        return Make(key, new(name, share.Latest.Item, RawJson.From(total)), DocumentKind.Cleared, (time, 1), causality);
     }
 
     private EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)

@@ -52,7 +52,8 @@ internal sealed class DocumentWrites(
         {
             IsProvisional = store.Options.IfVersion == "",
             IsDefault = store.IsDefault,
-            EndsOrigins = space == DocumentSpace.Private && table.Entries.At(EntryHead.PlaceOf(key)).Any(head => head is { IsPrivate: false, IsDeleted: false }),
+            EndsOrigins = space == DocumentSpace.Private
+                && table.Entries.At(EntryHead.PlaceOf(key)).Any(head => head is { IsPrivate: false, IsDeleted: false }),
             Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.

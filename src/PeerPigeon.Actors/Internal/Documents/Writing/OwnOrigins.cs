@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Chooses the origins of this run's creations: consecutive numbers from a random start, in one of a few replicas that all runs share.</summary>
+/// <summary>Chooses the origins of this run's creations: consecutive numbers from a random start, in a replica that many runs share.</summary>
 /// <remarks>A removal lists many ranges of one replica, so the deletions of a run cost one range instead of one entry.</remarks>
 /// <param name="mesh">Identifies this peer, and supplies randomness.</param>
 /// <param name="known">The origins that are in use or have ended.</param>

@@ -39,8 +39,9 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
         bool isMixed = hasLegacyMembers();
         List<EntryHead> tombstones = [];
         List<Dot> ended = [];
-        foreach (EntryHead[] place in versions.GroupBy(head => head.Place).Select(group => group.ToArray()).Where(all => !all.All(head => head.IsDeleted)))
+        foreach (IGrouping<ulong, EntryHead> group in versions.GroupBy(head => head.Place).Where(group => group.Any(head => !head.IsDeleted)))
         {
+            EntryHead[] place = [.. group];
             // A reverted machine or a malicious peer can give two entries the same origin. Ending it would delete both.
             ILookup<bool, Dot> byAmbiguity = place.SelectMany(OriginsOf).Distinct().ToLookup(origin => IsUsedElsewhere(origin, place[0]));
             ended.AddRange(byAmbiguity[false]);
@@ -85,7 +86,8 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
 
     // The runs of a sum end with it, so that a restored writer can tell which of its additions were cleared.
     private static IEnumerable<Dot> OriginsOf(EntryHead head) => head.Causality?.Origins is [var first, ..] origins
-        ? origins.Concat(CounterRuns.Of(head).Runs.Where(one => one.Id is >= 0 and <= JsonNumber.MaxSafeInteger).Select(one => first with { Number = one.Id }))
+        ? origins.Concat(CounterRuns.Of(head).Runs.Where(one => one.Id is >= 0 and <= JsonNumber.MaxSafeInteger)
+            .Select(one => first with { Number = one.Id }))
         : [];
 
     // It, or a version that it replaced, was written without causality; a member that was away may still hold that.
@@ -120,7 +122,8 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
         {
             _sinceSummary[place] = 0;
             HashSet<NumberRange> counted = [];
-            EntryHead[] sparse = [.. held.Where(head => head.Ended!.Ranges.Count(range => counted.Add(ended.Widen(range))) < RangeSet.MaxInRemoval / 2)];
+            EntryHead[] sparse =
+                [.. held.Where(head => head.Ended!.Ranges.Count(range => counted.Add(ended.Widen(range))) < RangeSet.MaxInRemoval / 2)];
             if (sparse.Length >= SparseRemovals)
                 return sparse;
         }

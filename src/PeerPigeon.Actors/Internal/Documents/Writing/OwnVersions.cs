@@ -115,7 +115,8 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         // The latest writers come first. Histories of version 0.2.0 are never dropped: they tell that a deletion needs a tombstone.
         Dot[] all =
         [
-            .. replaced.Select(head => head.Causality?.Dot ?? new(head.Lineage, head.Time)).Concat(replaced.SelectMany(head => head.Causality?.Seen ?? []))
+            .. replaced.Select(head => head.Causality?.Dot ?? new(head.Lineage, head.Time))
+                .Concat(replaced.SelectMany(head => head.Causality?.Seen ?? []))
                 .Where(dot => dot.Replica is not (Causality.FloorReplica or Causality.OutlivedReplica)).GroupBy(dot => dot.Replica)
                 .Select(dots => new Dot(dots.Key, dots.Max(dot => dot.Number))).OrderBy(dot => !EntryHead.IsLineage(dot.Replica)),
         ];

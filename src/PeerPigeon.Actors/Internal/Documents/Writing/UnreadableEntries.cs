@@ -12,8 +12,9 @@ namespace PeerPigeon.Actors;
 internal sealed class UnreadableEntries(DocumentTable table, DocumentNames names, Writers writers, DocumentWrites documents, SharedWrites items)
 {
     /// <summary>Whether a version would count towards a value if it could be read.</summary>
-    public static bool IsUnreadable(DocumentTable table, EntryHead head) => head is { IsDeleted: false, IsExpired: false, IsQueued: false } && head.Kind switch
+    public static bool IsUnreadable(DocumentTable table, EntryHead head) => head.Kind switch
     {
+        _ when head.IsDeleted || head.IsExpired || head.IsQueued => false,
         DocumentKind.Document or DocumentKind.Map or DocumentKind.Set => head.Description.Label is null,
         DocumentKind.Counter => CounterShare.Of(table, head) is { Amount: null },
         _ => false,
