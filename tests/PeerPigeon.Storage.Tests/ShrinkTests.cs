@@ -76,8 +76,8 @@ public sealed class ShrinkTests : IDisposable
         await AssertOnlyKeptAsync(kept, maxBytes: shrinks ? (kept.Length * RowBytes) + (2 * Megabyte) : before);
     }
 
-    private static Process Start(string program, params string[] arguments) =>
-        Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+    private static Process Start(string program, params string[] arguments) => Process.Start(
+        new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
 
     private static async Task<HashSet<string>> ReadAsync(string file)
     {

@@ -13,8 +13,10 @@ public sealed class VolumeTheoryAttribute : TheoryAttribute
     {
         try
         {
-            using Process probe = Process.Start(
-                new ProcessStartInfo("unshare", ["-rm", "mount", "-t", "tmpfs", "tmpfs", Path.GetTempPath()]) { RedirectStandardError = true })!;
+            using Process probe = Process.Start(new ProcessStartInfo("unshare", ["-rm", "mount", "-t", "tmpfs", "tmpfs", Path.GetTempPath()])
+            {
+                UseShellExecute = false, RedirectStandardError = true,
+            })!;
             probe.WaitForExit();
             return probe.ExitCode == 0;
         }
