@@ -1,5 +1,6 @@
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;

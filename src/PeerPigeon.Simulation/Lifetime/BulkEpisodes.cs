@@ -59,6 +59,11 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         Array.ForEach(present, fleet.Stop);
         fleet.Wait(TimeSpan.FromDays(fleet.Random.Next(370, 800)));
         fleet.Meet(present);
+        // The history is purged at a start, if there are later entries.
+        fleet.Call(() => fleet.Server.Storage.StoreAsync($"{Prefix}{++Written}", 1, Workload.Shared));
+        fleet.World.Advance(2 * DeviceFleet.Minute);
+        Array.ForEach(present, fleet.Stop);
+        fleet.Meet(present);
         string[] left = Names(fleet.Server);
         fleet.Meet(all);
         ExpectNames(all, left);

@@ -74,7 +74,7 @@ internal sealed class DocumentModel
     private (Operation[] Must, Operation[] May) Versions(Item item, ImmutableHashSet<Operation> known, DateTimeOffset now)
     {
         Operation[] all = [.. On(item, known)], heads = Heads(all);
-        if (heads.Length >= MaxVersions || MeetTombstone(heads, all))
+        if (heads.Length >= MaxVersions || MeetTombstone(heads, all) || (HasTombstones && OutlivesTwoDeletions(heads, all)))
             _crowded.Add(item);
         // Any member may delete an expired version, and with it a concurrent edit of the same document.
         HashSet<int> expired = [.. all.Where(write => write.Expires <= now + ClockTolerance).SelectMany(write => write.Creations)];
@@ -100,6 +100,10 @@ internal sealed class DocumentModel
     private bool MeetTombstone(Operation[] heads, Operation[] all) => HasTombstones && Undeleted(heads, all).Any(write =>
         write.Item.Type != ItemType.Element
         && all.Any(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other) && other.Creations.Overlaps(write.Creations)));
+
+    // An item has one tombstone, so the second deletion displaces the one that a late edit should lose to.
+    private static bool OutlivesTwoDeletions(Operation[] heads, Operation[] all) =>
+        heads.Except(Undeleted(heads, all)).Any(write => all.Count(other => other.Kind == OperationKind.Delete && !write.Seen.Contains(other)) > 1);
 
     // The writes and additions that no operation has replaced, deleted or cleared after seeing them.
     private static Operation[] Heads(Operation[] all) =>

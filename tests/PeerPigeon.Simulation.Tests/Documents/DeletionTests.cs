@@ -42,12 +42,14 @@ public sealed class DeletionTests : DocumentBench
         SimulatedPeer witness = Members(1)[0];
 
         peers[0].ClockSkew = peers[1].ClockSkew = witness.ClockSkew = 400 * Day;
+        Store(peers[1], "later", 1);
+        World.Advance(Minute);
         Restart(peers[1], witness);
         World.Advance(Minute);
         Assert.DoesNotContain(peers[1].Disk.Entries, row => row.Slot.Kind == DocumentKind.Removal);
         Visit(peers[0]);
 
-        Assert.All(peers, peer => Assert.Equal(["kept", "unsent"], Names(peer)));
+        Assert.All(peers, peer => Assert.Equal(["kept", "later", "unsent"], Names(peer)));
     }
 
     [Fact]
@@ -62,6 +64,8 @@ public sealed class DeletionTests : DocumentBench
         World.Advance(Minute);
 
         peers[0].ClockSkew = 800 * Day;
+        Store(peers[0], "later", 1);
+        World.Advance(Minute);
         Restart(peers[0]);
         World.Advance(Minute);
         peers[1].Crash();
@@ -69,7 +73,7 @@ public sealed class DeletionTests : DocumentBench
         Restart(peers[0], peers[2]);
         World.Advance(2 * Minute);
 
-        Assert.Equal(["kept"], Names(peers[2]));
+        Assert.Equal(["kept", "later"], Names(peers[2]));
     }
 
     [Theory]

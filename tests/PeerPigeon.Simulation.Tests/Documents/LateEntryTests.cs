@@ -1,5 +1,4 @@
 using PeerPigeon.Actors;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

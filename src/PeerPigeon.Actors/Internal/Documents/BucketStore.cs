@@ -85,7 +85,6 @@ internal sealed class BucketStore
 
         _table.Replica.Added += run.Observe;
         _table.Replica.Added += _commits.OnAdded;
-        _table.Replica.Added += _horizon.OnAdded;
         _table.Replica.Dropped += _commits.OnDropped;
         _table.Replica.Changed += _pending.OnChanged;
         _table.Replica.Changed += _counterUpkeep.OnChanged;

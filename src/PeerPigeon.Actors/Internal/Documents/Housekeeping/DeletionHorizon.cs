@@ -20,8 +20,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     private const long Tolerance = 30 * TimeSpan.MillisecondsPerDay;
 
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
-    private long _latest;      // the time of the latest entry from another member
-    private long _knownUpTo;      // the same when this peer last had all entries
+    private long _newestAtStart;
     private long _reported;      // the latest horizon of another member
     private bool _hasCompared;
 
@@ -36,25 +35,17 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     public void OnLoaded()
     {
         Forgotten = table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note)) is [var note] ? note.Time : 0;
-        _knownUpTo = table.Entries.All.Where(IsSharedCopy).Select(TimeOf).DefaultIfEmpty().Max();
+        _newestAtStart = FindNewest();
         Purge();
     }
 
     /// <summary>This peer has caught up. Only now may it pass on another member's horizon, because others discard their copies on its word.</summary>
     public void OnCaughtUp()
     {
-        _knownUpTo = Math.Max(_knownUpTo, _latest);
         Advance(_reported);
         if (!_hasCompared)
             Purge();
         _hasCompared = true;
-    }
-
-    /// <inheritdoc cref="DocumentReplica.Added" />
-    public void OnAdded(EntryHead head)
-    {
-        if (IsSharedCopy(head) && !head.Writer.SameBytes(mesh.Self))
-            _latest = Math.Max(_latest, TimeOf(head));
     }
 
     /// <summary>Whether this peer has purged an entry, or would. Other members may still offer it.</summary>
@@ -63,7 +54,15 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     public void Purge()
     {
-        EntryHead[] old = table.Replica.IsHalfFull ? [.. table.Entries.All.Where(head => IsPurgeable(head) && !pending.Contains(head))] : [];
+        if (!table.Replica.IsHalfFull)
+            return;
+        // A removal stays until there is a much later entry, by which the members that are up to date can tell that they are.
+        long newest = FindNewest();
+        EntryHead[] old =
+        [
+            .. table.Entries.All.Where(head => IsPurgeable(head) && !pending.Contains(head))
+                .Where(head => head.IsDeleted || TimeOf(head) + Tolerance <= newest),
+        ];
         foreach (EntryHead head in old)
             table.Replica.Drop(head);
         Advance(old.Where(head => !head.IsDeleted).Select(TimeOf).DefaultIfEmpty().Max());
@@ -76,15 +75,13 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         if (forgotten <= Math.Max(Forgotten, _reported) || forgotten > writers.Run.Now - Kept + Tolerance)
             return 0;
         _reported = forgotten;
-        // In a quiet network, a member that is up to date has nothing later than that deletion.
-        bool isCurrent = _knownUpTo >= forgotten + Tolerance
-            || table.Entries.All.Any(head => head.Kind == DocumentKind.Removal && IsSharedCopy(head) && TimeOf(head) == forgotten);
-        if (isCurrent)
+        long knownUpTo = _hasCompared ? FindNewest() : _newestAtStart;
+        if (knownUpTo >= forgotten + Tolerance)
             return 0;
         EntryHead[] stale =
         [
             .. table.Entries.All.Where(IsSharedCopy)
-                .Where(head => !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= _knownUpTo),
+                .Where(head => !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= knownUpTo),
         ];
         foreach (EntryHead head in stale)
             table.Replica.Drop(head);
@@ -92,6 +89,8 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     }
 
     private static long TimeOf(EntryHead head) => head.Clock >> Causality.LogicalBits;
+
+    private long FindNewest() => table.Entries.All.Where(IsSharedCopy).Select(TimeOf).DefaultIfEmpty().Max();
 
     private bool IsSharedCopy(EntryHead head) => !head.Traits.HasFlag(EntryTraits.Owned) && head.Kind != DocumentKind.Note && !pending.Contains(head);
 

@@ -148,7 +148,7 @@ internal sealed class DocumentIntake(
 
     private RecordVerdict OnOlder(EntryHead head)
     {
-        refused.Add(head.Place, head.Id);
+        refused.AddOlder(head);
         if (head is { Kind: DocumentKind.Document, IsPrivate: false, IsDeleted: false } && !table.Replica.Origins.IsDead(head)
             && table.Entries.At(head.Place).FirstOrDefault(Custody.Covers) is { } hidden && custody.MarkFormerlyPublic(head.Place))
             PublicVersionLost?.Invoke(hidden);

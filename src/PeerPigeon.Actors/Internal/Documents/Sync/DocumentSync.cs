@@ -60,6 +60,7 @@ internal sealed class DocumentSync : ISyncHost
         _readers = new(table, _views, writes, enqueue, OnReleased);
         table.Replica.Changed += OnChanged;
         table.Replica.Changed += copies.OnChanged;
+        table.Replica.Changed += _refused.OnChanged;
         _custody.Changed += ReviewSoon;
         _custody.Entitled += member => _partners.Find(member)?.Outgoing?.Reset();
         _intake.PublicVersionLost += head => _partners.Announce(head, source: null, isFlooded: false);

@@ -13,11 +13,13 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
 
     // A store that stays near its limit has room after each deletion, so it compares less and less often.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan OutrankedDelay = TimeSpan.FromSeconds(2);
 
     // Room also appears through other buckets, without an event.
     private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
 
     private TwoGenerationDictionary<(ulong Place, ulong Id, ulong Member), bool> _versions = new(MaxVersions);
+    private readonly HashSet<ulong> _outranked = [];      // places where a refused version may be needed again
     private long? _bytesNeeded, _queueBytes;
     private TimeSpan _pause;
     private DateTimeOffset _retriedAt;
@@ -25,7 +27,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     /// <summary>Raised when <see cref="IsPartial"/> has become true.</summary>
     public event Action? BecamePartial;
 
-    /// <summary>Raised when a refused version may fit.</summary>
+    /// <summary>Raised when a refused version may now be accepted.</summary>
     public event Action? RoomAppeared;
 
     /// <summary>Whether this peer lacks versions that it would accept with more room.</summary>
@@ -47,6 +49,25 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     /// <param name="id">The version.</param>
     /// <param name="member">The member that sent an invalid copy; null if no copy would be accepted.</param>
     public void Add(ulong place, ulong id, PeerId? member = null) => _versions.Set((place, id, NumberOf(member)), true);
+
+    /// <summary>Remembers a version that loses to those held. Some lose only while the winner stays, which need not replace them.</summary>
+    public void AddOlder(EntryHead head)
+    {
+        Add(head.Place, head.Id);
+        if (head.IsRegister && _outranked.Count < MaxVersions && table.Entries.At(head.Place) is [_, ..] held
+            && (head.Causality is null || held.Count >= VersionRules.MaxVersions))
+            _outranked.Add(head.Place);
+    }
+
+    /// <inheritdoc cref="DocumentReplica.Changed" />
+    public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        if (_outranked.Count > 0 && before.Count > 0 && (after.Count < before.Count || CountLegacy(after) < CountLegacy(before))
+            && _outranked.Remove(before[0].Place) && !clock.IsRunning(_outranked))
+            clock.Once(_outranked, OutrankedDelay, () => RoomAppeared?.Invoke());
+
+        static int CountLegacy(IReadOnlyList<EntryHead> versions) => versions.Count(head => head.Causality is null);
+    }
 
     /// <summary>Whether an announced version may fit. If not, this peer waits for room.</summary>
     public bool MayFit(VersionNotice version)
@@ -80,6 +101,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
     public void Clear()
     {
         (_versions, _bytesNeeded, _queueBytes, IsWaitingForDisk) = (new(MaxVersions), null, null, false);
+        _outranked.Clear();
         clock.Cancel(this);
         clock.Cancel(nameof(PollInterval));
     }
