@@ -29,7 +29,8 @@ public sealed class ArchitectureTests
         string[] words = ["Policy", "Router", "Dht", "Codec", "Topology", "Census"];
 
         Assert.DoesNotContain(Simulator.GetTypes(), type => words.Any(word => type.Name.Contains(word, StringComparison.Ordinal)));
-        Assert.DoesNotContain(Simulator.GetTypes(), typeof(ActorBase).IsAssignableFrom);
+        // The one actor stands in for released versions, which cannot run in this process.
+        Assert.Equal([typeof(ReleasedStoreActor)], Simulator.GetTypes().Where(typeof(ActorBase).IsAssignableFrom));
     }
 
     [Fact]

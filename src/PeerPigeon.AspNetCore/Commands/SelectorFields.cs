@@ -18,6 +18,7 @@ internal static class SelectorFields
         ["owner"] = ["ownerid", "ownername"],
         ["bucket"] = [],
         ["default"] = [],
+        ["ifVersion"] = ["ifversion"],
         ["readers"] = ["readerid"],
     };
 

@@ -87,7 +87,7 @@ internal sealed partial class NodeApiEndpoints
             return true;
         })))
         {
-            Description = "Concurrent additions by other members are kept.",
+            Description = "Concurrent additions by other members are kept. A body or an unknown parameter is refused.",
             Query = [.. FieldOf(what, "Remove only this field."), .. Copies],
             Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 504, 507],
@@ -142,11 +142,11 @@ internal sealed partial class NodeApiEndpoints
     private async Task RequireOnlyNameAsync(HttpContext http, string what)
     {
         string body = Encoding.UTF8.GetString(await RequestGuard.ReadBodyAsync(http)).Trim();
-        string? extra = QueryOf(http).Names.FirstOrDefault(name => name is not ("bucket" or "copies" or "timeout"));
-        if (extra is not null || body is not ("" or "{}"))
+        string? extra = body is "" or "{}" ? QueryOf(http).Names.FirstOrDefault(name => name is not ("bucket" or "copies" or "timeout")) : body;
+        if (extra is not null)
             throw new MeshException(
                 MeshErrors.BadCommand,
-                $"this call clears the whole {what}, and takes no '{Printable.Brief(extra ?? body)}'; "
+                $"this call clears the whole {what}, and takes no '{Printable.Brief(extra)}'; "
                 + "remove one field of a map with ?field=NAME, and one element of a set with POST ?remove");
     }
 

@@ -72,10 +72,11 @@ internal sealed class BulkEpisodes(DeviceFleet fleet, Workload workload, QuietCh
         ExpectNames(all, []);
     }
 
-    // A store has 1 MiB.
+    // A store has 1 MiB. Encryption adds a third to a value, so the store is measured.
     private void FillHalf(Device device, string value)
     {
-        for (int bytes = fleet.Random.Next(600_000, 750_000); bytes > 0; bytes -= value.Length + 700)
+        int bytes = fleet.Random.Next(600_000, 750_000);
+        while (fleet.Call(() => device.Storage.GetUsageAsync()).Bytes < bytes)
             fleet.Call(() => device.Storage.StoreAsync($"{Prefix}{++Written}", value, Workload.Shared));
     }
 

@@ -47,6 +47,13 @@ internal sealed class DocumentModel
         if (isCreation && values.Any(value => value.Expires is null) && !values.Any(value => value.Expires > now + ClockTolerance)
             && operation.Item.Type == ItemType.Document)
             _doubtfulCreations.Add(operation.Number);
+        // If those others were deleted, the peer may have found nothing, and this is a creation.
+        if (!isCreation && operation.IsWrite && values.All(value => value.Creations.Except(Ended(seen)).All(_doubtfulCreations.Contains)))
+        {
+            operation.Creations = operation.Creations.Add(operation.Number);
+            _doubtfulCreations.Add(operation.Number);
+        }
+
         operation.Runs = [.. values.SelectMany(value => value.Runs), operation.Run];
         operation.IsTimely &= seen.All(earlier => earlier.IsTimely);
         if (heads.Length >= MaxVersions || operation.Runs.Count > MaxRuns || operation.Creations.Count > MaxCreations || MeetTombstone(heads, seen))

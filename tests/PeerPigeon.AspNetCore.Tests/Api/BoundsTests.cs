@@ -128,6 +128,7 @@ public sealed class BoundsTests : IAsyncLifetime
     [Fact]
     public async Task Any_path_suffix_is_answered()
     {
+        await _peers.First.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(1));      // until then, readiness answers 503
         foreach (string path in (string[])[
             "/api/status", "/api/peers", "/api/members", "/api/networks", "/health/live", "/health/ready", "/metrics", "/api/nothing"])
         {

@@ -23,7 +23,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     private static readonly TimeSpan LinkWait = TimeSpan.FromSeconds(3), LinkRetry = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<PeerIdentity, Path> _paths = [];
-    private readonly OrderedDictionary<(PeerId Peer, ulong Bucket), Action> _waitingUploads = [];
+    private readonly OrderedDictionary<(PeerIdentity Peer, ulong Bucket), Action> _waitingUploads = [];
     private readonly List<(PeerId Peer, DateTimeOffset At)> _uploads = [];
 
     /// <summary>All members and links, whatever buckets they keep.</summary>
@@ -88,7 +88,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     /// <summary>Answers a request for this many bytes when the line has room. It replaces the member's earlier request for the bucket.</summary>
     public void Upload(PeerId member, ulong bucket, long bytes, Action answer)
     {
-        _uploads.RemoveAll(upload => upload.Peer == member);
+        _uploads.RemoveAll(upload => upload.Peer.SameBytes(member));
         if (bytes <= MinBudget && _waitingUploads.Count == 0)
             answer();
         else if (_waitingUploads.Count < MaxPeers)
@@ -109,9 +109,9 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
             Clock.Now - upload.At is var age && (age >= MaxUploadTime || (age >= UploadPoll && LinkTo(upload.Peer) is not { UnsentBytes: > 0 })));
         while (_uploads.Count < MaxUploads && _waitingUploads.Count > 0)
         {
-            ((PeerId member, _), Action answer) = _waitingUploads.GetAt(0);
+            ((PeerIdentity member, _), Action answer) = _waitingUploads.GetAt(0);
             _waitingUploads.RemoveAt(0);
-            _uploads.Add((member, Clock.Now));
+            _uploads.Add((member.Id, Clock.Now));
             answer();
         }
 

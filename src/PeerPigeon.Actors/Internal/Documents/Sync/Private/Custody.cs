@@ -50,7 +50,7 @@ internal sealed class Custody
 
     /// <summary>The members with which this peer has to exchange private documents.</summary>
     public IEnumerable<PeerId> OtherHolders => _holdings.Values.Where(IsResponsible)
-        .SelectMany(holding => holding.Custodians.Concat(holding.Readers).Append(holding.Owner))
+        .SelectMany(holding => holding.Custodians.Concat(holding.Readers.Select(reader => reader.Id)).Append(holding.Owner))
         .Concat(_holdings.Values.Where(holding => holding.Readers.Contains(Self)).Concat(Surplus.Take(MaxHandovers))
             .SelectMany(one => one.Custodians))
         .Where(member => !member.SameBytes(Self));
@@ -175,7 +175,7 @@ internal sealed class Custody
             _holdings[owner] = holding = new(owner) { Custodians = Choose(owner) };
         int readers = holding.Readers.Count;
         holding.Heads.Add(head);
-        holding.Readers.UnionWith(head.Description.Audience ?? []);
+        holding.Readers.UnionWith((head.Description.Audience ?? []).Select(reader => (PeerIdentity)reader));
         if (holding.Heads.Count == 1 || holding.Readers.Count > readers || !IsResponsible(holding))
             Changed?.Invoke();
     }
@@ -216,7 +216,7 @@ internal sealed class Custody
 
         public HashSet<EntryHead> Heads { get; } = [];
 
-        public HashSet<PeerId> Readers { get; } = [];
+        public HashSet<PeerIdentity> Readers { get; } = [];
 
         /// <summary>How often it was their turn to be handed over.</summary>
         public int Handovers { get; set; }
