@@ -48,7 +48,9 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         fleet.Log(device, $"waits for {copies} copies: {isConfirmed}");
         ViolationException.ThrowUnless(
             isConfirmed || connected < copies, CopiesExist, $"device {device} gets no confirmation of {copies} copies from {connected} devices");
+        long purgeable = fleet.World.Now.AddDays(-365).ToUnixTimeMilliseconds();      // other devices may have forgotten earlier deletions
         HashSet<ulong> own = [.. device.EntriesOf(bucket).Where(entry => entry.Writer == device.Peer.Id && entry.Causality is { Expires: 0 })
+            .Where(entry => entry.Kind != Protocol.DocumentKind.Removal || entry.Causality!.Clock >> Protocol.Causality.LogicalBits > purgeable)
             .Select(entry => entry.Id)];
         int made = fleet.Online.Count(
             other => other != device && other.Peer.HasDisk && own.IsSubsetOf(other.EntriesOf(bucket).Select(entry => entry.Id)));

@@ -67,8 +67,10 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
     {
         fleet.World.Advance(ReleaseTime);
         int holders = fleet.Online.Count(device => Holds(device, owner));
+        // A device whose clock is hours behind is missing from the member lists, so another one stands in for it.
+        int unlisted = fleet.Online.Count(device => device.Peer.ClockSkew != TimeSpan.Zero);
         ViolationException.ThrowUnless(
-            holders is Custodians or Custodians + 1, QuietChecks.StoreFollowsData,
+            holders >= Custodians && holders <= Custodians + 1 + unlisted, QuietChecks.StoreFollowsData,
             $"{holders} of {others.Count + 1} devices hold a private document with one reader");
     }
 

@@ -1,10 +1,10 @@
 namespace PeerPigeon.Simulation;
 
 /// <summary>Scenario in which devices are switched on every day and add to five counters. The store must not grow with the restarts.</summary>
-/// <remarks>To keep it cheap, the devices synchronize with the server only after the first week, every quarter and on the last day.</remarks>
+/// <remarks>To keep it cheap, the devices synchronize with the server only after the first week, then every two weeks, and on the last day.</remarks>
 internal static class YearScenario
 {
-    private const int Week = 7, Quarter = 91;
+    private const int Week = 7;
 
     private static readonly string[] Counters = ["starts", "orders", "errors", "refunds", "prints"];
 
@@ -22,7 +22,7 @@ internal static class YearScenario
             {
                 fleet.Start(device);
                 fleet.Call(() => Task.WhenAll(Counters.Select(name => device.Storage.Counter(name).AddAsync())));
-                if (day == Week || day % Quarter == 0 || day == days)
+                if (day % (2 * Week) == Week || day == days)
                     fleet.Meet(server, device);
                 fleet.Stop(device);
             }

@@ -68,6 +68,7 @@ public sealed partial class StoreVerbTests
             await KeepAsync("\"*\"");
 
             await OneAsync("store", "import", file);
+            await OneAsync("store", "export", file, "--bucket", "default");
             await OneAsync("store", "import", file, "--bucket", "archive");
 
             Assert.Equal("{}", await OneAsync("store", "map", "get", "stock"));

@@ -49,6 +49,23 @@ public sealed class CounterTests : DocumentBench
     }
 
     [Fact]
+    public void A_restored_peer_that_starts_many_times_offline_loses_no_branch()
+    {
+        SimulatedPeer[] peers = Members(2);
+        AddInRuns(peers[0], 3);
+        Visit(peers[0]);
+        Action restore = peers[0].Disk.BackUp();
+        AddInRuns(peers[0], 5);
+        Visit(peers[0]);
+
+        RestartOffline(peers[0], restore);
+        AddInRuns(peers[0], 40);
+        Visit(peers[0]);
+
+        Assert.All(peers, peer => Assert.Equal(48, Total(peer)));
+    }
+
+    [Fact]
     public void Additions_to_a_restored_sum_count_although_it_was_cleared_and_released()
     {
         SimulatedPeer[] peers = Members(2);

@@ -18,6 +18,9 @@ internal sealed record CounterRuns(ImmutableArray<CounterRun> Runs, long Earlier
 
     public static CounterRuns None { get; } = new([], Earlier: 0, Floor: 0);
 
+    /// <summary>The number of runs since the sum last reached another member; 0 if it never has.</summary>
+    public ulong Unshared { get; init; }
+
     /// <summary>Whether a sum or a cleared marker has such a list. A sum without one belongs to a single run.</summary>
     public static bool AreListed(EntryHead head) =>
         head is { Kind: DocumentKind.Counter or DocumentKind.Cleared, Causality.Seen: [{ Replica: Causality.FloorReplica }, _, ..] };
@@ -25,7 +28,7 @@ internal sealed record CounterRuns(ImmutableArray<CounterRun> Runs, long Earlier
     public static CounterRuns Of(EntryHead head) => AreListed(head) && head.Causality!.Seen is var dots
         ? new(
             [.. dots.Skip(2).Chunk(2).Select(pair => new CounterRun(unchecked((long)pair[0].Replica), pair[0].Number, pair[^1].Replica))],
-            dots[1].Number, dots[0].Number)
+            dots[1].Number, dots[0].Number) { Unshared = dots[1].Replica }
         : None;
 
     /// <summary>Merges branches of one sum.</summary>
@@ -59,7 +62,7 @@ internal sealed record CounterRuns(ImmutableArray<CounterRun> Runs, long Earlier
     public ImmutableArray<Dot> ToDots() =>
     [
         new(Causality.FloorReplica, Runs.Length > MaxRuns ? Math.Max(Floor, Runs[MaxRuns].Clock) : Floor),
-        new(0, Math.Min(Earlier + Math.Max(Runs.Length - MaxRuns, 0), JsonNumber.MaxSafeInteger)),
+        new(Unshared, Math.Min(Earlier + Math.Max(Runs.Length - MaxRuns, 0), JsonNumber.MaxSafeInteger)),
         .. Runs.Take(MaxRuns).SelectMany(run => (Dot[])[new(unchecked((ulong)run.Id), run.Clock), new(run.SealedAmount, 0)]),
     ];
 

@@ -11,7 +11,9 @@ namespace PeerPigeon.Actors;
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="hasLegacyMembers">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
-internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers)
+/// <param name="isPending">Whether no other member is known to have a version.</param>
+internal sealed class CounterWrites(
+    MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers, Func<EntryHead, bool> isPending)
 {
     // An addition advances a sum's time by two and a re-encryption by one, so re-encrypting a stale copy cannot outrank an addition.
     private const int AdditionStep = 2;
@@ -118,7 +120,10 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
             CounterRun? current = runs.Runs.Where(run => IsCurrent(share!.Latest, run)).Select(run => (CounterRun?)run).FirstOrDefault();
             long before = current is { } known ? CounterShare.Open(table.Encryption, known) : 0;
             long id = current?.Id ?? writers.Origins.Next(owner: null).Number;
-            runs = runs.With(CounterShare.Seal(table.Encryption, id, clock, before + (long)amount));
+            runs = runs.With(CounterShare.Seal(table.Encryption, id, clock, before + (long)amount)) with
+            {
+                Unshared = share is null ? 0 : UnsharedAfterAddition(share),
+            };
         }
 
         EntryHead next = Make(
@@ -129,7 +134,16 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     }
 
     private bool CanContinue(CounterShare share) => IsOwn(share.Latest) && share.IsReadable && share.Latest.Causality!.Origins[0] is var origin
-        && (mesh.HasState ? share.IsContinued && origin.Replica == writers.Origins.Peek(owner: null).Replica : writers.Origins.IsOwn(origin));
+        && (mesh.HasState ? share.IsContinued && origin.Replica == writers.Origins.Peek(owner: null).Replica : writers.Origins.IsOwn(origin))
+        && UnsharedAfterAddition(share) <= CounterRuns.MaxRuns;
+
+    // If this disk was restored, the sum forked at one of these runs. Merging needs all of them in the list, so a further run starts another sum.
+    private ulong UnsharedAfterAddition(CounterShare share) => CounterRuns.Of(share.Latest) switch
+    {
+        _ when !isPending(share.Latest) => 1,
+        { Unshared: 0 } => 0,
+        var runs => runs.Unshared + (runs.Runs.Any(run => IsCurrent(share.Latest, run)) ? 0UL : 1UL),
+    };
 
     private EntryHead MarkerOf(string name, DhtKey key, CounterShare share)
     {

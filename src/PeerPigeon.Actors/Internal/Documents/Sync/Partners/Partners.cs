@@ -118,8 +118,8 @@ internal sealed class Partners : IPartnerHost
         {
             if (partner?.Incoming is { } incoming && (incoming.Session == session || message.Step == DocumentStep.Fetched))
                 OnAnswer(partner, incoming, message);
-            else if (message is { Step: DocumentStep.Changes })
-                _sync.Send(from, new(DocumentStep.Close, [], [], []) { Session = session });
+            else
+                OnOtherSession(from, partner, message);
             return;
         }
 
@@ -158,6 +158,14 @@ internal sealed class Partners : IPartnerHost
 
         if (failures is FailuresUntilUnreachable or FailuresUntilSilent && partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now)
             _host.OnUnreachable(partner.Id, isLasting: failures == FailuresUntilSilent);
+    }
+
+    // A routed request can arrive after a later one on a link, and then its session has replaced the current one at the partner.
+    private void OnOtherSession(PeerId from, Partner? partner, DocumentMessage message)
+    {
+        if (message.Step == DocumentStep.Changes)
+            _sync.Send(from, new(DocumentStep.Close, [], [], []) { Session = message.Session });
+        partner?.Incoming?.Probe(isLost: false);
     }
 
     private void StartSession(Partner partner, int session, DocumentMessage open)
