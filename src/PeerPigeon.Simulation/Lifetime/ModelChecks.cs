@@ -50,6 +50,7 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
             isConfirmed || connected < copies, CopiesExist, $"device {device} gets no confirmation of {copies} copies from {connected} devices");
         long purgeable = fleet.World.Now.AddDays(-365).ToUnixTimeMilliseconds();      // other devices may have forgotten earlier deletions
         HashSet<ulong> own = [.. device.EntriesOf(bucket).Where(entry => entry.Writer == device.Peer.Id && entry.Causality is { Expires: 0 })
+            .Where(entry => entry.Kind != Protocol.DocumentKind.Note)      // notes may be local
             .Where(entry => entry.Kind != Protocol.DocumentKind.Removal || entry.Causality!.Clock >> Protocol.Causality.LogicalBits > purgeable)
             .Select(entry => entry.Id)];
         int made = fleet.Online.Count(

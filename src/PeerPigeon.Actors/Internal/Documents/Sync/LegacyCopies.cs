@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Keeps members of version 0.2.0 consistent with newer ones. They store one version per entry, chosen by life and time.</summary>
 /// <remarks>
 /// If they would choose another version than the causal winner, they get a copy of the winner with a higher life. Every member creates the same
-/// copy. It has no origin and can outrank a tombstone, so it has to be removed when its original is deleted.
+/// copy. It has no origin and can outrank a tombstone, so it has to be removed when its original is deleted or replaced.
 /// </remarks>
 /// <param name="mesh">Identifies this peer.</param>
 /// <param name="table">The documents.</param>
@@ -20,7 +20,8 @@ internal sealed class LegacyCopies(
     public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
         if (after.FirstOrDefault(head => head is { Causality: null, IsDeleted: false, IsRegister: true }) is { } copy
-            && (copy.Owner is not { } owner || mesh.Ports.Key?.Id.SameBytes(owner) == true) && before.Any(head => IsDeletedOriginal(head, copy)))
+            && (copy.Owner is not { } owner || mesh.Ports.Key?.Id.SameBytes(owner) == true)
+            && before.Any(head => IsDeletedOriginal(head, copy) || IsReplacedOriginal(head, copy, after)))
             clock.Next(() => Delete(copy));
     }
 
@@ -34,6 +35,10 @@ internal sealed class LegacyCopies(
             && VersionRules.LegacyWinner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
             Copy(winner, top.Life + 1);
     }
+
+    private static bool IsReplacedOriginal(EntryHead head, EntryHead copy, IReadOnlyList<EntryHead> after) =>
+        head is { IsHeld: false, Causality.Dot: var dot } && VersionRules.IsSameWrite(head, copy)
+        && after.Any(other => other.Causality?.HasSeen(dot) == true);
 
     private bool IsDeletedOriginal(EntryHead head, EntryHead copy) => !head.IsHeld && (head.IsDeleted
         ? head.Parent != 0 && head.Lineage == copy.Lineage && head.Time > copy.Time

@@ -141,8 +141,8 @@ internal sealed class CounterWrites(
     private ulong UnsharedAfterAddition(CounterShare share) => CounterRuns.Of(share.Latest) switch
     {
         _ when !isPending(share.Latest) => 1,
-        { Unshared: 0 } => 0,
-        var runs => runs.Unshared + (runs.Runs.Any(run => IsCurrent(share.Latest, run)) ? 0UL : 1UL),
+        { Unshared: 0 } when table.Entries.All.All(head => head.Writer.SameBytes(mesh.Self)) => 0,      // a peer on its own has no other branch
+        var runs => Math.Max(runs.Unshared, 1) + (runs.Runs.Any(run => IsCurrent(share.Latest, run)) ? 0UL : 1UL),
     };
 
     private EntryHead MarkerOf(string name, DhtKey key, CounterShare share)

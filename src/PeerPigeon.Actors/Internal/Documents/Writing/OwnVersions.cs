@@ -94,14 +94,16 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         }
 
         bool isNew = edited is null || isRenewal || inherited.Length == 0;
+        // A tombstone from a fast clock would delete this edit by its time, although the edited version has survived it.
+        bool isBelowTombstone = held.Any(head => head is { IsDeleted: true, Parent: 0 } && head.Time > time);
         Dot dot = request is { Rewritten: not null, Key.IsOwned: false } ? new(ReplicaOfRewrite(replaced), request.IsDefault ? 0 : clock)
             : request.IsDefault ? run.NextDefault()
             : run.NextWrite(clock, held);
         return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(dot, clock)
         {
-            Seen = SeenOf(request, replaced, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
+            Seen = SeenOf(request, replaced, held, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
             Origins = isNew ? WithNewOrigin(request.Key.Owner, place, inherited, surplus) : [.. inherited.Take(Causality.MaxOrigins)],
-            Since = edited is null || isRenewal ? life : edited.Causality?.Since ?? edited.Life,
+            Since = edited is null || isRenewal || isBelowTombstone ? life : edited.Causality?.Since ?? edited.Life,
             IsProvisional = request.IsProvisional || request.IsDefault,
             Expires = request.Expires,
         });
@@ -110,7 +112,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
     // The same at every member that rewrites these versions. Ids are hashes, so it is as good as random.
     private static ulong ReplicaOfRewrite(EntryHead[] replaced) => (replaced.Aggregate(0UL, (hash, head) => hash ^ head.Id) >> 1) | 1;
 
-    private static ImmutableArray<Dot> SeenOf(VersionRequest request, EntryHead[] replaced, bool dropsOrigins)
+    private static ImmutableArray<Dot> SeenOf(VersionRequest request, EntryHead[] replaced, IReadOnlyList<EntryHead> held, bool dropsOrigins)
     {
         // The latest writers come first. Histories of version 0.2.0 are never dropped: they tell that a deletion needs a tombstone.
         Dot[] all =
@@ -125,6 +127,9 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         IEnumerable<long> dropped = all.Skip(KeptSeen).Where(dot => request.Kind != DocumentKind.Set && dot.Number > 0)
             .Select(dot => dot.Number < MinClockInDot ? latest : Math.Min(dot.Number, latest));
         long floor = dropped.Append(dropsOrigins ? latest : VersionRules.FloorOver(replaced)).Max();
+        // A copy for version 0.2.0 can displace a tombstone, so a new version takes over its floor.
+        if (request.Rewritten is null)
+            floor = held.Where(head => head is { IsDeleted: true, Parent: 0 }).Select(head => head.Clock - 1).Append(floor).Max();
         List<Dot> seen = [.. all.Take(KeptSeen)];
         if (floor > 0)
             seen.Add(new(Causality.FloorReplica, floor));
