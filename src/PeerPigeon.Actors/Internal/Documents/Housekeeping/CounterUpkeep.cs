@@ -30,10 +30,12 @@ internal sealed class CounterUpkeep(
     {
         if (after is [{ Kind: DocumentKind.Cleared } marker, ..] && counters.IsOwn(marker) && _cleared.Add(marker.Name) && !clock.IsRunning(this))
             clock.Once(this, ReleaseDelay, ReleaseOwn);
-        if (before is [{ Kind: DocumentKind.Counter, Description.Label: { } name } sum, ..] && CounterRuns.AreListed(sum) && counters.IsOwn(sum)
-            && LostRuns(new CounterShare(table.Encryption, before, []).Added.Runs, sum, after).Sum(lost => CounterShare.Open(table.Encryption, lost))
-                is not 0 and var amount)
-            clock.Next(() => Repeat(new(name, amount)));
+        if (before is not [{ Kind: DocumentKind.Counter, Description.Label: { } name } sum, ..] || !CounterRuns.AreListed(sum)
+            || !counters.IsOwn(sum))
+            return;
+        CounterRuns runs = new CounterShare(table.Encryption, before, []).Added.Runs;
+        if (LostRuns(runs, sum, after).Any())
+            clock.Next(() => Repeat(name, sum, () => [.. LostRuns(runs, sum, after)]));
     }
 
     /// <summary>Releases this peer's cleared sums, once it is sure to have their latest versions.</summary>
@@ -81,14 +83,15 @@ internal sealed class CounterUpkeep(
         bool HasEnded(CounterRun one) => table.Replica.Origins.HasEnded(owner: null, sum.Causality!.Origins[0] with { Number = one.Id });
     }
 
-    private void Repeat(Count count)
+    // The runs are determined again, because the same message may have brought further removals.
+    private void Repeat(string name, EntryHead sum, Func<CounterRun[]> findLost)
     {
-        if (_isStopped)
+        if (_isStopped || findLost() is not [_, ..] lost)
             return;
-        enqueue(count, answer =>
+        enqueue(new DeferredWrite(name, end => counters.Repeat(name, sum, lost, end)), answer =>
         {
             if (answer is MeshProtocol.Refused { Code: MeshErrors.StoreFull })
-                clock.Once(new object(), RetryDelay, () => Repeat(count));
+                clock.Once(new object(), RetryDelay, () => Repeat(name, sum, findLost));
         });
     }
 }

@@ -81,7 +81,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         EntryHead[] stale =
         [
             .. table.Entries.All.Where(IsSharedCopy)
-                .Where(head => !head.IsDeletion && head.Kind != DocumentKind.Part && TimeOf(head) <= knownUpTo),
+                .Where(head => head is { IsDeleted: false, Kind: not (DocumentKind.Removal or DocumentKind.Part) } && TimeOf(head) <= knownUpTo),
         ];
         foreach (EntryHead head in stale)
             table.Replica.Drop(head);

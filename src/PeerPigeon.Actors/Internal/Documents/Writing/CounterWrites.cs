@@ -65,6 +65,12 @@ internal sealed class CounterWrites(
             Add(name, key, shares.Sum(share => (decimal)share.Amount!), [.. shares.SelectMany(share => share.Sums)], Reply(end));
     }
 
+    /// <summary>Adds the amounts of runs whose sum no longer counts, and ends those runs so that a restored disk does not repeat them.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Repeat(string name, EntryHead sum, IReadOnlyList<CounterRun> runs, Action<object> end) => Add(
+        name, names.CollectionKey(name), runs.Sum(run => (decimal)CounterShare.Open(table.Encryption, run)), deleted: [], Reply(end),
+        runs.Select(run => sum.Causality!.Origins[0] with { Number = run.Id }));
+
     /// <summary>Deletes the cleared shares that meet a condition, and replies with <see cref="Done"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Release(string name, DhtKey key, Func<CounterShare, bool> isFinal, Action<object> end)
@@ -104,7 +110,8 @@ internal sealed class CounterWrites(
             : new((long)Math.Clamp(amounts.Sum(amount => (decimal)(amount ?? 0)), long.MinValue / 2, long.MaxValue / 2));
     }
 
-    private void Add(string name, DhtKey key, decimal amount, EntryHead[] deleted, Action<MeshProtocol.Refused?> then)
+    private void Add(
+        string name, DhtKey key, decimal amount, EntryHead[] deleted, Action<MeshProtocol.Refused?> then, IEnumerable<Dot>? ended = null)
     {
         if (mesh.Ports.Key is not { } own)
             throw new MeshException(
@@ -130,7 +137,7 @@ internal sealed class CounterWrites(
             key, new(name, $"{own.Id}.{origin}", RawJson.From(total + (long)amount)), DocumentKind.Counter,
             (Math.Max(writers.Run.Now, share is null ? 0 : share.Latest.Time + AdditionStep), 1),
             new(writers.Run.NextWrite(), clock) { Origins = [origin], Seen = mesh.HasState ? runs.ToDots() : [] });
-        writers.Removals.Delete(name, key, deleted, with: [next], then);
+        writers.Removals.Delete(name, key, deleted, with: [next, .. writers.Removals.Make(name, owner: null, ended ?? [], [])], then);
     }
 
     private bool CanContinue(CounterShare share) => IsOwn(share.Latest) && share.IsReadable && share.Latest.Causality!.Origins[0] is var origin
