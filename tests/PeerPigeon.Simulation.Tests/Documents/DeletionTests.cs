@@ -53,6 +53,18 @@ public sealed class DeletionTests : DocumentBench
     }
 
     [Fact]
+    public void The_deletion_of_an_old_document_needs_copies_too()
+    {
+        SimulatedPeer peer = Members(1)[0];
+        Store(peer, "old", 1);
+        peer.ClockSkew = 400 * Day;
+
+        Assert.True(Delete(peer, "old"));
+
+        Assert.Equal(MeshErrors.NotAcknowledged, Refused(() => Do(() => peer.Mesh.Storage.WaitForCopiesAsync(1, Second))));
+    }
+
+    [Fact]
     public void One_start_with_a_clock_that_is_years_ahead_purges_no_deletion()
     {
         SimulatedPeer[] peers = Members(3);

@@ -31,6 +31,11 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
 
+    /// <summary>Whether an entry records a deletion that was made before a time, and can be purged.</summary>
+    /// <remarks>Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.</remarks>
+    public static bool IsOlderThan(EntryHead head, long time) =>
+        head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 } && TimeOf(head) < time;
+
     /// <summary>Determines how current the loaded entries are, before any arrive from other members.</summary>
     public void OnLoaded()
     {
@@ -94,10 +99,8 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     private bool IsSharedCopy(EntryHead head) => !head.Traits.HasFlag(EntryTraits.Owned) && head.Kind != DocumentKind.Note && !pending.Contains(head);
 
-    // Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.
     private bool IsPurgeable(EntryHead head) =>
-        head is { IsDeleted: true, IsFrozen: false } or { Kind: DocumentKind.Removal, Owner: null, Clock: > 0 }
-        && table.Replica.IsHalfFull && TimeOf(head) < (head.IsDeleted ? writers.Run.Now : agreed.Now) - Kept;
+        table.Replica.IsHalfFull && (head.IsDeleted ? writers.Run.Now : agreed.Now) is { } now && IsOlderThan(head, now - Kept);
 
     private void Advance(long forgotten)
     {

@@ -72,7 +72,7 @@ internal sealed class WriteConfirmations(
 
     // A member whose store is half full purges old deletions.
     private bool IsKeptByOthers(EntryHead head) => head is { Kind: not DocumentKind.Note, IsExpired: false }
-        && !(head.IsDeletion && context.Mesh.Stamp(Clock.Now) - head.Time > context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
+        && !DeletionHorizon.IsOlderThan(head, context.Mesh.Stamp(Clock.Now) - (long)context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
     private bool IsPresent(PeerIdentity member) =>
         Memory.Keepers.GetValueOrDefault(member) is { } keeper ? !keeper.IsSuspected : Memory.Holders.ContainsKey(member.Id);
