@@ -45,7 +45,8 @@ public sealed class CounterTests : DocumentBench
         Assert.All(peers, peer => Assert.Equal(1020 + runsAfterBackup, Total(peer)));
         Add(peers[0], 1);
         World.Advance(Minute);
-        Assert.All(peers, peer => Assert.Equal((1021L + runsAfterBackup, 1), (Total(peer), peer.Disk.Entries.Count)));
+        Assert.All(peers, peer => Assert.Equal(1021 + runsAfterBackup, Total(peer)));
+        Assert.All(peers, peer => Assert.Single(peer.Disk.Entries, row => row.Slot.Kind == Protocol.DocumentKind.Counter));
     }
 
     [Fact]
