@@ -14,6 +14,8 @@ internal static class DocumentsBenchmark
 
     public static async Task RunAsync(BenchmarkRun run)
     {
+        // Taken once, because a stopped host stays reachable for a moment, and would be subtracted from the next one.
+        long idleBytes = GC.GetTotalMemory(forceFullCollection: true);
         foreach (int bucketCount in (int[])[1, run.Size(100, 3)])
         {
             string[] buckets = [.. Enumerable.Range(0, bucketCount).Select(number => number == 0 ? "default" : $"bucket-{number}")];
@@ -26,7 +28,7 @@ internal static class DocumentsBenchmark
                 {
                     await UseAsync(state, buckets, storage => FillAsync(storage, buckets, stored, count));
                     stored = count;
-                    smaller = await MeasureAsync(run, state, buckets, count, smaller);
+                    smaller = await MeasureAsync(run, state, buckets, count, idleBytes, smaller);
                 }
             }
             finally
@@ -45,19 +47,18 @@ internal static class DocumentsBenchmark
     }
 
     private static async Task<(Figure Time, Figure Memory)> MeasureAsync(
-        BenchmarkRun run, DirectoryInfo state, string[] buckets, int count, (Figure? Time, Figure? Memory) smaller)
+        BenchmarkRun run, DirectoryInfo state, string[] buckets, int count, long idleBytes, (Figure? Time, Figure? Memory) smaller)
     {
         List<double> microseconds = [], bytes = [];
         for (var round = 0; round < run.Size(Starts, 1); round++)
         {
-            long before = GC.GetTotalMemory(forceFullCollection: true);
             TimeSpan start = Environment.CpuUsage.TotalTime;
             await UseAsync(state, buckets, async storage =>
             {
                 Document?[] last = await Task.WhenAll(Enumerable.Range(count - buckets.Length, buckets.Length)
                     .Select(i => storage.Bucket(buckets[i % buckets.Length]).GetAsync($"order/{i}")));
                 microseconds.Add((Environment.CpuUsage.TotalTime - start).TotalMicroseconds / count);
-                bytes.Add((double)(GC.GetTotalMemory(forceFullCollection: true) - before) / count);
+                bytes.Add((double)(GC.GetTotalMemory(forceFullCollection: true) - idleBytes) / count);
                 if (last.Contains(null))
                     throw new BenchmarkFailedException($"documents are missing after a restart with {count} of them");
             });
