@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Defaults and create-only writes lose to ordinary writes, whenever each was made and whoever had synchronized.</summary>
+/// <summary>Defaults and create-only writes lose to ordinary writes, regardless of their times and of the state of synchronization.</summary>
 public sealed class DefaultTests : DocumentBench
 {
     private static readonly StoreOptions CreateOnly = new() { Space = DocumentSpace.Shared, IfVersion = "" };
