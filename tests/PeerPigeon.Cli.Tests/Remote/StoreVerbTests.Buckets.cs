@@ -87,11 +87,12 @@ public sealed partial class StoreVerbTests
         await _peers.LinkedAsync();
         PeerId gone = _peers.Second.PeerId;
         await _peers.Second.Storage.StoreAsync("report", 1);
-        while ((await _peers.First.Storage.ListAsync()).Documents.IsEmpty)
-            await Task.Delay(20);
+        using CancellationTokenSource hung = new(TimeSpan.FromMinutes(2));      // the peers run in real time, so their state is polled
+        while ((await _peers.First.Storage.ListAsync(cancellationToken: hung.Token)).Documents.IsEmpty)
+            await Task.Delay(20, hung.Token);
         await _peers.Second.DisconnectAsync();
         while (_peers.First.GetPeers().Count + _peers.First.GetMembers().Members.Length > 0)
-            await Task.Delay(20);
+            await Task.Delay(20, hung.Token);
 
         Assert.Equal(0, await RunAsync("store", "prune", "--owner", $"{gone}", "--dry-run"));
         Assert.EndsWith($"documents of {gone} in bucket default", _out.Lines[0], StringComparison.Ordinal);
