@@ -130,6 +130,15 @@ public static class MeshErrors
     /// <summary>The durable message expired before its receipt arrived.</summary>
     public const string Expired = "expired";
 
+    /// <summary>The receiver of the durable message rejected it.</summary>
+    public const string Rejected = "rejected";
+
+    /// <summary>The durable message was cancelled by its sender.</summary>
+    public const string Cancelled = "cancelled";
+
+    /// <summary>The durable message reached its attempt limit, and became a dead letter.</summary>
+    public const string Dead = "dead";
+
     /// <summary>This peer does not keep the bucket. Add it to <see cref="MeshOptions.Buckets"/>.</summary>
     public const string BucketNotKept = "bucket_not_kept";
 
@@ -180,6 +189,9 @@ public static class MeshErrors
         (NoState, "the sender or the addressee of a durable message has no state directory"),
         (NameChanged, "the name now belongs to a different id from the one that this peer remembers"),
         (Expired, "the durable message expired before its receipt arrived"),
+        (Rejected, "the receiver of the durable message rejected it"),
+        (Cancelled, "the durable message was cancelled by its sender"),
+        (Dead, "the durable message reached its attempt limit, and became a dead letter"),
         (BucketNotKept, "this peer does not keep the bucket; add it to the peer's buckets"),
         (Internal, "an internal error occurred; please report it"),
     ];

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -119,6 +120,7 @@ public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 /// <param name="NetworkName">The network.</param>
 /// <param name="Cause">A human-readable description of the likely cause.</param>
 /// <param name="Remedy">A human-readable suggestion for fixing it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UnreachablePeer(PeerId PeerId, NetworkName NetworkName, string Cause, string Remedy);
 
 /// <summary>The state of a peer's fallback from its home network to the global network.</summary>

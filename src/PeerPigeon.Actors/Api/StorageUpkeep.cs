@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -46,6 +47,7 @@ public sealed record StorageUsage(
 /// <param name="Owner">The owner, for owned documents.</param>
 /// <param name="Entries">The number of documents or entries, including conflicting versions.</param>
 /// <param name="Bytes">Their total size.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StorageShare(DocumentKind Kind, string? Name, PeerId? Owner, int Entries, long Bytes)
 {
     /// <summary>The name of the bucket, or <c>#</c> and its id if this peer does not know the name.</summary>
@@ -55,12 +57,14 @@ public sealed record StorageShare(DocumentKind Kind, string? Name, PeerId? Owner
 /// <summary>The result of re-encrypting the document store with the newest network key.</summary>
 /// <param name="Rewritten">The number of documents and entries that were re-encrypted.</param>
 /// <param name="Left">The documents and entries that still use an older key. Once this is empty, the older keys can be removed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReencryptionResult(int Rewritten, ImmutableArray<StaleEntry> Left);
 
 /// <summary>A document, or an entry of a map, set or counter, that is encrypted with an older network key.</summary>
 /// <param name="Kind">The kind of the document, or of the collection that contains the entry.</param>
 /// <param name="Name">The full name, or null if this peer does not have that key.</param>
 /// <param name="Writer">The owner, or otherwise the writer. Only that peer can re-encrypt an owned document or its share of a counter.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StaleEntry(DocumentKind Kind, string? Name, PeerId Writer)
 {
     /// <inheritdoc cref="StorageShare.Bucket" />

@@ -92,6 +92,9 @@ public static class Capabilities
     /// <summary>Reads headers, profiles, subscription groups and sequence numbers in sessions, and accepts sessions without a profile.</summary>
     internal const string Messaging2 = "messaging/2";
 
+    /// <summary>Exchanges durable messages in sessions.</summary>
+    internal const string Queue = "queue/1";
+
     /// <summary>Needs no periodic beacons or member digests on its links.</summary>
     internal const string Quiet = "quiet/1";
 

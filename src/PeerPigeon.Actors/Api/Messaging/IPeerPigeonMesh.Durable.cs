@@ -4,17 +4,23 @@ namespace PeerPigeon.Actors;
 
 public partial interface IPeerPigeonMesh
 {
+    /// <summary>Lists, cancels and retries the durable messages of this peer.</summary>
+    IMeshQueue Queue => throw NoMessaging();
+
     /// <summary>Sends a durable message to a member of the home network, which may be absent. Both sides need a state directory.</summary>
     /// <remarks>
-    /// Completes when the message is on this peer's disk, also while offline or in a fallback. The other members carry it, but cannot read it. The
+    /// Completes when the message is on this peer's disk, also while offline or in a fallback. Custodians may keep a copy, but cannot read it. The
     /// addressee passes it to one handler or subscription of the topic, at least once and in order (docs/durable-messages.md).
     /// </remarks>
-    /// <param name="to">The name or id of a member that this peer has seen before.</param>
+    /// <param name="to">
+    /// The name or id of a member that this peer has seen before. With a tag or <see cref="To.Any"/>, the message is work: this peer assigns it to
+    /// one matching handler or member of a subscription group, in no particular order.
+    /// </param>
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB when serialized.</param>
     /// <param name="expiresIn">How long the message may wait, up to 365 days.</param>
-    /// <param name="options">Only <see cref="CallOptions.Serializer"/> and <see cref="CallOptions.AcceptChangedId"/> apply.</param>
-    /// <param name="cancellationToken">Cancels the wait. It does not recall the message.</param>
+    /// <param name="options">Headers, deduplication key, attempt limit and order. The options for requests do not apply.</param>
+    /// <param name="cancellationToken">Cancels the wait. <see cref="IMeshQueue.CancelAsync"/> recalls a message.</param>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.NoState"/>, <see cref="MeshErrors.UnknownPeer"/>, <see cref="MeshErrors.NameChanged"/>,
     /// <see cref="MeshErrors.AmbiguousName"/>, <see cref="MeshErrors.StoreFull"/>, <see cref="MeshErrors.TooLarge"/>.
@@ -25,14 +31,19 @@ public partial interface IPeerPigeonMesh
 
     /// <summary>Waits until the addressee has handled a durable message of this peer. It also works after a restart.</summary>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.Expired"/>: no receipt came in time; <see cref="MeshErrors.BadContent"/> or <see cref="MeshErrors.NoState"/>: the
-    /// addressee rejected it; <see cref="MeshErrors.NotFound"/>: the id is unknown, or expired more than seven days ago.
+    /// <see cref="MeshErrors.Expired"/>: no receipt came in time; <see cref="MeshErrors.Rejected"/>, <see cref="MeshErrors.BadContent"/> or
+    /// <see cref="MeshErrors.NoState"/>: the addressee rejected it; <see cref="MeshErrors.Cancelled"/>; <see cref="MeshErrors.Dead"/>;
+    /// <see cref="MeshErrors.NotFound"/>: the id is unknown, or expired more than seven days ago.
     /// </exception>
     Task WaitForReceiptAsync(string messageId, CancellationToken cancellationToken = default) => throw NoMessaging();
 }
 
 /// <summary>A durable message that is on the sender's disk.</summary>
 /// <param name="MessageId">Identifies it in <see cref="IPeerPigeonMesh.WaitForReceiptAsync"/> and <see cref="TopicMessage{T}.MessageId"/>.</param>
-/// <param name="To">The id of the addressee.</param>
+/// <param name="To">The id of the addressee. For a work queue, it is the default id, which is all zeros.</param>
 /// <param name="ExpiresAt">When it expires, on the sender's clock.</param>
-public sealed record EnqueuedMessage(string MessageId, PeerId To, DateTimeOffset ExpiresAt);
+public sealed record EnqueuedMessage(string MessageId, PeerId To, DateTimeOffset ExpiresAt)
+{
+    /// <summary>Whether this is an earlier message with the same <see cref="CallOptions.DeduplicationKey"/>, so nothing was enqueued.</summary>
+    public bool IsDuplicate { get; init; }
+}

@@ -6,6 +6,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Options for publishing, asking and enqueueing.</summary>
 public sealed record CallOptions
 {
+    internal const int MaxKeyLength = 1024;
+
     internal static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(1);
 
     /// <summary>The default options.</summary>
@@ -32,6 +34,36 @@ public sealed record CallOptions
     /// Whether enqueueing accepts and remembers a new id for the addressee's name. By default it fails with <see cref="MeshErrors.NameChanged"/>.
     /// </summary>
     public bool AcceptChangedId { get; init; }
+
+    /// <summary>
+    /// Makes enqueueing safe to repeat: a call with the key, addressee and topic of an earlier message returns that message. A key has up to
+    /// 1,024 characters, and is remembered across restarts until 24 hours after its message has finished.
+    /// </summary>
+    public string? DeduplicationKey
+    {
+        get;
+        init => field = value is null or { Length: > 0 and <= MaxKeyLength }
+            ? value
+            : throw new ArgumentException($"DeduplicationKey has {value.Length} characters; use 1 to {MaxKeyLength}, or null", nameof(value));
+    }
+
+    /// <summary>How often a durable message may fail before it becomes a dead letter. By default it is retried until it expires.</summary>
+    public int? MaxAttempts { get; init => field = ReceiveOptions.CheckAttempts(value); }
+
+    /// <summary>
+    /// Whether a durable message keeps its place among all messages to its addressee. By default, one that keeps failing or has no receiver holds
+    /// back only its own topic. A work queue has no order.
+    /// </summary>
+    public bool StrictOrder { get; init; }
+
+    /// <summary>How long a worker may take before a work queue assigns the message again, up to one day. The default is 5 minutes.</summary>
+    public TimeSpan WorkTimeout
+    {
+        get;
+        init => field = value > TimeSpan.Zero && value <= MaxTimeout
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "WorkTimeout must be positive and at most one day");
+    } = TimeSpan.FromMinutes(5);
 
     /// <summary>The serializer of the value and the reply. The default is <see cref="MeshOptions.Serializer"/>.</summary>
     public PayloadSerializer? Serializer { get; init; }
@@ -67,9 +99,13 @@ public sealed record ReceiveOptions
     public int MaxConcurrency { get; init => field = Positive(value, nameof(MaxConcurrency)); } = 64;
 
     /// <summary>
-    /// Whether durable messages are delivered here. Each goes to one receiver, so a monitor should not take them. The default is true.
+    /// Whether durable messages are delivered here. The default is true, but a subscription with <see cref="IsMonitor"/> set never gets them, and
+    /// one with a wildcard leaves them to handlers during its first 30 seconds.
     /// </summary>
     public bool AcceptDurable { get; init; } = true;
+
+    /// <summary>As <see cref="CallOptions.MaxAttempts"/>, for the durable messages that are delivered here. The lower limit applies.</summary>
+    public int? MaxAttempts { get; init => field = CheckAttempts(value); }
 
     /// <summary>Whether any peer in the global network can reach the subscription or handler during a fallback. The default is false.</summary>
     public bool InGlobal { get; init; }
@@ -96,6 +132,8 @@ public sealed record ReceiveOptions
 
     /// <summary>Whether a handler's requests start in the order of their arrival. It must then return its task quickly.</summary>
     internal bool StartsInline { get; init; }
+
+    internal static int? CheckAttempts(int? value) => value is { } limit ? Positive(limit, nameof(MaxAttempts)) : null;
 
     private static int Positive(int value, string name) =>
         value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, $"{name} must be at least 1");

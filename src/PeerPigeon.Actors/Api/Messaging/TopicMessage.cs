@@ -26,6 +26,30 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
 
     /// <summary>For a durable message, its id, which is the same in every redelivery; otherwise null.</summary>
     public string? MessageId { get; init; }
+
+    /// <summary>For a durable message, the number of this delivery attempt, starting at 1; otherwise 0.</summary>
+    public int Attempt { get; init; }
+
+    internal DeliveryHandle Handle { get; init; }
+
+    /// <summary>Rejects a durable message for good. It takes effect when the handler returns, or the loop asks for the next message.</summary>
+    /// <remarks>A request fails with <see cref="MeshErrors.HandlerFailed"/>, and a published message is not affected.</remarks>
+    /// <param name="reason">Is reported to the sender, which sees up to 512 characters.</param>
+    public void Reject(string reason)
+    {
+        ArgumentNullException.ThrowIfNull(reason);
+        Handle.Set(new(reason, RetryAfter: null));
+    }
+
+    /// <summary>Asks for another delivery of a durable message after a delay. It takes effect like <see cref="Reject"/>.</summary>
+    /// <remarks>The attempt counts against an attempt limit. Later messages on the topic wait, except in a work queue.</remarks>
+    /// <param name="delay">Up to 365 days.</param>
+    public void RetryAfter(TimeSpan delay)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, DurableId.MaxLifetime);
+        Handle.Set(new("the receiver asked for a later retry", delay));
+    }
 }
 
 /// <summary>The outcome of a request at one member: a value or an error.</summary>

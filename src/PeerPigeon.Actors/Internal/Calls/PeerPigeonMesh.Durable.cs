@@ -6,6 +6,8 @@ namespace PeerPigeon.Actors;
 
 public sealed partial class PeerPigeonMesh
 {
+    internal QueueView QueueView => _view.Queue;
+
     async Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAsync<T>(
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken)
     {

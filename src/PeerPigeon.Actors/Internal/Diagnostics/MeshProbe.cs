@@ -54,6 +54,9 @@ public static class MeshProbe
     /// <summary>A warning if the document store, its file or its disk is nearly full; otherwise null.</summary>
     public static string? StorageShortageOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageShortage;
 
+    /// <inheritdoc cref="QueueView" />
+    internal static QueueView? QueueOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.QueueView;
+
     // An actor that does not exist, yet or any more, is not stuck; only the mesh actor must exist.
     private static async Task<bool> AnswersAsync(IActorRef mesh, string path, TimeSpan bound, CancellationToken stop)
     {

@@ -13,6 +13,8 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 
     private const ulong MaxNumber = 1UL << 47;
 
+    public static TimeSpan MaxLifetime { get; } = TimeSpan.FromDays(365);
+
     public static Comparer<DurableId> BySequence { get; } = Comparer<DurableId>.Create(static (left, right) => left.Rank.CompareTo(right.Rank));
 
     public static Comparer<DurableId> ByExpiry { get; } =

@@ -134,6 +134,8 @@ public sealed class MeshView
     /// <summary>The state of the document store.</summary>
     internal DocumentsView Documents { get; } = new();
 
+    internal QueueView Queue { get; } = new();
+
     /// <summary>The subscribers to document changes.</summary>
     internal DocumentFeeds DocumentFeeds { get; } = new();
 

@@ -33,6 +33,12 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     /// <summary>The id of a durable message; otherwise null.</summary>
     public string? MessageId { get; init; }
 
+    /// <inheritdoc cref="TopicMessage{T}.Attempt" />
+    public int Attempt { get; init; }
+
+    /// <summary>Set by the application before it completes a request or a durable message.</summary>
+    public Decline? Decline { get; set; }
+
     /// <summary>Receives the outcome of a durable message from a subscription's reader.</summary>
     public TaskCompletionSource<SessionMessage.Reply>? Completion { get; init; }
 
@@ -48,6 +54,8 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
         {
             FromName = FromName,
             MessageId = MessageId,
+            Attempt = Attempt,
+            Handle = MessageId is null && timeLeft is null ? default : new(this),
             Headers = Payload.Headers,
             TimeLeft = timeLeft,
         };

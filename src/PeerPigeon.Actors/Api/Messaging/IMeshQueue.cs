@@ -1,0 +1,160 @@
+using System.ComponentModel;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Inspects and manages the durable messages that this peer has enqueued (docs/durable-messages.md). It also works offline.</summary>
+public interface IMeshQueue
+{
+    /// <summary>Lists waiting messages, dead letters and recently finished messages, oldest first.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: <see cref="QueueQuery.After"/> is not a message id.</exception>
+    Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Counts the messages of each addressee, and those that this peer stores for other senders.</summary>
+    Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Cancels a waiting message, also at its custodians and its addressee. A handler that is already running may finish.</summary>
+    /// <returns>
+    /// The state of the message. A message that has already finished keeps its state. <see cref="QueueState.Cancelled"/> later becomes
+    /// <see cref="QueueState.Handled"/> if the message was handled before the cancellation arrived.
+    /// </returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>.</exception>
+    Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default);
+
+    /// <summary>Enqueues a dead letter again, behind the waiting messages. It keeps its id, and its attempts and lifetime start again.</summary>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it is not a dead letter; <see cref="MeshErrors.StoreFull"/>.
+    /// </exception>
+    Task RetryAsync(string messageId, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes one dead letter.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it is not a dead letter.</exception>
+    Task PurgeAsync(string messageId, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes the dead letters of one addressee, or all of them.</summary>
+    /// <param name="to">As <see cref="QueueQuery.To"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>How many were deleted.</returns>
+    Task<int> PurgeAllAsync(To? to = null, CancellationToken cancellationToken = default);
+}
+
+/// <summary>The state of a durable message, as its sender knows it.</summary>
+public enum QueueState
+{
+    /// <summary>It has no outcome yet.</summary>
+    Waiting,
+
+    /// <summary>A handler or subscription has completed it.</summary>
+    Handled,
+
+    /// <summary>The addressee has rejected it, or could not read it.</summary>
+    Rejected,
+
+    /// <summary>No receipt came in time.</summary>
+    Expired,
+
+    /// <summary>The sender has cancelled it.</summary>
+    Cancelled,
+
+    /// <summary>It has reached its attempt limit, and is kept as a dead letter.</summary>
+    Dead,
+}
+
+/// <summary>Selects durable messages.</summary>
+public sealed record QueueQuery
+{
+    /// <summary>
+    /// The addressee: a name or id, a tag for the work that was enqueued with that tag, or <see cref="Actors.To.Any"/> for the work that any member
+    /// may do. The default, null, selects all messages.
+    /// </summary>
+    public To? To { get; init; }
+
+    /// <summary>The state. The default, null, selects all.</summary>
+    public QueueState? State { get; init; }
+
+    /// <summary>The id of the last message of the previous page.</summary>
+    public string? After { get; init; }
+
+    /// <summary>The maximum number of messages. The default is 1,000.</summary>
+    public int Limit
+    {
+        get;
+        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "Limit must be at least 1");
+    } = 1000;
+}
+
+/// <summary>A durable message of this peer. Its times are on this peer's clock.</summary>
+/// <param name="MessageId">Its id.</param>
+/// <param name="Addressee">The addressee's name, or its id if it has none. For a work queue, the tag as <c>key=value</c>, or <c>*</c>.</param>
+/// <param name="Topic">Its topic.</param>
+/// <param name="State">Its state.</param>
+public sealed record QueuedMessage(string MessageId, string Addressee, string Topic, QueueState State)
+{
+    /// <summary>The id of the addressee; null for a work queue.</summary>
+    public PeerId? To { get; init; }
+
+    /// <summary>For a work queue, the member to which the message was last assigned.</summary>
+    public PeerId? Worker { get; init; }
+
+    /// <summary>The delivery attempts that have been reported to the sender.</summary>
+    public int Attempts { get; init; }
+
+    /// <summary>Why the last attempt or the message failed; otherwise null. It is text from another member.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>Its size, as quotas count it.</summary>
+    public int Bytes { get; init; }
+
+    /// <summary>For a waiting message, how many other members have confirmed a copy since this peer started.</summary>
+    public int Copies { get; init; }
+
+    /// <summary>When it was enqueued.</summary>
+    public DateTimeOffset EnqueuedAt { get; init; }
+
+    /// <summary>When it expires.</summary>
+    public DateTimeOffset ExpiresAt { get; init; }
+
+    /// <summary>When the sender learned the outcome; null while it is waiting.</summary>
+    public DateTimeOffset? FinishedAt { get; init; }
+}
+
+/// <summary>The durable messages that a peer stores. Each list starts with the largest user.</summary>
+/// <param name="Outgoing">This peer's own messages, by addressee.</param>
+/// <param name="Incoming">The messages that wait for this peer's handlers, by sender.</param>
+/// <param name="Custody">The messages that this peer keeps for other members, by addressee.</param>
+/// <param name="MaxBytes">The limit for each of the three: <c>storage.queue-bytes</c>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record QueueUsage(
+    IReadOnlyList<QueueDepth> Outgoing, IReadOnlyList<QueueDepth> Incoming, IReadOnlyList<QueueDepth> Custody, long MaxBytes);
+
+/// <summary>The durable messages of one addressee or sender.</summary>
+/// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, beginning with the messages that it listed then.</remarks>
+/// <param name="Member">As <see cref="QueuedMessage.Addressee"/>.</param>
+/// <param name="Id">The member's id; null for a work queue.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record QueueDepth(string Member, PeerId? Id)
+{
+    /// <summary>The number of waiting messages.</summary>
+    public int Waiting { get; init; }
+
+    /// <summary>Their size, as quotas count it.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>How long the oldest has waited; null if none is waiting.</summary>
+    public TimeSpan? OldestAge { get; init; }
+
+    /// <summary>The number of dead letters that are kept now.</summary>
+    public int Dead { get; init; }
+
+    /// <summary>The number of handled messages.</summary>
+    public long Handled { get; init; }
+
+    /// <summary>The number of rejected messages.</summary>
+    public long Rejected { get; init; }
+
+    /// <summary>The number of expired messages.</summary>
+    public long Expired { get; init; }
+
+    /// <summary>The number of cancelled messages.</summary>
+    public long Cancelled { get; init; }
+}

@@ -1,0 +1,16 @@
+using Akka.Actor;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The state of durable messaging that any thread may read. The storage actor updates it within a second of a change.</summary>
+internal sealed class QueueView
+{
+    /// <summary>Computes the usage from the latest snapshot, with ages as of now. Null until the messages have been loaded.</summary>
+    internal volatile Func<QueueUsage>? Usage;
+
+    /// <summary>Why an operator should look at the queues: a quota is nearly reached, or there are dead letters. Otherwise null.</summary>
+    internal volatile string? Warning;
+
+    /// <summary>The two actors that exchange queue packets. The mesh actor sets them.</summary>
+    internal volatile IActorRef? Storage, Messaging;
+}

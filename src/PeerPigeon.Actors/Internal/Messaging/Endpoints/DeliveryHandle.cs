@@ -1,0 +1,14 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>Connects a <see cref="TopicMessage{T}"/> to its delivery. All handles are equal, so that messages compare by their content.</summary>
+internal readonly record struct DeliveryHandle(Delivery? Delivery)
+{
+    public void Set(Decline decline) => Delivery?.Decline = decline;
+
+    public bool Equals(DeliveryHandle other) => true;
+
+    public override int GetHashCode() => 0;
+}
+
+/// <summary>The application did not complete a message: it asked for a retry after a delay or, without one, rejected it.</summary>
+internal sealed record Decline(string Reason, TimeSpan? RetryAfter);
