@@ -21,8 +21,11 @@ internal sealed class DocumentFile : IDisposable
         (_connection, _reserve, _maxPages) = (connection, new($"{file}.reserve"), options.MaxFileBytes / SqliteFileOpener.PageBytes);
         _shrinker = new(connection, _reserve, $"{file}-wal");
         _shrinker.OnOpened();
+        Queue = new(connection);
         _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
     }
+
+    public QueueTables Queue { get; }
 
     /// <summary>The fraction of its size limit that the file uses.</summary>
     public double Fill => (double)(_connection.Pragma("page_count") - _connection.Pragma("freelist_count")) / _maxPages;
@@ -32,16 +35,20 @@ internal sealed class DocumentFile : IDisposable
         new(SqliteFileOpener.Open(file, DocumentLayout.Current, options, out warning), file, options);
 
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
-    public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes) =>
+        Write(() => Commit(network, changes), mayUseReserve: changes.All(change => change.IsDeletion));
+
+    /// <summary>Runs a transaction, and then returns free space to the file system.</summary>
+    public void Write(Action commit, bool mayUseReserve)
     {
-        if (!changes.All(change => change.IsDeletion))
+        if (mayUseReserve)
         {
-            _reserve.Fill(credit: () => _shrinker.FreeBytes);
-            Commit(network, changes);
+            CommitWithReserve(commit);
         }
         else
         {
-            CommitDeletions(network, changes);
+            _reserve.Fill(credit: () => _shrinker.FreeBytes);
+            commit();
         }
 
         _shrinker.Shrink();
@@ -140,12 +147,13 @@ internal sealed class DocumentFile : IDisposable
     public void Dispose()
     {
         _read.Dispose();
+        Queue.Dispose();
         _connection.Dispose();
     }
 
-    private void CommitDeletions(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    private void CommitWithReserve(Action commit)
     {
-        if (TryCommit(network, changes))
+        if (TryCommit(commit))
             return;
         _connection.Pragma("max_page_count", _connection.Pragma("page_count") + SparePages);
         try
@@ -153,11 +161,11 @@ internal sealed class DocumentFile : IDisposable
             do
             {
                 _connection.TryCheckpoint();
-                if (TryCommit(network, changes))
+                if (TryCommit(commit))
                     return;
             }
             while (_reserve.ReleasePiece());
-            Commit(network, changes);
+            commit();
         }
         finally
         {
@@ -165,11 +173,11 @@ internal sealed class DocumentFile : IDisposable
         }
     }
 
-    private bool TryCommit(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    private static bool TryCommit(Action commit)
     {
         try
         {
-            Commit(network, changes);
+            commit();
             return true;
         }
         catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))

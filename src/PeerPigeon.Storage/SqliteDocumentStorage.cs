@@ -7,7 +7,7 @@ namespace PeerPigeon.Storage;
 /// <summary>The documents of a mesh in one SQLite file with a write-ahead log: <c>documents.db</c> of its state directory.</summary>
 /// <remarks>The state directory's lock excludes other processes. The file is opened when documents are first used.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage
+public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage, IQueueStorage
 {
     /// <summary>The file's name in a state directory.</summary>
     public const string FileName = "documents.db";
@@ -64,26 +64,20 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
 
     async ValueTask<IReadOnlyList<NetworkName>> IDocumentStorage.ListNetworksAsync() => await UseAsync(file => Reading(file.ListNetworks));
 
-    StoredEntry? IIndexedDocumentStorage.Read(NetworkName network, ulong number)
+    StoredEntry? IIndexedDocumentStorage.Read(NetworkName network, ulong number) => ReadNow(file =>
     {
-        // Only the file's own lock: the gate may be held by a task that waits for the thread of this caller.
-        try
-        {
-            lock (_fileLock)
-            {
-                return Reading(() =>
-                {
-                    StoredEntry? found = Open().Read(network, number, out bool isDamaged);
-                    OnDamaged(isDamaged ? 1 : 0);
-                    return found;
-                });
-            }
-        }
-        catch (RecordStorageException error)
-        {
-            throw new IOException(_fault = error.Message, error);
-        }
-    }
+        StoredEntry? found = file.Read(network, number, out bool isDamaged);
+        OnDamaged(isDamaged ? 1 : 0);
+        return found;
+    });
+
+    async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) =>
+        await UseAsync(file => Reading(() => file.Queue.Load(network)));
+
+    byte[]? IQueueStorage.ReadQueueBody(NetworkName network, long number) => ReadNow(file => file.Queue.ReadBody(network, number));
+
+    ValueTask<string?> IQueueStorage.WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve) =>
+        CommitAsync(file => file.Write(() => file.Queue.Commit(network, changes), mayUseReserve), changes.Count);
 
     async ValueTask<IReadOnlyList<ulong>> IIndexedDocumentStorage.FindDamagedAsync(NetworkName network)
     {
@@ -94,28 +88,10 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     }
 
     /// <inheritdoc />
-    public async ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    public ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         ArgumentNullException.ThrowIfNull(changes);
-        try
-        {
-            return _fault = await UseAsync(file =>
-            {
-                file.Write(network, changes);
-                if (_shortage is not null || ++_commits % CommitsPerSpaceCheck == 0 || changes.Count > CommitsPerSpaceCheck)
-                    _shortage = FindShortage(file);
-                return (string?)null;
-            });
-        }
-        catch (RecordStorageException error)
-        {
-            return _fault = error.Message;
-        }
-        catch (Exception error)
-        {
-            // Catch everything: the caller expects an error message, not an exception.
-            return _fault = SqliteFaults.Refused(_path, error);
-        }
+        return CommitAsync(file => file.Write(network, changes), changes.Count);
     }
 
     /// <inheritdoc />
@@ -134,6 +110,43 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         finally
         {
             _gate.Release();
+        }
+    }
+
+    private async ValueTask<string?> CommitAsync(Action<DocumentFile> write, int rows)
+    {
+        try
+        {
+            return _fault = await UseAsync(file =>
+            {
+                write(file);
+                if (_shortage is not null || ++_commits % CommitsPerSpaceCheck == 0 || rows > CommitsPerSpaceCheck)
+                    _shortage = FindShortage(file);
+                return (string?)null;
+            });
+        }
+        catch (RecordStorageException error)
+        {
+            return _fault = error.Message;
+        }
+        catch (Exception error)
+        {
+            // Catch everything: the caller expects an error message, not an exception.
+            return _fault = SqliteFaults.Refused(_path, error);
+        }
+    }
+
+    // Takes only the file's own lock: the gate may be held by a task that waits for the thread of this caller.
+    private T ReadNow<T>(Func<DocumentFile, T> read)
+    {
+        try
+        {
+            lock (_fileLock)
+                return Reading(() => read(Open()));
+        }
+        catch (RecordStorageException error)
+        {
+            throw new IOException(_fault = error.Message, error);
         }
     }
 

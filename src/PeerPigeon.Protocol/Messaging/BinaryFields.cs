@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Text;
 
 namespace PeerPigeon.Protocol;
@@ -14,6 +15,28 @@ internal static class BinaryFieldWriter
             bytes[length++] = (byte)(number | 0x80);
         bytes[length] = (byte)Math.Max(number, 0);
         output.Advance(length + 1);
+    }
+
+    /// <summary>Writes eight bytes, most significant first.</summary>
+    public static void WriteFixed(this ArrayBufferWriter<byte> output, ulong number)
+    {
+        BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(sizeof(ulong)), number);
+        output.Advance(sizeof(ulong));
+    }
+
+    public static void WriteFlag(this ArrayBufferWriter<byte> output, bool flag) => output.WriteNumber(flag ? 1 : 0);
+
+    public static void WritePeer(this ArrayBufferWriter<byte> output, PeerId id)
+    {
+        id.CopyTo(output.GetSpan(PeerId.ByteLength));
+        output.Advance(PeerId.ByteLength);
+    }
+
+    /// <summary>Writes the length, and then the bytes.</summary>
+    public static void WriteBlock(this ArrayBufferWriter<byte> output, ReadOnlySpan<byte> bytes)
+    {
+        output.WriteNumber(bytes.Length);
+        output.Write(bytes);
     }
 
     public static void WriteTime(this ArrayBufferWriter<byte> output, TimeSpan time) => output.WriteNumber((long)time.TotalMilliseconds);
@@ -58,6 +81,16 @@ internal ref struct BinaryFieldReader(ReadOnlyMemory<byte> input)
         HasFailed = true;
         return 0;
     }
+
+    public int ReadCount() => (int)ReadNumber(int.MaxValue);
+
+    public bool ReadFlag() => ReadNumber(1) == 1;
+
+    public ulong ReadFixed() => BinaryPrimitives.TryReadUInt64BigEndian(ReadBytes(sizeof(ulong)).Span, out ulong number) ? number : 0;
+
+    public PeerId ReadPeer() => ReadBytes(PeerId.ByteLength) is { IsEmpty: false } bytes ? PeerId.FromBytes(bytes.Span) : default;
+
+    public ReadOnlyMemory<byte> ReadBlock() => ReadBytes(ReadNumber());
 
     public TimeSpan ReadTime() => TimeSpan.FromMilliseconds(ReadNumber(MaxMilliseconds));
 

@@ -66,6 +66,7 @@ internal abstract partial record SessionMessage
                 fields.ReadNumber(), fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue), fields.ReadTime(),
                 TopicPayload.Read(ref fields).With(headers)),
             16 => GroupReceipt.Read(ref fields),
+            17 => new QueueData(fields.ReadTime(), fields.Remaining.ToArray()),
             _ => null,
         };
         TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;
@@ -148,6 +149,17 @@ internal abstract partial record SessionMessage
             output.WriteNumber((long)Status);
             output.WriteText(ErrorType);
             output.Write(Body.Span);
+        }
+    }
+
+    /// <summary>A packet of durable messaging, in either direction, with the time for which it has waited at its sender.</summary>
+    public sealed record QueueData(TimeSpan Waited, ReadOnlyMemory<byte> Packet) : SessionMessage
+    {
+        public override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(17);
+            output.WriteTime(Waited);
+            output.Write(Packet.Span);
         }
     }
 

@@ -110,5 +110,5 @@ public static class Capabilities
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk, Queue);
 }

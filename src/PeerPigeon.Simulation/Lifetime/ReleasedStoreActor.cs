@@ -19,7 +19,7 @@ internal sealed class ReleasedStoreActor(MeshContext mesh, NetworkName network, 
 
     public static StandIn StandInFor(ReleasedStore store) => new(
         (mesh, network) => Props.Create(() => new ReleasedStoreActor(mesh, network, store)),
-        store.IsCausal ? ["storage/3"] : ["storage/2", "storage/3"]);
+        store.IsCausal ? ["storage/3", "queue/1"] : ["storage/2", "storage/3", "queue/1"]);
 
     protected override void PreStart()
     {

@@ -8,6 +8,7 @@ namespace PeerPigeon.TestKit;
 internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> schedule)
 {
     private Dictionary<(NetworkName Network, ulong Number), StoredEntry> _written = [];
+    private Dictionary<(NetworkName Network, long Number), QueueRow> _queue = [];
     private int _run;
 
     /// <summary>How long reading and writing take; zero: no time.</summary>
@@ -19,6 +20,15 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     /// <summary>When a write last may have been lost, through a crash or a full disk.</summary>
     public DateTimeOffset? FailedAt { get; private set; }
 
+    /// <summary>The number of rows of durable messages.</summary>
+    public int QueueRows => _queue.Count;
+
+    /// <summary>How many of them hold a message's content.</summary>
+    public int QueueBodies => _queue.Values.Count(row => row.Body is { Length: > 0 });
+
+    /// <summary>Their size.</summary>
+    public long QueueBytes => _queue.Values.Sum(row => (long)row.Head!.Length + (row.Body?.Length ?? 0));
+
     /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
     /// <param name="key">Its stored key.</param>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
@@ -29,7 +39,8 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     public Action BackUp()
     {
         Dictionary<(NetworkName, ulong), StoredEntry> copy = new(_written);
-        return () => _written = new(copy);
+        Dictionary<(NetworkName, long), QueueRow> queue = new(_queue);
+        return () => (_written, _queue) = (new(copy), new(queue));
     }
 
     /// <summary>Opens the disk for a new run of the peer.</summary>
@@ -43,7 +54,7 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     }
 
     /// <summary>Erases the disk.</summary>
-    public void Clear() => _written.Clear();
+    public void Clear() => (_written, _queue) = ([], []);
 
     protected virtual void OnWriting(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
@@ -57,11 +68,7 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     public string? Write(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         if (IsFull && !changes.All(change => change.IsDeletion))
-        {
-            FailedAt = now();
-            return "no space left on the disk";
-        }
-
+            return Refuse();
         foreach (StoredEntry change in changes)
         {
             if (change.Entry is null)
@@ -73,8 +80,40 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
         return null;
     }
 
-    private sealed class Session(VirtualDisk disk, Action<TimeSpan, Action> schedule, int run) : IIndexedDocumentStorage
+    public IReadOnlyList<QueueRow> ReadQueue(NetworkName network) => [.. _queue.Where(row => row.Key.Network == network).Select(row => row.Value)];
+
+    public string? WriteQueue(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve)
     {
+        if (IsFull && !mayUseReserve)
+            return Refuse();
+        foreach (QueueRow change in changes)
+        {
+            (NetworkName, long) key = (network, change.Number);
+            if (change.Head is null)
+                _queue.Remove(key);
+            else
+                _queue[key] = change with { Body = change.Body ?? _queue.GetValueOrDefault(key)?.Body };
+        }
+
+        return null;
+    }
+
+    private string Refuse()
+    {
+        FailedAt = now();
+        return "no space left on the disk";
+    }
+
+    private sealed class Session(VirtualDisk disk, Action<TimeSpan, Action> schedule, int run) : IIndexedDocumentStorage, IQueueStorage
+    {
+        public ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network) => new(disk.ReadQueue(network));
+
+        public byte[]? ReadQueueBody(NetworkName network, long number) =>
+            disk._queue.GetValueOrDefault((network, number))?.Body is { Length: > 0 } body ? body : null;
+
+        public ValueTask<string?> WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve) =>
+            Do(() => disk.WriteQueue(network, changes, mayUseReserve));
+
         public ValueTask<IReadOnlyList<IndexedRow>> LoadIndexAsync(NetworkName network) => Do<IReadOnlyList<IndexedRow>>(() =>
             [.. disk._written.Where(row => row.Key.Network == network)
                 .Select(row => new IndexedRow(row.Key.Number, row.Value.Index, row.Value.IsPending))]);

@@ -25,7 +25,8 @@ public sealed class DurableDeliveryTests : DurableSpec
         Office.Start();
         Pass(30);
         Assert.Empty(again);
-        Assert.Empty(World.Peers.SelectMany(QueueRows));
+        Assert.Equal((0, 0), (World.Peers.Sum(Bodies), Carrier.State!.Disk.QueueRows));
+        Assert.Empty(World.Peers.SelectMany(Documents));
         Restart(Office);
         Array.ForEach(sent, AwaitReceipt);
     }
@@ -97,7 +98,7 @@ public sealed class DurableDeliveryTests : DurableSpec
         Assert.InRange(SecondsOf(() => Fails(MeshErrors.Expired, () => AwaitReceipt(stuck))), 19, 21);
         AwaitReceipt(next);
         Pass(5);
-        Assert.DoesNotContain(World.Peers.SelectMany(QueueRows), row => row.Entry!.Entry.IsPrivate);
+        Assert.Equal(0, World.Peers.Sum(Bodies));
     }
 
     [Fact]
@@ -116,10 +117,7 @@ public sealed class DurableDeliveryTests : DurableSpec
         Assert.Equal([(1 << 20) - 2, 1], received.Select(one => one.Value.Length));
         Assert.Empty(changes);
         Assert.Empty(World.Run(() => Carrier.Mesh.Storage.ListAsync()).Documents);
-        Protocol.DocumentEntry waiting = QueueRows(Carrier).First(row => row.Entry!.Entry.IsPrivate).Entry!.Entry;
-        Assert.Equal(Edge.Id, Assert.Single(ReaderEncryption.GrantsOf(waiting.Value).Keys).Key.Id);
-        Assert.False(World.Run(() => Office.Mesh.Storage.DeleteAsync(waiting.Key.Name)));
-        Fails(MeshErrors.BadKey, () => World.Run(() => Office.Mesh.Storage.StoreAsync(waiting.Key.Name, 1)));
+        Fails(MeshErrors.BadKey, () => World.Run(() => Office.Mesh.Storage.StoreAsync($"@{Office.Id}/{QueueKey.Prefix}m", 1)));
     }
 
     [Fact]
@@ -210,7 +208,6 @@ public sealed class DurableDeliveryTests : DurableSpec
         Fails(MeshErrors.NoState, () => Enqueue(1, to: To.Name("diskless")));
         Fails(MeshErrors.NoState, () => AwaitReceipt(Enqueue(1, to: unnamed.Id)));
         Fails(MeshErrors.UnknownPeer, () => Enqueue(1, to: To.Name("nobody")));
-        Fails(MeshErrors.BadName, () => Enqueue(1, to: To.Any));
         Fails(MeshErrors.BadTopic, () => Enqueue(1, "work.*"));
         Fails(MeshErrors.NotFound, () => AwaitReceipt(new("nonsense", Edge.Id, default)));
         Assert.Throws<ArgumentOutOfRangeException>(() => Enqueue(1, seconds: 0));

@@ -4,69 +4,89 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
-public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-bytes = 64 KiB")
+public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-bytes = 256 KiB")
 {
+    private static readonly string Large = new('x', 20_000);
+
     [Fact]
-    public void Restored_backups_lose_and_repeat_nothing()
+    public void Restored_sender_loses_nothing_that_a_custodian_has_and_repeats_nothing()
     {
         EnqueuedMessage first = Enqueue(1);
         Pass(5);
-        Action[] restores = [Office.State!.Disk.BackUp(), Edge.State!.Disk.BackUp()];
-        Serve(Edge);
+        Action restore = Office.State!.Disk.BackUp();
+        List<int> before = Serve(Edge);
         AwaitReceipt(first);
         Edge.Crash();
-        EnqueuedMessage second = Enqueue(2);
-        Pass(5);
+        Enqueue(2);
+        AwaitCopies(1);
         Office.Crash();
-        Array.ForEach(restores, restore => restore());
+        restore();
         Office.Start();
         EnqueuedMessage third = Enqueue(3);
         Pass(20);
         Edge.Start();
+        List<int> after = Serve(Edge);
+        Array.ForEach([first, third], AwaitReceipt);
+        Pass(30);
+        Assert.Equal([1, 2, 3], before.Concat(after).Order());
+    }
+
+    [Fact]
+    public void Restored_addressee_asks_the_sender_before_it_repeats_a_message()
+    {
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 300).Select(i => Enqueue(i))];
+        Pass(5);
+        Action restore = Edge.State!.Disk.BackUp();
+        Serve(Edge);
+        AwaitReceipt(sent[^1]);
+        Edge.Crash();
+        restore();
+        Edge.Start();
         List<int> received = Serve(Edge);
-        Array.ForEach([first, second, third], AwaitReceipt);
-        Assert.Equal([2, 3], received);
+        AwaitReceipt(Enqueue(-1));
+        Assert.Equal([-1], received);
     }
 
     [Theory]
-    [InlineData(false)]
     [InlineData(true)]
-    public void Gap_behind_an_expired_message_holds_delivery_until_the_sender_returns(bool hasSenderLostIt)
+    [InlineData(false)]
+    public void Custodian_that_lacks_an_earlier_message_cannot_reorder_and_does_not_block_for_good(bool senderReturns)
     {
         Edge.Crash();
-        EnqueuedMessage first = Enqueue(1);
-        Enqueue(2, seconds: 5);
-        EnqueuedMessage last = Enqueue(3);
-        Pass(10);
+        Enqueue(1);
+        Enqueue(2);
+        AwaitCopies(1);
         Office.Crash();
         Carrier.Crash();
-        foreach (TestPeer peer in hasSenderLostIt ? [Carrier, Office] : (TestPeer[])[Carrier])
-            Write(peer, QueueRows(peer).Single(row => $"{QueueKey.Of(EntryHead.Of(row.Entry!))!.Id}" == first.MessageId) with { Entry = null });
+        NetworkName network = Carrier.Mesh.OriginalNetworkName;
+        Carrier.State!.Disk.WriteQueue(network, [Carrier.State.Disk.ReadQueue(network).MinBy(row => row.Number)! with { Head = null }], true);
         Carrier.Start();
         Edge.Start();
         List<int> received = Serve(Edge);
-        Pass(120);
+        Pass(300);
         Assert.Empty(received);
-        Office.Start();
-        AwaitReceipt(last);
-        Assert.Equal(hasSenderLostIt ? [3] : [1, 3], received);
+        if (senderReturns)
+            Office.Start();
+        Pass(900);
+        Assert.Equal(senderReturns ? [1, 2] : [2], received);
     }
 
     [Theory]
     [InlineData(5)]
     [InlineData(-5)]
+    [InlineData(24 * 30)]
     public void Wrong_clock_does_not_expire_a_message_of_a_present_sender(int hours)
     {
         Edge.ClockOffset = TimeSpan.FromHours(hours);
         Restart(Edge);
         List<int> received = Serve(Edge);
         Pass(20);
-        AwaitReceipt(Enqueue(1, seconds: 60));
+        AwaitReceipt(Enqueue(1, seconds: 60, to: Edge.Id));
         Assert.Equal([1], received);
     }
 
     [Fact]
-    public void Sender_that_returns_after_the_expiry_learns_each_outcome()
+    public void Sender_that_returns_after_the_expiry_learns_each_outcome_from_a_custodian()
     {
         EnqueuedMessage handled = Enqueue(1, seconds: 30), late = Enqueue(2, "late", seconds: 30);
         Pass(2);
@@ -75,88 +95,84 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Pass(60);
         List<int> received = Serve(Edge, "late");
         Pass(40);
+        Edge.Crash();
         Office.Start();
         AwaitReceipt(handled);
         Fails(MeshErrors.Expired, () => AwaitReceipt(late));
         Assert.Empty(received);
+        Assert.Equal(0, Carrier.State!.Disk.QueueRows);
     }
 
     [Fact]
-    public void Sender_whose_clock_jumps_past_the_retention_drops_only_its_own_copy()
+    public void Late_receipt_corrects_an_expired_message()
     {
-        EnqueuedMessage sent = Enqueue(1);
-        Pass(5);
-        Office.ClockOffset = TimeSpan.FromDays(7.5);
-        Edge.Crash();
-        Restart(Office);
-        Pass(10);
-        Office.ClockOffset = TimeSpan.FromDays(9);
-        Restart(Office);
-        Pass(10);
-        Assert.Empty(QueueRows(Office));
-        Office.ClockOffset = null;
-        Restart(Office);
-        Edge.Start();
-        List<int> received = Serve(Edge);
-        AwaitReceipt(sent);
-        Assert.Equal([1], received);
-    }
-
-    [Fact]
-    public void Receipt_without_the_signature_of_the_addressee_is_ignored()
-    {
-        EnqueuedMessage sent = Enqueue(1, seconds: 60);
-        Carrier.Crash();
-        DhtKey key = new QueueKey(Office.Id, Edge.Id, DurableId.Parse(sent.MessageId)!).Receipt.In(Office.Mesh.NetworkName);
-        DocumentEntry receipt = DocumentEntry.Create(key, RawJson.FromString(QueueStore.Handled), Edge.Id, time: 1);
-        Write(Carrier, new(receipt.Slot, new(receipt, RecordProof.Unsigned), IsPending: true));
-        Carrier.Start();
-        Fails(MeshErrors.Expired, () => AwaitReceipt(sent));
-        Assert.Contains(QueueRows(Carrier), row => row.Slot == receipt.Slot);
-    }
-
-    [Fact]
-    public void Message_arrives_in_the_format_in_which_an_older_carrier_keeps_it()
-    {
-        Edge.Crash();
-        EnqueuedMessage sent = Enqueue(1);
-        Pass(5);
+        EnqueuedMessage sent = Enqueue(1, seconds: 30);
+        Pass(1);
         Office.Crash();
         Carrier.Crash();
-        StoredEntry row = Assert.Single(QueueRows(Carrier));
-        DocumentEntry stripped = row.Entry!.Entry.With(row.Entry.Entry.Signature, causality: null);
-        Write(Carrier, row with { Entry = null });
-        Write(Carrier, new(stripped.Slot, new(stripped, row.Entry.Proof), IsPending: false));
-        Carrier.Start();
-        Edge.Start();
-        List<int> received = Serve(Edge);
-        World.WaitUntil(() => received.Count > 0);
+        Serve(Edge);
+        Pass(60);
+        Edge.Crash();
         Office.Start();
-        AwaitReceipt(sent);
+        Fails(MeshErrors.Expired, () => AwaitReceipt(sent));
+        Edge.Start();
         Pass(30);
-        Assert.Equal([1], received);
-        Assert.Empty(World.Peers.SelectMany(QueueRows));
+        AwaitReceipt(sent);
+        Assert.Equal((1, 0), UsageOf(Office).Outgoing.Select(depth => (depth.Handled, depth.Expired)).Single());
     }
 
     [Fact]
-    public void Byte_limit_binds_senders_and_carriers_and_spares_documents()
+    public void Absent_addressee_takes_only_its_share_and_the_error_names_it()
     {
-        string value = new('x', 20_000);
+        List<TopicMessage<string>> received = Subscribe<string>(Carrier, "work");
+        Edge.Crash();
+        MeshException full = Fails(MeshErrors.StoreFull, () => Array.ForEach(new int[20], _ => Enqueue(Large)));
+        Assert.Matches(@"wait for edge \(.*share of 262144 \(storage.queue-bytes\)", full.Message);
+        AwaitReceipt(Enqueue(Large, to: Carrier.Id));
+        World.Run(() => Office.Mesh.Storage.StoreAsync("large", Large + Large));
+        Assert.Single(received);
+        Pass(2);
+        Assert.Contains("close to their quota", MeshProbe.QueueOf(Office.Mesh)!.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_waiting_messages_count_and_nothing_is_left_in_the_end()
+    {
+        Edge.Crash();
+        for (var i = 0; i < 100; i++)
+        {
+            Enqueue(Large, seconds: 3);
+            Pass(1);
+        }
+
+        Pass(5);
+        Assert.Equal((0, 0, 100), UsageOf(Office).Outgoing.Select(depth => (depth.Waiting, depth.Bytes, depth.Expired)).Single());
+        Assert.Equal(0, Carrier.State!.Disk.QueueRows);
+        Office.ClockOffset = TimeSpan.FromDays(7.1);
+        Restart(Office);
+        Pass(5);
+        Assert.Equal(0, Office.State!.Disk.QueueRows);
+    }
+
+    [Fact]
+    public void Full_addressee_takes_the_rest_in_order_as_it_drains()
+    {
         TestPeer other = AddWithDisk("other");
         Pass(10);
-        World.Run(() => other.Mesh.DisconnectAsync());
-        EnqueuedMessage sent = Enqueue(value);
-        World.Run(() => other.Mesh.EnqueueAsync(Edge.Id, "work", value, TimeSpan.FromHours(1)));
-        Assert.Contains("storage.queue-bytes", Fails(MeshErrors.StoreFull, () => Enqueue(value)).Message, StringComparison.Ordinal);
-        World.Run(() => Office.Mesh.Storage.StoreAsync("large", value + value));
-        Restart(other);
+        foreach (TestPeer sender in (TestPeer[])[other, Carrier, Office])
+        {
+            for (var i = 0; i < 6; i++)
+                World.Run(() => sender.Mesh.EnqueueAsync(Edge.Id, "work", i % 2 == 0 ? $"{i}{Large}" : $"{i}", TimeSpan.FromHours(1)));
+            for (var i = 6; i < 9; i++)
+                World.Run(() => sender.Mesh.EnqueueAsync(Edge.Id, "work", $"{i}{Large}", TimeSpan.FromHours(1)));
+        }
+
         Pass(60);
-        Assert.Single(QueueRows(Carrier));
+        Assert.InRange(UsageOf(Edge).Incoming.Sum(depth => depth.Waiting), 9, 26);
         List<TopicMessage<string>> received = Subscribe<string>(Edge, "work");
-        AwaitReceipt(sent);
-        World.WaitUntil(() => received.Count == 2);
-        Pass(10);
-        AwaitReceipt(Enqueue(value));
+        Pass(60);
+        Assert.Equal(
+            Enumerable.Repeat("012345678", 3), received.GroupBy(one => one.From).Select(all => string.Concat(all.Select(one => one.Value[0]))));
     }
 
     [Fact]
@@ -169,12 +185,19 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Office.State.Disk.IsFull = false;
         EnqueuedMessage[] sent = World.Run(
             () => Task.WhenAll(Enumerable.Range(0, 20).Select(i => Office.Mesh.EnqueueAsync(Edge.Id, "work", i, TimeSpan.FromHours(1)))));
-        Pass(30);
-        Assert.Equal([0], received);
-        Edge.State.Disk.IsFull = false;
         AwaitReceipt(sent[^1]);
         Assert.Equal(Enumerable.Range(0, 20), received);
     }
 
-    private static void Write(TestPeer peer, StoredEntry row) => peer.State!.Disk.Write(peer.Mesh.OriginalNetworkName, [row]);
+    [Fact]
+    public void Blocking_a_sender_drops_its_messages()
+    {
+        Edge.Crash();
+        Enqueue(1);
+        AwaitCopies(1);
+        World.Run(() => Carrier.Mesh.Storage.BlockOwnerAsync(Office.Id));
+        Enqueue(2);
+        Pass(30);
+        Assert.Equal(0, Bodies(Carrier));
+    }
 }

@@ -34,6 +34,16 @@ public abstract class DurableSpec : MessagingSpec
         peer.Start();
     }
 
-    protected static Core.StoredEntry[] QueueRows(TestPeer peer) => [.. peer.State!.Disk.Read(peer.Mesh.OriginalNetworkName)
+    protected QueuedMessage Describe(EnqueuedMessage message) => World.Run(() => Office.Mesh.Queue.GetAsync(message.MessageId));
+
+    protected QueueUsage UsageOf(TestPeer peer) => World.Run(() => peer.Mesh.Queue.GetUsageAsync());
+
+    protected void AwaitCopies(int members) => World.Run(() => Office.Mesh.Storage.WaitForCopiesAsync(members, TimeSpan.FromSeconds(30)));
+
+    /// <summary>The number of messages whose content is on a peer's disk.</summary>
+    protected static int Bodies(TestPeer peer) => peer.State!.Disk.QueueBodies;
+
+    /// <summary>The messages and receipts in the format of version 0.3.0.</summary>
+    protected static Core.StoredEntry[] Documents(TestPeer peer) => [.. peer.State!.Disk.Read(peer.Mesh.OriginalNetworkName)
         .Where(row => row.Entry!.Entry.Key is { IsOwned: true } key && QueueKey.IsReserved(key.Label))];
 }

@@ -10,6 +10,10 @@ public interface IMeshQueue
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: <see cref="QueueQuery.After"/> is not a message id.</exception>
     Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default);
 
+    /// <summary>Describes one message that <see cref="ListAsync"/> would list.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>.</exception>
+    Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken = default);
+
     /// <summary>Counts the messages of each addressee, and those that this peer stores for other senders.</summary>
     Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default);
 

@@ -20,6 +20,9 @@ public readonly record struct To
     /// <summary>Whether the selection means one particular member.</summary>
     internal bool IsSingle => MemberName is not null || MemberId is not null;
 
+    /// <summary>The name, id or tag (<c>key=value</c>) as queues list it, or <c>*</c> for any member.</summary>
+    internal string Label => MemberName ?? MemberId?.ToString() ?? (RequiredTag is var (key, value) ? $"{key}={value}" : "*");
+
     private (string Key, string Value)? RequiredTag { get; init; }
 
     /// <inheritdoc cref="Peer" />

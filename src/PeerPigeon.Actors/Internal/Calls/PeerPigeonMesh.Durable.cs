@@ -6,20 +6,20 @@ namespace PeerPigeon.Actors;
 
 public sealed partial class PeerPigeonMesh
 {
+    IMeshQueue IPeerPigeonMesh.Queue => field ??= new QueueCalls(_calls);
+
     internal QueueView QueueView => _view.Queue;
 
     async Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAsync<T>(
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken)
     {
-        if (expiresIn <= TimeSpan.Zero || expiresIn > TimeSpan.FromDays(365))
+        if (expiresIn <= TimeSpan.Zero || expiresIn > DurableId.MaxLifetime)
             throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "expiresIn must be positive and at most 365 days");
-        if (!to.IsSingle)
-            throw new MeshException(MeshErrors.BadName, $"a durable message needs one addressee, not any {to}; use To.Name or an id");
         cancellationToken.ThrowIfCancellationRequested();
         using Activity? span = MeshActivities.StartSender("peerpigeon.enqueue", ActivityKind.Producer, topic, _view);
         options ??= CallOptions.Default;
         TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer)).With(options.SortedHeaders);
-        return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options.AcceptChangedId), cancellationToken);
+        return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options), cancellationToken);
     }
 
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)

@@ -74,7 +74,7 @@ internal sealed class BucketStore
             dropped.HandOverEnded += Bucket.IsDefault ? Sync.Resync : Leave;
         }
 
-        Queues = Bucket.IsDefault ? new(context, _table, writers, _writes, Sync) : null;
+        Queues = Bucket.IsDefault ? new(context, _table, writers, _writes, Sync, Blocked) : null;
         _legacyFeed = new(
             label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
             record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender),
@@ -149,8 +149,8 @@ internal sealed class BucketStore
     /// <summary>Starts to catch up.</summary>
     public void Start()
     {
-        Queues?.OnMembers();
         Sync.CatchUp.Begin();
+        Queues?.Start();
     }
 
     /// <summary>Executes a call of the application.</summary>
@@ -160,7 +160,8 @@ internal sealed class BucketStore
         switch (command)
         {
             case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;
-            case AwaitCopies m: Sync.AwaitCopies(m.Members, m.Within, replyTo.Tell); break;
+            case AwaitCopies m: AwaitCopies(m, replyTo); break;
+            case IQueueCommand m: Queues!.Execute(m, replyTo.Tell); break;
             case Get m when _names.FindElsewhere(m.Name, m.Options) is { } key: LookUp(m, key, replyTo); break;
             case IWrite m:
                 _calls++;
@@ -183,7 +184,6 @@ internal sealed class BucketStore
         GetConflicts m => _shared.Get(m),
         GetTotal m => _counters.Get(m.Name),
         List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
-        GetReceipt m => Queues!.Outbox.GetReceipt(m.MessageId),
         FindStale m => FindStale(m.Branch),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
     };
@@ -216,10 +216,28 @@ internal sealed class BucketStore
         _writeQueue.Refuse(refused);
         _expiry.End();
         _counterUpkeep.End();
-        Queues?.End();
+        Queues?.End(refused);
         Sync.End(refused);
         _commits.End($"{reason}, but the change may have been applied; read it again");
         (_context.Clock as BucketClock)?.Stop();
+    }
+
+    // Durable messages come first, because those for released members become documents.
+    private void AwaitCopies(AwaitCopies call, IActorRef replyTo)
+    {
+        TimeSpan start = _context.Clock.Monotonic;
+        if (Queues is { } queues)
+            queues.AwaitCopies(call.Members, call.Within, AwaitDocuments);
+        else
+            AwaitDocuments(refused: null);
+
+        void AwaitDocuments(MeshProtocol.Refused? refused)
+        {
+            if (refused is null)
+                Sync.AwaitCopies(call.Members, call.Within - (_context.Clock.Monotonic - start), replyTo.Tell);
+            else
+                replyTo.Tell(refused);
+        }
     }
 
     private void Run(IWrite call, Action<object> end)
@@ -229,7 +247,6 @@ internal sealed class BucketStore
             switch (call)
             {
                 case Store m: _writes.Store(m, End); break;
-                case Enqueue m: Queues!.Outbox.Enqueue(m, End); break;
                 case Delete m: _writes.Delete(m, End); break;
                 case SetReader m: _writes.SetReader(m, End); break;
                 case SetItem { IsDefault: true } m: _shared.SetDefault(m, End); break;

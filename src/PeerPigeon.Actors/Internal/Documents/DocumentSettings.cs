@@ -37,8 +37,14 @@ public sealed record DocumentSettings
     /// <summary>How long a peer waits to catch up without receiving any entries.</summary>
     public TimeSpan CatchUpTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Bytes of durable messages that this peer stores, its own and those of other members.</summary>
-    internal long QueueBytes { get; init; } = 64 << 20;
+    /// <summary>Bytes of waiting durable messages, for each of: outgoing, incoming and in custody.</summary>
+    internal long QueueBytes { get; init; } = 256 << 20;
+
+    /// <summary>The part of it that one sender may use; 0 for no fixed quota.</summary>
+    internal long QueueSenderBytes { get; init; }
+
+    /// <summary>The part of it that one addressee may use; 0 for no fixed quota.</summary>
+    internal long QueueAddresseeBytes { get; init; }
 
     /// <summary>The buckets that this peer keeps.</summary>
     internal BucketSettings Buckets { get; init; } = BucketSettings.Default;
@@ -57,6 +63,8 @@ public sealed record DocumentSettings
             CompareAfter = read.Time("storage.compare-after"),
             CacheBytes = read.Size("storage.cache-bytes", 65_536, 1L << 40),
             QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
+            QueueSenderBytes = read.Size("storage.queue-sender-bytes", 0, 1L << 40),
+            QueueAddresseeBytes = read.Size("storage.queue-addressee-bytes", 0, 1L << 40),
             Buckets = BucketSettings.Read(read, buckets),
             Operators = [.. read.Texts("storage.operators").Select(OperatorOf)],
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),

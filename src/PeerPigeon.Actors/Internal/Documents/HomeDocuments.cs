@@ -40,6 +40,8 @@ internal sealed class HomeDocuments
 
     public BucketStore Default => Buckets.Default;
 
+    public DurableQueues Queues => Default.Queues!;
+
     /// <summary>The stores that take part in replication.</summary>
     public IReadOnlyList<BucketStore> Active => [.. Buckets.All.Where(store => store.IsActive)];
 
@@ -72,7 +74,7 @@ internal sealed class HomeDocuments
             case ListBuckets: replyTo.Tell(new BucketIds([.. Active.Select(store => store.Bucket.Id)])); break;
             case Block m: _operations.Block(m, replyTo.Tell); break;
             case Prune m: replyTo.Tell(_operations.Plan(StoreOf(call), m.Options)); break;
-            case Enqueue or GetReceipt or EndCompatibility: Default.Execute(call.Command, replyTo); break;
+            case IQueueCommand or EndCompatibility: Default.Execute(call.Command, replyTo); break;
 
             // Durable messages live in the default bucket, whether or not it is kept.
             case AwaitCatchUp or AwaitCopies when call is { Bucket.IsDefault: true, BucketId: null }: Default.Execute(call.Command, replyTo); break;
@@ -97,6 +99,7 @@ internal sealed class HomeDocuments
         _keepers.Update();
         foreach (BucketStore store in Active)
             _keepers.Feed(store, isAnyNew);
+        Queues.OnMembers();
         if (_lists is null)
             return;
         _lists.OnMembers();

@@ -61,9 +61,16 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
     public bool TryOpen(string name, RawJson encrypted, (PeerId Id, string Key) writer, out RawJson value)
     {
         value = default;
-        return TryRead(encrypted, out byte[]? salt, out JObject? readers, out byte[]? content)
-            && readers[key.Id.ToString()] is JObject ownPart && ownPart["secret"] is JValue { Value: string part } && Base64Url.IsValid(part)
-            && Agree(writer.Key, salt, name, writer.Id, key.Id) is { } wrapping
+        if (!TryRead(encrypted, out byte[]? salt, out JObject? readers, out byte[]? content))
+            return false;
+
+        // The writer of a durable message is not among its readers, but can derive the reader's wrapping key.
+        (PeerId reader, string otherKey) = writer.Id.SameBytes(key.Id) && readers[key.Id.ToString()] is null
+            && GrantsOf(encrypted).Keys.FirstOrDefault() is { Value: not null } other
+                ? (other.Key.Id, other.Value)
+                : (key.Id, writer.Key);
+        return readers[reader.ToString()] is JObject readerPart && readerPart["secret"] is JValue { Value: string part } && Base64Url.IsValid(part)
+            && Agree(otherKey, salt, name, writer.Id, reader) is { } wrapping
             && TryDecrypt(wrapping, Base64Url.DecodeFromChars(part), out byte[]? secret) && secret.Length == KeyBytes
             && TryDecrypt(secret, content, out byte[]? opened)
             && RawJson.TryParse(opened, Unlimited, out value, out _);

@@ -78,7 +78,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
             case SessionProtocol.OnDemandLinks m: _context.Memory.OnDemandLinks = m.Links; break;
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
-            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); IfLoaded(_home.Default.Queues!.OnMembers); break;
+            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
+            case QueueSessions.Received m: OnQueuePacket(m); break;
+            case QueueSessions.Closed m: IfLoaded(() => _home.Queues.OnSessionLost(m.Peer)); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;
             case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.OnMessage(m)); break;
             case LegacyStored m when m.Record.Network == _home.Network && _home.Default.Bucket.IsKept:
@@ -133,6 +135,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
                     : Await(storage.LoadAsync(next.Network), next.Restore);
             }
 
+            if (!home.Queues.IsLoaded)
+                return Await(home.Queues.LoadAsync(), home.Queues.Restore);
             _isLoaded = true;
             home.Start();
             Stash.UnstashAll();
@@ -205,6 +209,13 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     private void OnMembers(bool isAnyNew) => IfLoaded(() => _home.OnMembers(isAnyNew));
+
+    private void OnQueuePacket(QueueSessions.Received received)
+    {
+        received.Channel.OnRead(received);
+        if (_isLoaded && received.Network == _home.Network)
+            _home.Queues.OnReceived(received);
+    }
 
     private void OnCall(MeshProtocol.UseStorage call)
     {

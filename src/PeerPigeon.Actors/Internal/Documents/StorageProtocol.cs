@@ -103,14 +103,32 @@ internal static class StorageProtocol
     /// <summary>Remove every item; answered with <see cref="Changed"/>.</summary>
     public sealed record Clear(DocumentKind Kind, string Name) : IWrite;
 
-    /// <summary>Write a durable message; answered with <see cref="EnqueuedMessage"/>.</summary>
-    public sealed record Enqueue(To To, TopicPayload Payload, TimeSpan ExpiresIn, bool AcceptsChangedId) : IWrite
-    {
-        public string Name => QueueKey.Prefix;
-    }
+    /// <summary>A call about durable messages.</summary>
+    public interface IQueueCommand : ICommand;
+
+    /// <summary>Answered with <see cref="EnqueuedMessage"/>.</summary>
+    public sealed record Enqueue(To To, TopicPayload Payload, TimeSpan ExpiresIn, CallOptions Options) : IQueueCommand;
+
+    /// <summary>Answered with an array of <see cref="QueuedMessage"/>.</summary>
+    public sealed record ListQueue(QueueQuery Query) : IQueueCommand;
+
+    /// <summary>Answered with <see cref="QueuedMessage"/>.</summary>
+    public sealed record GetMessage(string MessageId) : IQueueCommand;
+
+    /// <summary>Answered with <see cref="QueueUsage"/>.</summary>
+    public sealed record GetQueueUsage : IQueueCommand;
+
+    /// <summary>Answered with the <see cref="QueueState"/>.</summary>
+    public sealed record CancelMessage(string MessageId) : IQueueCommand;
+
+    /// <summary>Answered with <see cref="Done"/>.</summary>
+    public sealed record RetryMessage(string MessageId) : IQueueCommand;
+
+    /// <summary>Deletes one dead letter or, without an id, those of a selection. Answered with <see cref="Total"/>.</summary>
+    public sealed record PurgeMessages(string? MessageId, To? To) : IQueueCommand;
 
     /// <summary>Answered with <see cref="ReceiptState"/>, or refused if the message has failed.</summary>
-    public sealed record GetReceipt(string MessageId) : ICommand;
+    public sealed record GetReceipt(string MessageId) : IQueueCommand;
 
     /// <summary>Without a task, the message was handled. Otherwise ask again when the task completes.</summary>
     public sealed record ReceiptState(Task? Changed);

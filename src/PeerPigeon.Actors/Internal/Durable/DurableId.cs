@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using PeerPigeon.Protocol;
 
@@ -5,11 +6,13 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The id of a durable message. It holds all that is needed to reason about a message that is not stored here.</summary>
 /// <param name="Sequence">Orders the messages from one sender to one addressee. A restored sender may repeat it.</param>
-/// <param name="Origin">The origin of the message's document. It is unique, because each run numbers its origins from a random start.</param>
+/// <param name="Origin">A random stream and a number in it, which make the id unique. A run of the sender has a stream for each addressee.</param>
 /// <param name="Expires">Milliseconds since 1970 on the sender's clock.</param>
 internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 {
     public const int RetentionDays = 7;
+
+    public const long Retention = RetentionDays * TimeSpan.MillisecondsPerDay;
 
     private const ulong MaxNumber = 1UL << 47;
 
@@ -17,13 +20,10 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 
     public static Comparer<DurableId> BySequence { get; } = Comparer<DurableId>.Create(static (left, right) => left.Rank.CompareTo(right.Rank));
 
-    public static Comparer<DurableId> ByExpiry { get; } =
-        Comparer<DurableId>.Create(static (left, right) => (left.Expires, left.Rank).CompareTo((right.Expires, right.Rank)));
-
     public DateTimeOffset ExpiresAt => DateTimeOffset.FromUnixTimeMilliseconds(Expires);
 
-    /// <summary>When the documents about this message expire. The margin covers wrong clocks, and a sender that returns late.</summary>
-    public long RetainedUntil => Expires + (RetentionDays * TimeSpan.MillisecondsPerDay);
+    /// <summary>When its outcome may be forgotten. The margin covers wrong clocks, and a sender that returns late.</summary>
+    public long RetainedUntil => Expires + Retention;
 
     private (long, ulong, long, long) Rank => (Sequence, Origin.Replica, Origin.Number, Expires);
 
@@ -36,6 +36,20 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
             return null;
         DurableId id = new((long)numbers[0], new(numbers[1], (long)numbers[2]), (long)numbers[3]);
         return id.ToString() == text ? id : null;
+    }
+
+    public static DurableId Read(ref BinaryFieldReader fields)
+    {
+        const long Max = (long)MaxNumber - 1;
+        return new(fields.ReadNumber(Max), new(fields.ReadFixed(), fields.ReadNumber(Max)), fields.ReadNumber(Max));
+    }
+
+    public void Write(ArrayBufferWriter<byte> output)
+    {
+        output.WriteNumber(Sequence);
+        output.WriteFixed(Origin.Replica);
+        output.WriteNumber(Origin.Number);
+        output.WriteNumber(Expires);
     }
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Sequence:x}-{Origin.Replica:x}-{Origin.Number:x}-{Expires:x}");

@@ -1,97 +1,254 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The durable messages of a home network. Runs on the storage actor, and routes document changes to the outbox and the inboxes.</summary>
+/// <summary>Wires up the durable messages of a home network on the storage actor, and routes calls and packets to their components.</summary>
 internal sealed class DurableQueues
 {
-    private readonly QueueStore _store;
+    private readonly QueueContext _context;
+    private readonly BlockedOwners _blocked;
     private readonly AddressBook _addresses;
+    private readonly Forwarder _forwarder;
+    private readonly HeldItems _held;
+    private readonly Receivers _receivers;
+    private readonly DurableInbox _inbox;
     private readonly DurableOutbox _outbox;
-    private readonly Action<PeerId> _compareWith;
-    private readonly SortedDictionary<PeerIdentity, DurableInbox> _inboxes = [];
-    private (EndpointRegistry.Snapshot Source, TopicIndex<Endpoint> Index)? _endpoints;
-    private volatile bool _hasInboxes;
+    private readonly OutboxReports _reports;
+    private readonly OfferIntake _intake;
+    private readonly WorkDispatcher _dispatcher;
+    private readonly WorkRunner _runner;
+    private readonly CopyWaits _copies;
+    private readonly ReleasedInbox _releasedInbox;
+    private readonly ReleasedOutbox _releasedOutbox;
+    private readonly QueueMonitor _monitor;
+    private readonly Dictionary<long, Action<object>> _calls = [];
+    private IReadOnlyList<QueueRow> _rows = [];
+    private long _lastCall;
+    private bool _isStarted;
 
-    public DurableQueues(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, DocumentSync sync)
+    public DurableQueues(
+        StorageContext storage, DocumentTable table, Writers writers, DocumentWrites writes, DocumentSync sync, BlockedOwners blocked)
     {
-        (_store, _addresses, _compareWith) = (new(context, table, writers, writes), new(context, table, writers, writes), sync.CompareLater);
-        _outbox = new(_store, _addresses);
-        table.DocumentChanged += OnChanged;
-        sync.ClockReported += (member, time) => _inboxes.GetValueOrDefault(member)?.OnClock(time);
-        sync.Compared += member => _inboxes.GetValueOrDefault(member)?.OnCompared();
-        context.View.Endpoints.Changed += OnEndpointsChanged;
+        QueueContext context = _context = new(storage, table.Network);
+        QueueStore documents = new(storage, table, writers, writes);
+        (_blocked, _addresses, _receivers) = (blocked, new(storage, table, writers, writes), new(context));
+        _forwarder = new(context, _addresses.IsReleased);
+        _held = new(context, _forwarder, Describe);
+        (_inbox, _outbox) = (new(context, _held, _receivers, Describe), new(context, _addresses, _forwarder, _held, Describe));
+        (_releasedInbox, _releasedOutbox) = (new(context, documents, _inbox, sync), new(context, documents, _outbox, _forwarder));
+        _reports = new(context, _outbox, _forwarder, _releasedOutbox.WasHandled);
+        _intake = new(context, _held, _inbox, _outbox, blocked.Blocks);
+        (_dispatcher, _runner) = (new(context, _outbox, _receivers), new(context, _inbox, _receivers));
+        _copies = new(context, _forwarder, _releasedOutbox.IsWriting);
+        _monitor = new(context, _outbox.Table, _reports, _inbox, _held);
+        _releasedOutbox.Written += _copies.Review;
+        context.Looped += packet => OnPacket(context.Self, packet, TimeSpan.Zero, channel: null);
+        context.Journal.Failed += OnCommitFailed;
+        table.DocumentChanged += OnDocumentChanged;
     }
 
-    /// <exception cref="MeshException">This peer cannot send durable messages.</exception>
-    public DurableOutbox Outbox => _store.Context.Mesh switch
+    public bool IsLoaded { get; private set; }
+
+    public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => _context.Journal.LoadAsync();
+
+    public void Restore(IReadOnlyList<QueueRow> rows) => (_rows, IsLoaded) = (rows, true);
+
+    /// <summary>Starts to work, after the documents and the rows have been loaded. Without a key, the rows are left alone.</summary>
+    public void Start()
     {
-        { Ports.Key: null } =>
-            throw new MeshException(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id"),
-        { HasState: false } => throw AddressBook.NoState("this peer"),
-        _ => _outbox,
-    };
+        if (!(_isStarted = _context.Mesh.Ports.Key is not null))
+            return;
+        _context.Journal.OnLoaded(_rows);
+        foreach (QueueRow row in _rows.OrderBy(row => row.Number).Where(row => !TryLoad(row)))
+        {
+            MeshLog.DocumentsUnusable.To(_context.Log, "a durable message is damaged or belongs to another peer, and was dropped");
+            _context.Journal.Delete(row.Number, hasBody: true);
+        }
+
+        _rows = [];
+        _outbox.Start();
+        _inbox.Start();
+        _releasedOutbox.Start();
+        _releasedInbox.Start();
+        DropBlocked();
+        OnMembers();
+        _monitor.Publish();
+    }
 
     public void OnMembers()
     {
-        if (_store.Context.Mesh is { HasState: true, Ports.Key: not null })
-            _addresses.Observe();
-    }
-
-    public void End()
-    {
-        _store.IsStopped = true;
-        _store.Context.View.Endpoints.Changed -= OnEndpointsChanged;
-        _outbox.End();
-        foreach (DurableInbox inbox in _inboxes.Values)
-            inbox.CancelDelivery();
-    }
-
-    private void OnChanged(EntryHead? before, EntryHead? after)
-    {
-        if ((after ?? before) is not { } head || QueueKey.Of(head) is not { } key || _store.Context.Mesh.Ports.Key is null)
+        if (!_isStarted)
             return;
-        if (key.From == _store.Self)
-            _outbox.OnChanged(key, after);
-        if (key.To == _store.Self)
-            OnIncoming(key.Message);
+        if (_context.Mesh.HasState)
+            _addresses.Observe();
+        _context.Members.Update();
     }
 
-    private void OnIncoming(QueueKey key)
+    /// <exception cref="MeshException">It is refused.</exception>
+    public void Execute(IQueueCommand command, Action<object> reply)
     {
-        bool hasReceipt = _store.Find(key.Receipt) is not null;
-        if (hasReceipt)
-            _store.Next(() => DeleteSpentReceipt(key));
-        if (!_inboxes.TryGetValue(key.From, out DurableInbox? inbox))
-            _inboxes[key.From] = inbox = new(_store, key.From, FindEndpoint, _compareWith);
-        inbox.Set(key, isWaiting: !hasReceipt && _store.Find(key) is { IsPrivate: true } && !_store.IsDeleted(key));
-        if (inbox.IsEmpty)
-            _inboxes.Remove(key.From);
-        _hasInboxes = _inboxes.Count > 0;
+        if (command is Enqueue or GetReceipt && (!_isStarted || !_context.Mesh.HasState))
+        {
+            throw _isStarted ? AddressBook.NoState("this peer")
+                : new(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id");
+        }
+
+        switch (command)
+        {
+            case GetReceipt m: reply(_reports.GetReceipt(m.MessageId)); break;
+            case ListQueue m: reply(_reports.List(m.Query)); break;
+            case GetMessage m: reply(_reports.Get(m.MessageId)); break;
+            case GetQueueUsage: reply(_monitor.Measure()); break;
+            default: Change(command, reply); break;
+        }
     }
 
-    // The sender's deletion now prevents redelivery. If this write fails, the receipt expires by itself.
-    private void DeleteSpentReceipt(QueueKey key)
+    /// <summary>Calls back with null once other members have the waiting messages, or with the error.</summary>
+    public void AwaitCopies(int members, TimeSpan within, Action<MeshProtocol.Refused?> then) => _copies.Begin(members, within, then);
+
+    public void OnReceived(QueueSessions.Received received)
     {
-        if (_store.IsDeleted(key) && _store.Find(key.Receipt) is not null)
-            _store.Delete(key.Receipt, static _ => { });
+        if (!_isStarted)
+            return;
+        if (QueuePacket.Read(received.Packet) is not { } packet)
+        {
+            _context.Mesh.Counters.Drop(DropReason.InvalidContent);
+            return;
+        }
+
+        _context.Members.OnHeard(received.Channel.Peer);
+        OnPacket(received.Channel.Peer, packet, received.Age, received.Channel);
     }
 
-    // Called on the application's thread.
-    private void OnEndpointsChanged()
+    public void OnSessionLost(PeerId member)
     {
-        if (_hasInboxes)
-            _store.Next(() => _inboxes.Values.ToList().ForEach(inbox => inbox.Wake()));
+        _forwarder.OnSessionLost(member);
+        _dispatcher.OnSessionLost(member);
     }
 
-    private Endpoint? FindEndpoint(string topic)
+    public void DropBlocked()
     {
-        MeshView view = _store.Context.View;
-        EndpointRegistry.Snapshot current = view.Endpoints.Current;
-        if (!ReferenceEquals(_endpoints?.Source, current))
-            _endpoints = (current, new(current.Endpoints.Where(one => one.Options.AcceptDurable).Select(one => (one.Pattern, one))));
-        Endpoint[] matching = view.Endpoints.IsStopping ? [] : _endpoints.Value.Index.Match(topic);
-        return Array.Find(matching, endpoint => endpoint is RequestHandler) ?? matching.FirstOrDefault();
+        foreach (PeerId sender in _blocked.Owners)
+        {
+            _held.DropFrom(sender);
+            _inbox.DropFrom(sender);
+        }
     }
+
+    public void End(MeshProtocol.Refused refused)
+    {
+        _context.Clock.Stop();
+        _receivers.End();
+        _inbox.End();
+        _runner.End();
+        _reports.End();
+        _copies.End(refused);
+        _monitor.End();
+        RefuseCalls(new(refused.Code, $"{refused.Message}; the change may have been stored, so use a deduplication key to repeat it safely"));
+    }
+
+    private bool TryLoad(QueueRow row)
+    {
+        var fields = new BinaryFieldReader(row.Head);
+        return (RowKind)fields.ReadCount() switch
+        {
+            RowKind.Outgoing => _outbox.Load(row.Number, ref fields),
+            RowKind.Incoming => _inbox.Load(row.Number, ref fields),
+            RowKind.Held => _held.Load(row.Number, ref fields),
+            RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),
+            _ => !fields.HasFailed,      // from a later version
+        };
+    }
+
+    // The answer follows the commit. Calls are tracked until then, so that none is left waiting for a disk that fails.
+    private void Change(IQueueCommand command, Action<object> reply)
+    {
+        long call = ++_lastCall;
+        try
+        {
+            _calls[call] = reply;
+            if (command is Enqueue enqueue)
+                _outbox.Enqueue(enqueue, Answer);
+            else if (Apply(command) is var answer)
+                _context.Journal.AfterCommit(() => Answer(answer));
+        }
+        catch (Exception error) when (error is MeshException or IOException)
+        {
+            Answer(new MeshProtocol.Refused((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message));
+        }
+
+        void Answer(object answer)
+        {
+            if (_calls.Remove(call))
+                reply(answer);
+        }
+    }
+
+    private object Apply(IQueueCommand command)
+    {
+        switch (command)
+        {
+            case CancelMessage m:
+                (OutgoingMessage? message, QueueState state) = _reports.Find(m.MessageId);
+                if (message is not null)
+                    _outbox.Cancel(message);
+                return message?.State ?? state;
+            case RetryMessage m:
+                _outbox.Retry(_reports.FindDead(m.MessageId));
+                return new Done();
+            case PurgeMessages m:
+                OutgoingMessage[] dead = m.MessageId is { } id ? [_reports.FindDead(id)]
+                    : [.. _outbox.Table.Dead.Where(one => _reports.Matches(one, m.To))];
+                Array.ForEach(dead, _outbox.Table.Delete);
+                return new Total(dead.Length);
+            default:
+                throw new InvalidOperationException($"{command.GetType().Name} is not a queue command");
+        }
+    }
+
+    private void OnPacket(PeerId member, QueuePacket packet, TimeSpan age, QueueSessions.Channel? channel)
+    {
+        _dispatcher.OnHeard(member);
+        switch (packet)
+        {
+            case QueuePacket.Offer m: _intake.OnOffer(member, m, age, channel); break;
+            case QueuePacket.Answer m: _forwarder.OnAnswer(member, m); break;
+            case QueuePacket.Release m: _held.OnRelease(member, m.Key); break;
+            case QueuePacket.Progress m: _outbox.OnProgress(member, m); break;
+            case QueuePacket.Query m: _context.Send(member, new QueuePacket.Finished([.. m.Ids.Where(_outbox.HasFinished)]), channel); break;
+            case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;
+            case QueuePacket.Assign m when !_blocked.Blocks(member): _runner.OnAssign(member, m, age, channel); break;
+            case QueuePacket.WorkReport m: _dispatcher.OnReport(member, m); break;
+        }
+    }
+
+    private void OnDocumentChanged(EntryHead? before, EntryHead? after)
+    {
+        if (!_isStarted || (after ?? before) is not { } head || QueueKey.Of(head) is not { } key)
+            return;
+        if (key.From == _context.Self)
+            _releasedOutbox.OnChanged(key);
+        if (key.To == _context.Self)
+            _releasedInbox.OnChanged(key);
+    }
+
+    private void OnCommitFailed(string error)
+    {
+        _monitor.OnCommitFailed(error);
+        if (_context.Journal.Fault is not null)
+            RefuseCalls(new(MeshErrors.StoreFull, $"the change is not on the disk yet, and is lost if this peer stops first: {error}"));
+    }
+
+    private void RefuseCalls(MeshProtocol.Refused refused)
+    {
+        Action<object>[] replies = [.. _calls.Values];
+        _calls.Clear();
+        Array.ForEach(replies, reply => reply(refused));
+    }
+
+    private string Describe(To member) => member.MemberId is not { } id ? $"the work queue '{member.Label}'"
+        : id == _context.Self ? "this peer"
+        : MemberLabel.Of(id, _reports.NameOf(member) is var name && name != member.Label ? name : null);
 }

@@ -13,4 +13,11 @@ internal sealed class QueueView
 
     /// <summary>The two actors that exchange queue packets. The mesh actor sets them.</summary>
     internal volatile IActorRef? Storage, Messaging;
+
+    /// <summary>
+    /// Raised on the storage actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
+    /// </summary>
+    public event Action<string, MeshException?>? Finished;
+
+    public void OnFinished(DurableId id, MeshException? error) => Finished?.Invoke(id.ToString(), error);
 }

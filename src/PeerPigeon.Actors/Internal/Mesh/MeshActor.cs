@@ -63,6 +63,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
         _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, view.Status.OriginalNetworkName) ?? StorageActor.Props(mesh, view), "storage");
         _messaging = Context.ActorOf(MessagingActor.Props(mesh, view), "messaging");
+        (view.Queue.Storage, view.Queue.Messaging) = (_storage, _messaging);
         _mesh = mesh = mesh with { Storage = _storage, Messaging = _messaging };
         _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling, retained.Networks), "networks");
         _dispatch = new(_networks, Self);

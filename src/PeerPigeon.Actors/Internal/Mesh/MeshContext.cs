@@ -60,7 +60,11 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         },
         .. Ports.Key is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Signatures, Protocol.Capabilities.TakeOver],
         .. Ports is { Key: not null, Cipher: not null }
-            ? [Protocol.Capabilities.Hpke, Protocol.Capabilities.Messaging, Protocol.Capabilities.Messaging2, Protocol.Capabilities.SessionLinks]
+            ?
+            [
+                Protocol.Capabilities.Hpke, Protocol.Capabilities.Messaging, Protocol.Capabilities.Messaging2, Protocol.Capabilities.SessionLinks,
+                Protocol.Capabilities.Queue,
+            ]
             : ImmutableArray<string>.Empty,
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
     ]).RemoveRange(Ports.StandIn?.Lacks ?? []);

@@ -22,6 +22,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
 
     public LocalSubscriptions Subscriptions { get; private set; } = new(network, directory, []);
 
+    public QueueSessions Queues { get; } = new(network, directory, view.Queue);
+
     public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
 
     public void Refresh(bool mustAnnounce)
@@ -63,8 +65,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
 
         // In a large network, only members with a profile are known to all others.
-        bool keepsBuckets = !network.IsFallback && network.Context.Mesh.Settings.Documents.Buckets.HasNamed;
-        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null && !keepsBuckets)
+        bool mustBeKnown = !network.IsFallback && (network.Context.Mesh.Settings.Documents.Buckets.HasNamed || _snapshot!.AwaitsReceipts);
+        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null && !mustBeKnown)
             return null;
         return new(network.Run, version)
         {

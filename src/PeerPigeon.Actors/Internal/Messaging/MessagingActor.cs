@@ -73,6 +73,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case INetworkCall m: OnCall(m); break;
             case SessionProtocol.PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
             case IncomingMessages.Handled m: m.Server.OnHandled(m.Outcome); break;
+            case QueueSessions.ICommand m: Find(m.Network)?.Queues.On(m); break;
             case SessionProtocol.TunnelWritten m: m.Session.TransmitSoon(); break;
             case SessionProtocol.OnDemandLinks m: Find(m.Network)?.OnLinks(m); break;
             case ActorClock.Due m: m.Call(); break;

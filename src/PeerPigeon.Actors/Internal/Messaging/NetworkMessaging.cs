@@ -35,7 +35,9 @@ internal sealed class NetworkMessaging
 
     public SessionTable Sessions => _network.Sessions;
 
-    public bool IsFlushed => _publisher.IsFlushed && _directory.Members.All(member => member.IsFlushed) && Sessions.IsFlushed;
+    public QueueSessions Queues => _endpoints.Queues;
+
+    public bool IsFlushed => _publisher.IsFlushed && _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed;
 
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
     public long FlushProgress => Sessions.Servers.Sum(session => session.Acknowledged)

@@ -55,6 +55,18 @@ internal sealed class ServiceDirectory(NetworkContext network)
     /// <summary>Whether all reachable members that match a selection are known. A leaf begins to learn them.</summary>
     public DirectoryState Learn(To to, string? topic) => IsLeaf ? Learn(to.ToSelector(topic)) : _state;
 
+    /// <summary>The same, for a leaf only.</summary>
+    public DirectoryState Learn(MemberSelector selector)
+    {
+        if (!_needed.Covers(selector))
+        {
+            _needed = _needed.Add(selector);
+            network.Need(selector);
+        }
+
+        return _state == DirectoryState.Complete && _coverage?.Covers(selector) == false ? DirectoryState.Pending : _state;
+    }
+
     /// <summary>Whether all reachable subscribers of a topic are known. A leaf begins to learn them.</summary>
     public DirectoryState LearnSubscribers(string topic) => IsLeaf ? Learn(new MemberSelector { Subscribes = topic }) : _state;
 
@@ -184,17 +196,6 @@ internal sealed class ServiceDirectory(NetworkContext network)
     }
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
-
-    private DirectoryState Learn(MemberSelector selector)
-    {
-        if (!_needed.Covers(selector))
-        {
-            _needed = _needed.Add(selector);
-            network.Need(selector);
-        }
-
-        return _state == DirectoryState.Complete && _coverage?.Covers(selector) == false ? DirectoryState.Pending : _state;
-    }
 
     private MemberQueue Set(PeerId id, MemberProfile profile, long incarnation, bool hasMessaging2)
     {

@@ -48,7 +48,7 @@ internal sealed class Bucket(ulong id, NetworkName home, BucketState state)
 
     public override string ToString() => Name?.Value ?? $"#{IdText}";
 
-    private static string PrefixOf(NetworkName home) =>
+    public static string PrefixOf(NetworkName home) =>
         $"${Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(home.WireName)).AsSpan(0, 8))}.";
 }
 

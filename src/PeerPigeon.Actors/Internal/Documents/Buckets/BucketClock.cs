@@ -26,7 +26,7 @@ internal sealed class BucketClock(IActorClock clock) : IActorClock
 
     public void Stop() => _isStopped = true;
 
-    private Action UnlessStopped(Action then) => () =>
+    public Action UnlessStopped(Action then) => () =>
     {
         if (!_isStopped)
             then();

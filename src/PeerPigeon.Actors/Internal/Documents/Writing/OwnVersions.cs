@@ -102,7 +102,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(dot, clock)
         {
             Seen = SeenOf(request, replaced, held, dropsOrigins: !isNew && inherited.Length > Causality.MaxOrigins),
-            Origins = isNew ? WithNewOrigin(request.Key.Owner, place, inherited, surplus) : [.. inherited.Take(Causality.MaxOrigins)],
+            Origins = isNew ? WithNewOrigin(request, place, inherited, surplus) : [.. inherited.Take(Causality.MaxOrigins)],
             Since = edited is null || isRenewal || isBelowTombstone ? life : edited.Causality?.Since ?? edited.Life,
             IsProvisional = request.IsProvisional || request.IsDefault,
             Expires = request.Expires,
@@ -140,11 +140,12 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
     }
 
     // The first origins keep the earlier versions alive at peers that get the removal of the others before they get this one.
-    private ImmutableArray<Dot> WithNewOrigin(PeerId? owner, ulong place, Dot[] inherited, List<Dot> surplus)
+    private ImmutableArray<Dot> WithNewOrigin(VersionRequest request, ulong place, Dot[] inherited, List<Dot> surplus)
     {
+        PeerId? owner = request.Key.Owner;
         int kept = inherited.Length < Causality.MaxOrigins ? inherited.Length : Causality.MaxOrigins / 2;
         surplus.AddRange(inherited[kept..].Where(origin => table.Replica.Origins.PlacesOf(owner, origin).All(other => other == place)));
-        return [.. inherited[..kept], removals.Origins.Next(owner)];
+        return [.. inherited[..kept], request.Origin ?? removals.Origins.Next(owner)];
     }
 }
 
@@ -168,6 +169,9 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
 
     /// <inheritdoc cref="Causality.Expires" />
     public long Expires { get; init; }
+
+    /// <summary>The origin of a new document, if its name already states one.</summary>
+    public Dot? Origin { get; init; }
 
     /// <summary>Whether it has parts. They are named by its time, which therefore no other version may have.</summary>
     public bool HasParts { get; init; }

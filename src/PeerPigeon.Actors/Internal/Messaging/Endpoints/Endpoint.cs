@@ -40,7 +40,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     public Decline? Decline { get; set; }
 
     /// <summary>Receives the outcome of a durable message from a subscription's reader.</summary>
-    public TaskCompletionSource<SessionMessage.Reply>? Completion { get; init; }
+    public TaskCompletionSource<SessionMessage.Reply>? Completion { get; set; }
 
     /// <summary>For a message of a subscription group: reports to the publisher whether it was taken from the queue, or is handed back.</summary>
     public Action<bool>? Settle { get; init; }

@@ -108,6 +108,16 @@ internal sealed class EndpointRegistry
         SetDraining(true);
     }
 
+    /// <summary>Makes this peer announce a profile from now on, so that the members that hold its receipts see when it is present.</summary>
+    public void ExpectReceipts()
+    {
+        if (_current.AwaitsReceipts)
+            return;
+        lock (_gate)
+            _current = _current with { AwaitsReceipts = true };
+        Changed?.Invoke();
+    }
+
     public void Resume() => SetDraining(false);
 
     private void SetDraining(bool isDraining)
@@ -116,7 +126,8 @@ internal sealed class EndpointRegistry
         {
             if (_current.IsDraining == (isDraining |= _isStopping))
                 return;
-            _current = new(_current.Endpoints, _current.Version + (_current.Endpoints.Exists(endpoint => endpoint.SharesWork) ? 1 : 0), isDraining);
+            long version = _current.Version + (_current.Endpoints.Exists(endpoint => endpoint.SharesWork) ? 1 : 0);
+            _current = _current with { Version = version, IsDraining = isDraining };
         }
 
         if (!_current.Endpoints.IsEmpty)
@@ -137,5 +148,5 @@ internal sealed class EndpointRegistry
     }
 
     /// <summary>The endpoints in the order of their registration, and the version of the profile that announces them.</summary>
-    public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false);
+    public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false, bool AwaitsReceipts = false);
 }

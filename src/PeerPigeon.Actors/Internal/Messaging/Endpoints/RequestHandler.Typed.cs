@@ -18,6 +18,8 @@ internal sealed class RequestHandler<TRequest, TReply>(
         {
             request = delivery.Read<TRequest>(serializer, timeLeft);
             TReply reply = await handler(request.Value, request, cancel);
+            if (delivery is { MessageId: null, Decline: { } decline })
+                return new(0, ReplyStatus.Failed, typeof(MeshException).ToString(), BodyOf(decline.Reason));
             return new(0, ReplyStatus.Ok, Body: delivery.MessageId is null ? Payloads.Serialize(reply, serializer) : default);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
@@ -31,7 +33,9 @@ internal sealed class RequestHandler<TRequest, TReply>(
                 MeshLog.RequestHandlerThrew.To(delivery.Context.Log, error, delivery.Payload.Topic, delivery.Sender);
             return new(
                 0, request is null ? ReplyStatus.BadContent : ReplyStatus.Failed, Labels.Escape(error.GetType().ToString(), 256),
-                Encoding.UTF8.GetBytes(Labels.Escape(error.Message, ProtocolLimits.MaxTextLength)));
+                BodyOf(error.Message));
         }
     }
+
+    private static byte[] BodyOf(string text) => Encoding.UTF8.GetBytes(Labels.Escape(text, ProtocolLimits.MaxTextLength));
 }

@@ -64,7 +64,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
 
     public override async Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel)
     {
-        delivery = delivery with { Completion = new(TaskCreationOptions.RunContinuationsAsynchronously) };
+        delivery.Completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
             if (_isClosed)

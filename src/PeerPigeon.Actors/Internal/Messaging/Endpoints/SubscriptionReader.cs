@@ -48,7 +48,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
 
         public ValueTask DisposeAsync()
         {
-            EndMessage(ReplyStatus.NoHandler);
+            EndMessage(ReplyStatus.Failed);
             Close();
             _ended.Dispose();
             return default;

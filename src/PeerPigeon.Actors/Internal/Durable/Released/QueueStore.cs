@@ -2,32 +2,29 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Reads and writes the documents of durable messages (docs/durable-messages.md, "Stored format").</summary>
+/// <summary>Reads and writes durable messages as the documents of version 0.3.0 (docs/protocol.md, "Durable messages as documents").</summary>
 internal sealed class QueueStore(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes)
 {
     /// <summary>The outcome of a message that was handled. Every other outcome is an error code.</summary>
     public const string Handled = "ok";
 
-    public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10), CatchUpPoll = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     public StorageContext Context => context;
 
     public NetworkName Network => table.Network;
 
-    public PeerId Self => context.Mesh.Self;
+    public PeerId Self => context.Mesh.Self.ToLowerCase();
 
     public long Now => writers.Run.Now;
-
-    /// <summary>The origin that the next new document of this peer will have.</summary>
-    public Dot NextOrigin => writers.Origins.Peek(Self);
-
-    /// <summary>Whether other members may still bring news, such as receipts, from the time when this peer was not running.</summary>
-    public bool IsCatchingUp => context.Bucket.State.CatchUp == CatchUpState.Pending;
 
     /// <summary>Whether entries of other members may have been refused for lack of room.</summary>
     public bool IsFull => table.Entries.QueueBytes >= context.Mesh.Settings.Documents.QueueBytes;
 
-    public bool IsStopped { get; set; }
+    public bool IsEmpty => table.Entries.QueueBytes == 0;
+
+    /// <summary>The messages and receipts that are here.</summary>
+    public IEnumerable<QueueKey> Keys => IsEmpty ? [] : [.. table.Entries.All.Select(QueueKey.Of).OfType<QueueKey>()];
 
     /// <summary>The size up to which the queues accept an entry. Full queues must still accept the entries that drain them.</summary>
     public static long LimitFor(EntryHead head, MeshContext mesh)
@@ -51,6 +48,21 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
         ? opened.Value
         : throw new MeshException(MeshErrors.Busy, "a part of a durable message is damaged on this disk, and is being fetched again");
 
+    /// <summary>The public key of a message's sender or, for an own message, of its addressee.</summary>
+    public string? OtherKeyOf(QueueKey key, EntryHead head) =>
+        key.From == Self ? table.Open(head)?.Grants?.Keys.GetValueOrDefault(key.To) : table.Cache.Load(head).Entry.Signature?.Key;
+
+    public static string CodeOf(QueueState state) =>
+        state == QueueState.Handled ? Handled : state is QueueState.Expired or QueueState.Cancelled ? MeshErrors.Expired : MeshErrors.BadContent;
+
+    public static Outcome OutcomeOf(string code) => code switch
+    {
+        Handled => new(QueueState.Handled, Attempts: 1),
+        MeshErrors.Expired => new(QueueState.Expired),
+        MeshErrors.NoState => new(QueueState.Rejected, Cause: RejectionCause.NoState),
+        _ => new(QueueState.Rejected, Reason: "the addressee's log has the details", Cause: RejectionCause.Content),
+    };
+
     /// <summary>The outcome in a receipt, or in the marker that has replaced a failed message; null if there is none.</summary>
     /// <inheritdoc cref="Read" path="/exception" />
     public string? OutcomeOf(QueueKey key) => Find(key) is not { IsPrivate: false } head ? null
@@ -62,24 +74,13 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
     {
         DhtKey stored = key.In(Network);
         writes.Write(
-            new(stored) { Expires = key.Id.RetainedUntil }, stored.Label, $"durable message {key.Id}", value, readers,
+            new(stored) { Expires = key.Id.RetainedUntil, Origin = readers is null ? null : key.Id.Origin }, stored.Label,
+            $"durable message {key.Id}", value, readers,
             answer => then(answer as MeshProtocol.Refused));
     });
 
     public void Delete(QueueKey key, Action<MeshProtocol.Refused?> then) =>
         Try(then, () => writers.Removals.Delete($"durable message {key.Id}", key.In(Network), table.Entries.At(PlaceOf(key)), with: [], then));
-
-    /// <summary>The delay until a time, capped because the wall clock may be adjusted meanwhile.</summary>
-    public TimeSpan Until(long time) => TimeSpan.FromMilliseconds(Math.Clamp(time - Now, 1, 60_000));
-
-    /// <summary>Defers an action, because the table raises its events in the middle of a change.</summary>
-    public void Next(Action then) => context.Clock.Next(UnlessStopped(then));
-
-    public void After(object key, TimeSpan delay, Action then)
-    {
-        if (!IsStopped)
-            context.Clock.Once(key, delay, UnlessStopped(then));
-    }
 
     private static void Try(Action<MeshProtocol.Refused?> then, Action write)
     {
@@ -92,12 +93,6 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
             then(new(error.Code, error.Message));
         }
     }
-
-    private Action UnlessStopped(Action action) => () =>
-    {
-        if (!IsStopped)
-            action();
-    };
 
     private ulong PlaceOf(QueueKey key) => EntryHead.PlaceOf(key.In(Network));
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -13,11 +14,14 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private const int MaxObserved = 4096;
 
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
-    private Dictionary<string, PeerId> _observed = new(StringComparer.Ordinal);
+    private readonly Dictionary<PeerIdentity, bool> _isReleased = [];
+    private Dictionary<string, (PeerId, bool)> _observed = new(StringComparer.Ordinal);
     private long _revision;
 
     // By the name as it is stored, which is a keyed hash in a private network.
     private Dictionary<string, Address> Addresses => field ??= Load();
+
+    private ImmutableArray<MemberFact> Members => context.Transport.Network.Members;
 
     private MeshContext Mesh => context.Mesh;
 
@@ -26,26 +30,49 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     /// <summary>Records the names of the present members.</summary>
     public void Observe()
     {
-        Dictionary<string, PeerId> before = _observed;
+        Dictionary<string, (PeerId, bool)> before = _observed;
         _observed = new(StringComparer.Ordinal);
-        foreach (IGrouping<string, MemberFact> claims in context.Memory.Members.Where(member => member is { IsProven: true, Profile.Name: not null })
+        _isReleased.Clear();
+
+        // A member without a state directory cannot be an addressee, so its claim of a name changes nothing.
+        foreach (IGrouping<string, MemberFact> claims in Members
+            .Where(member => member is { IsProven: true, Profile: { Name: not null, HasState: true } })
             .GroupBy(member => member.Profile!.Name!, Labels.NameComparer).Where(claims => claims.Count() == 1))
         {
             MemberFact member = claims.First();
-            PeerId id = _observed[claims.Key] = member.Id.ToLowerCase();
-            if (before.GetValueOrDefault(claims.Key) == id || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
+            (PeerId id, bool isReleased) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsReleased(member));
+            if (before.GetValueOrDefault(claims.Key) == (id, isReleased) || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
                 continue;
             Address? known = Find(claims.Key);
-            if (known is not null || (member.Profile!.HasState && Addresses.Count < MaxObserved))
-                Save(claims.Key, new(id, key, member.Profile!.HasState, known?.Pinned ?? id));
+            if (known is not null || Addresses.Count < MaxObserved)
+                Save(claims.Key, new(id, key, HasState: true, known?.Pinned ?? id, isReleased));
         }
+
+        // The same member may also be known by its id, or by a former name.
+        HashSet<PeerIdentity> upgraded = [.. Members.Where(member => !IsReleased(member)).Select(member => (PeerIdentity)member.Id)];
+        foreach ((string item, Address known) in Addresses.Where(entry => entry.Value.IsReleased && upgraded.Contains(entry.Value.Id)).ToArray())
+            SaveItem(item, known with { IsReleased = false });
+    }
+
+    /// <summary>Whether a member was last seen with a version that receives durable messages only as documents.</summary>
+    public bool IsReleased(PeerId id)
+    {
+        if (!_isReleased.TryGetValue(id, out bool isReleased))
+        {
+            _isReleased[id] = isReleased = !id.SameBytes(Mesh.Self)
+                && (Members.FirstOrDefault(member => member.Id.SameBytes(id)) is { } present
+                    ? IsReleased(present)
+                    : FindById(id)?.IsReleased ?? context.Transport.Network.HasReleasedHolder);
+        }
+
+        return isReleased;
     }
 
     /// <exception cref="MeshException">The addressee is unknown, ambiguous or changed, or cannot receive durable messages.</exception>
     public (PeerId Id, string Key) Resolve(To to, bool acceptsChange)
     {
         string name = to.MemberName ?? to.MemberId!.Value.ToLowerCase().ToString();
-        Address? known = Find(name) ?? Addresses.Values.FirstOrDefault(address => to.MemberId?.SameBytes(address.Id) == true);
+        Address? known = to.MemberId is { } wanted ? FindById(wanted) : Find(name);
         Address found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null) ?? throw new MeshException(
             MeshErrors.UnknownPeer,
             $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or "
@@ -67,6 +94,11 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
 
+    private static bool IsReleased(MemberFact member) => !member.Capabilities.Contains(Capabilities.Queue);
+
+    private Address? FindById(PeerId id) =>
+        Find(id.ToLowerCase().ToString()) ?? Addresses.Values.FirstOrDefault(address => address.Id.SameBytes(id));
+
     // Version 0.3.0 stored each name as it was spelt.
     private Address? Find(string name) =>
         Addresses.GetValueOrDefault(ItemOf(name)) ?? Addresses.GetValueOrDefault(table.Encryption.HideItem(name));
@@ -75,7 +107,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     private Address? FindPresent(To to)
     {
-        MemberFact[] members = [.. context.Memory.Members.Where(member => to.Matches(member.Id, member.Profile?.Name, MemberProfile.NoTags))];
+        MemberFact[] members = [.. Members.Where(member => to.Matches(member.Id, member.Profile?.Name, MemberProfile.NoTags))];
         PeerId[] self = to.Matches(Mesh.Self, context.View.Status.Name, MemberProfile.NoTags) ? [Mesh.Self] : [];
         if (members.Length + self.Length > 1)
         {
@@ -85,7 +117,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         }
 
         if (members is not [var found])
-            return self.Length == 0 ? null : new(Mesh.Self, Mesh.Ports.Key!.PublicKey, HasState: true, Mesh.Self);
+            return self.Length == 0 ? null : new(Mesh.Self, Mesh.Ports.Key!.PublicKey, HasState: true, Mesh.Self, IsReleased: false);
 
         // A member that announces no profile reports a missing state directory in its receipt.
         return found.Capabilities.Contains(Capabilities.Messaging) ? Describe(found.Id, found.Profile?.HasState ?? true) : throw new MeshException(
@@ -93,15 +125,22 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     }
 
     private Address? Describe(PeerId id, bool hasState) =>
-        writes.FindPublicKey(id) is { } key ? new(id.ToLowerCase(), key, hasState, id.ToLowerCase()) : null;
+        writes.FindPublicKey(id) is { } key ? new(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsReleased(id)) : null;
 
+    // The member that had the name stays reachable by its id.
     private void Save(string name, Address address)
     {
-        string item = ItemOf(name);
+        if (Find(name) is { } former && former.Id != address.Id && former.Id == former.Pinned)
+            SaveItem(ItemOf(former.Id.ToString()), former);
+        SaveItem(ItemOf(name), address);
+    }
+
+    private void SaveItem(string item, Address address)
+    {
         if (!_unsaved.Remove(item) && Addresses.GetValueOrDefault(item) == address)
             return;
         Addresses[item] = address;
-        RawJson value = RawJson.From(new JArray(address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString()));
+        RawJson value = RawJson.From(new JArray(address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsReleased));
         try
         {
             EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
@@ -120,13 +159,16 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         foreach (EntryHead note in table.Entries.PlacesOf(Label, DocumentKind.Note).SelectMany(table.Entries.At))
         {
             _revision = Math.Max(_revision, note.Time);
-            if (table.Cache.Find(note)?.Entry.Value.ToToken() is JArray and [var id, var key, var hasState, var pinned, ..])
-                addresses[note.Item] = new(PeerId.Parse((string)id!), (string)key!, (bool)hasState!, PeerId.Parse((string)pinned!));
+            if (table.Cache.Find(note)?.Entry.Value.ToToken() is JArray { Count: >= 4 } row)
+            {
+                addresses[note.Item] = new(
+                    PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!), row.Count < 5 || (bool)row[4]);
+            }
         }
 
         return addresses;
     }
 
     /// <summary>The member that was last seen with a name, and the id that the name is expected to have.</summary>
-    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned);
+    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsReleased);
 }

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The content of a durable message, which only its addressee can decrypt.</summary>
+/// <summary>The content of a durable message in the format of version 0.3.0, which only its addressee can decrypt.</summary>
 /// <param name="After">Earlier messages that the addressee must have seen before it delivers this one.</param>
 /// <param name="FromName">The name that the sender claims.</param>
 /// <param name="Payload">The application's message.</param>

@@ -1,0 +1,86 @@
+using Akka.Actor;
+using Akka.Event;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What the components of durable messaging share. They all run on the storage actor.</summary>
+internal sealed class QueueContext
+{
+    private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
+
+    private readonly StorageContext _storage;
+    private readonly RateLimit _warnings = new(perSecond: 1, burst: 100);
+    private int _suppressed;
+
+    public QueueContext(StorageContext storage, NetworkName network)
+    {
+        (_storage, Network, Self, Clock) = (storage, network, storage.Mesh.Self.ToLowerCase(), new(storage.Clock));
+        Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, storage.Self);
+        (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, storage.Transport.Network));
+        Ledger = new(Journal, Deadlines);
+    }
+
+    /// <summary>Raised for a packet that this peer has sent to itself.</summary>
+    public event Action<QueuePacket>? Looped;
+
+    public MeshContext Mesh => _storage.Mesh;
+
+    public MeshView View => _storage.View;
+
+    public ILoggingAdapter Log => _storage.Log;
+
+    public DocumentSettings Settings => Mesh.Settings.Documents;
+
+    public NetworkName Network { get; }
+
+    public PeerId Self { get; }
+
+    public BucketClock Clock { get; }
+
+    public QueueJournal Journal { get; }
+
+    public Deadlines Deadlines { get; }
+
+    public ItemCipher Cipher { get; }
+
+    public QueueMembers Members { get; }
+
+    public OutcomeLedger Ledger { get; }
+
+    /// <summary>The wall clock, in milliseconds since 1970. Deadlines use it, because they outlive the process.</summary>
+    public long Now => Math.Max(Mesh.Stamp(Clock.Now), 0);
+
+    /// <summary>Whether other members may still bring news from the time when this peer was not running.</summary>
+    public bool IsCatchingUp => _storage.Bucket.State.CatchUp == CatchUpState.Pending;
+
+    /// <summary>The delay after a failed attempt: one second, doubling up to a minute.</summary>
+    public static TimeSpan Backoff(int attempts) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, attempts - 1), 60));
+
+    /// <summary>Calls back once the members that are present have had the time to send their cancellations and receipts.</summary>
+    public void WhenSettled(Action then) => Clock.Once(then, IsCatchingUp ? CatchUpPoll : SettleTime, IsCatchingUp ? () => WhenSettled(then) : then);
+
+    public void Send(PeerId to, QueuePacket packet, QueueSessions.Channel? replyOn = null)
+    {
+        if (to == Self)
+            Clock.Next(() => Looped?.Invoke(packet));
+        else
+            Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn));
+    }
+
+    public void Tell(QueueSessions.ICommand command) => View.Queue.Messaging?.Tell(command, ActorRefs.NoSender);
+
+    /// <summary>Logs a failed message. The rate is limited, because a whole backlog can expire at once.</summary>
+    public void Warn(DurableId id, string reason)
+    {
+        if (!_warnings.TryTake(Clock.Now))
+        {
+            _suppressed++;
+            return;
+        }
+
+        MeshLog.DurableMessageFailed.To(Log, id, _suppressed > 0 ? $"{reason} ({_suppressed} earlier warnings were suppressed)" : reason);
+        _suppressed = 0;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A message that waits on this peer's disk for its receiver. Its content stays on the disk.</summary>
+internal sealed class IncomingMessage(long row, ItemKey key, string topic, int size) : IJournaled
+{
+    public static Comparer<IncomingMessage> InOrder { get; } =
+        Comparer<IncomingMessage>.Create(static (left, right) => DurableId.BySequence.Compare(left.Key.Id, right.Key.Id));
+
+    public long Row => row;
+
+    public RowKind Kind => RowKind.Incoming;
+
+    public ItemKey Key => key;
+
+    public string Topic => topic;
+
+    public int Size => size;
+
+    public bool IsStrict { get; init; }
+
+    public long StoredAt { get; init; }
+
+    /// <summary>When it expires, on this peer's clock.</summary>
+    public long Deadline { get; set; }
+
+    /// <summary>Includes the attempt that is running, so that a message that crashes the process reaches its limit too.</summary>
+    public int Attempts { get; set; }
+
+    /// <summary>The time that the receiver has asked to wait for, on this peer's clock; otherwise 0.</summary>
+    public long NotBefore { get; set; }
+
+    /// <summary>Whether it has come only as a document, so that its sender expects its receipt as one.</summary>
+    public bool IsDocument { get; set; }
+
+    /// <summary>Whether it was cancelled during an attempt, which may still succeed.</summary>
+    public bool IsCancelled { get; set; }
+
+    public bool IsPaused { get; set; }
+
+    public bool IsRemoved { get; set; }
+
+    public int ReportedAttempts { get; set; }
+
+    public string Reason { get; set; } = "";
+
+    /// <summary>The custodians that keep a copy until they learn the outcome.</summary>
+    public ImmutableArray<PeerId> Custodians { get; set; } = [];
+
+    public Deadline? Timer { get; set; }
+
+    public static IncomingMessage Read(long row, ref BinaryFieldReader fields) =>
+        new(row, ItemKey.Read(ref fields), fields.ReadText(Topics.MaxBytes), fields.ReadCount())
+        {
+            IsStrict = fields.ReadFlag(), StoredAt = fields.ReadNumber(), Deadline = fields.ReadNumber(), Attempts = fields.ReadCount(),
+            NotBefore = fields.ReadNumber(), IsDocument = fields.ReadFlag(), IsCancelled = fields.ReadFlag(),
+        };
+
+    public void Write(ArrayBufferWriter<byte> output)
+    {
+        key.Write(output);
+        output.WriteText(topic);
+        output.WriteNumber(size);
+        output.WriteFlag(IsStrict);
+        output.WriteNumber(StoredAt);
+        output.WriteNumber(Deadline);
+        output.WriteNumber(Attempts);
+        output.WriteNumber(NotBefore);
+        output.WriteFlag(IsDocument);
+        output.WriteFlag(IsCancelled);
+    }
+}

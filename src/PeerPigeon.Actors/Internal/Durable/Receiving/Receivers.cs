@@ -1,0 +1,101 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Finds the one handler or subscription that gets a durable message.</summary>
+internal sealed class Receivers
+{
+    // A logger that subscribes to a wildcard often starts before the handlers, and stops after them.
+    private static readonly TimeSpan WildcardDelay = TimeSpan.FromSeconds(30);
+
+    private readonly QueueContext _context;
+    private EndpointRegistry.Snapshot? _snapshot;
+    private TopicIndex<Endpoint> _index = new([]);
+    private TimeSpan _removedAt = TimeSpan.MinValue;
+    private volatile bool _isUsed;
+
+    public Receivers(QueueContext context)
+    {
+        _context = context;
+        context.View.Endpoints.Changed += OnChanged;
+    }
+
+    /// <summary>Raised when a topic may have gained a receiver.</summary>
+    public event Action? Changed;
+
+    private EndpointRegistry Registry => _context.View.Endpoints;
+
+    /// <summary>The lower of two attempt limits, where 0 is none.</summary>
+    public static int LimitOf(int first, int? second) => first > 0 && second > 0 ? Math.Min(first, second.Value) : Math.Max(first, second ?? 0);
+
+    /// <summary>Cancels a delivery. The application's callbacks must not run on the actor.</summary>
+    public static void Cancel(CancellationTokenSource source) =>
+        _ = Task.Factory.StartNew(source.Cancel, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Current);
+
+    /// <param name="topic">The topic.</param>
+    /// <param name="isWork">Whether it is from a work queue, which a subscription serves only in a group.</param>
+    public Endpoint? Find(string topic, bool isWork)
+    {
+        _isUsed = true;
+        Refresh();
+        if (Registry.IsStopping || (isWork && _snapshot!.IsDraining))
+            return null;
+        if (Registry.Context is not { } messaging)
+            return RetryAfter(TimeSpan.FromMilliseconds(100));
+        Endpoint[] matching = Array.FindAll(_index.Match(topic), endpoint => !isWork || endpoint.SharesWork);
+        if ((Array.Find(matching, endpoint => endpoint is RequestHandler) ?? matching.FirstOrDefault()) is not { } found)
+            return null;
+        TimeSpan since = found.StartedAt > _removedAt ? found.StartedAt.Value : _removedAt;
+        return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
+            ? RetryAfter(since + WildcardDelay - messaging.Now)
+            : found;
+    }
+
+    /// <summary>Passes a message to the application, and calls back on the actor.</summary>
+    public async Task DeliverAsync(
+        Endpoint endpoint, PeerId sender, MessageContent content, int attempt, Action<Delivery, SessionMessage.Reply> then, CancellationToken cancel)
+    {
+        Delivery delivery = new(content.Payload, sender, content.FromName, _context.Network, Registry.Context!)
+        {
+            MessageId = content.MessageId.ToString(), Attempt = attempt,
+        };
+        SessionMessage.Reply reply = await endpoint.DeliverAsync(delivery, cancel);
+        _context.Clock.Next(() => then(delivery, reply));
+    }
+
+    public void End() => Registry.Changed -= OnChanged;
+
+    private Endpoint? RetryAfter(TimeSpan delay)
+    {
+        if (!_context.Clock.IsRunning(this))
+            _context.Clock.Once(this, delay, () => Changed?.Invoke());
+        return null;
+    }
+
+    // Called on the application's thread.
+    private void OnChanged()
+    {
+        if (_isUsed)
+            _context.Clock.Next(Raise);
+
+        void Raise()
+        {
+            Refresh();
+            _context.Clock.Cancel(this);
+            Changed?.Invoke();
+        }
+    }
+
+    private void Refresh()
+    {
+        EndpointRegistry.Snapshot current = Registry.Current;
+        if (ReferenceEquals(_snapshot, current))
+            return;
+        if (_snapshot?.Endpoints.Except(current.Endpoints).Any(endpoint => endpoint is RequestHandler) == true)
+            _removedAt = Registry.Context?.Now ?? _removedAt;
+        _snapshot = current;
+        _index = new(current.Endpoints.Where(one => one.Options.AcceptDurable && (one.SharesWork || one.Options.IsMonitor != true))
+            .Select(one => (one.Pattern, one)));
+    }
+}

@@ -1,0 +1,34 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Creates the ids of this run's messages. A restored or cloned peer never repeats one, because each stream is random.</summary>
+internal sealed class MessageIds(QueueContext context)
+{
+    private const long MaxClockStep = 60_000;
+    private const int MaxStreams = 16_384;
+
+    private readonly Dictionary<To, Dot> _last = [];
+    private long _sequence, _wallClockOffset;
+
+    /// <summary>Makes later ids follow this one.</summary>
+    public void Observe(DurableId id) => _sequence = Math.Max(_sequence, id.Sequence);
+
+    /// <param name="stream">The addressee, or any other selection for messages that share a stream.</param>
+    /// <param name="lifetime">Milliseconds until it expires.</param>
+    public DurableId Next(To stream, long lifetime)
+    {
+        // A machine that was reverted with its memory would repeat its numbers. It notices by its clock.
+        long now = context.Now, offset = now - (long)context.Clock.Monotonic.TotalMilliseconds;
+        if (Math.Abs(offset - _wallClockOffset) > MaxClockStep || _last.Count > MaxStreams)
+        {
+            _last.Clear();
+            _wallClockOffset = offset;
+        }
+
+        Dot origin = _last[stream] = _last.TryGetValue(stream, out Dot last)
+            ? last with { Number = last.Number + 1 }
+            : new((ulong)context.Mesh.Ports.NewRandom().NextInt64(1L << 32, long.MaxValue), 1);
+        return new(_sequence = Math.Max(now, _sequence + 1), origin, now + lifetime);
+    }
+}

@@ -1,0 +1,129 @@
+using System.Buffers;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A message that this peer has enqueued, from then until its history ends. Its content stays on the disk.</summary>
+/// <param name="row">Its row.</param>
+/// <param name="messageId">The id that applications see.</param>
+/// <param name="to">The addressee's id in lower case, or the selection of a work queue.</param>
+/// <param name="topic">Its topic.</param>
+internal sealed class OutgoingMessage(long row, DurableId messageId, To to, string topic) : IJournaled
+{
+    private const int MaxTextBytes = 1024;
+
+    public static Comparer<OutgoingMessage> ByMessageId { get; } =
+        Comparer<OutgoingMessage>.Create(static (left, right) => DurableId.BySequence.Compare(left.MessageId, right.MessageId));
+
+    public static Comparer<OutgoingMessage> InOrder { get; } =
+        Comparer<OutgoingMessage>.Create(static (left, right) => DurableId.BySequence.Compare(left.Id, right.Id));
+
+    public long Row => row;
+
+    public RowKind Kind => RowKind.Outgoing;
+
+    public DurableId MessageId { get; } = messageId;
+
+    /// <summary>The id under which it travels. A retried dead letter gets a new one, because the addressee remembers the old outcome.</summary>
+    public DurableId Id { get; set; } = messageId;
+
+    public To To => to;
+
+    public bool IsWork => to.MemberId is null;
+
+    public string Topic => topic;
+
+    public required PeerId From { get; init; }
+
+    /// <summary>Its body is sealed for this key: the addressee's, or for work this peer's own.</summary>
+    public string PublicKey { get; set; } = "";
+
+    /// <summary>The addressee's name when it was enqueued; otherwise empty.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>A hash of the deduplication key, the addressee and the topic; 0 if it has no key.</summary>
+    public UInt128 KeyHash { get; init; }
+
+    public int Size { get; set; }
+
+    public long EnqueuedAt { get; set; }
+
+    public long FinishedAt { get; set; }
+
+    /// <summary>For work: 0 for no limit. Otherwise the addressee enforces the limit.</summary>
+    public int MaxAttempts { get; set; }
+
+    public TimeSpan WorkTimeout { get; init; }
+
+    /// <summary>For work: the time that a receiver has asked to wait for; otherwise 0.</summary>
+    public long NotBefore { get; set; }
+
+    public PeerId? Worker { get; set; }
+
+    /// <summary>Its state. While it waits, this has the attempts so far, and the last failure.</summary>
+    public Outcome Outcome { get; set; } = new(QueueState.Waiting);
+
+    public QueueState State => Outcome.State;
+
+    public bool HasBody => State is QueueState.Waiting or QueueState.Dead;
+
+    /// <summary>What the forwarder holds for it; null for work, and once it has finished.</summary>
+    public QueueItem? Item { get; set; }
+
+    public Deadline? Timer { get; set; }
+
+    /// <summary>The key for which its body is sealed.</summary>
+    public ItemKey Key => new(From, to.MemberId ?? From, Id);
+
+    /// <returns>Null if it is malformed.</returns>
+    public static OutgoingMessage? Read(long row, ref BinaryFieldReader fields, Func<string, string> intern)
+    {
+        DurableId messageId = DurableId.Read(ref fields);
+        To to = fields.ReadFlag() ? To.Peer(fields.ReadPeer())
+            : fields.ReadText(MaxTextBytes).Split('=', 2) is [var key, var value] ? To.Tag(key, value)
+            : To.Any;
+        OutgoingMessage message = new(row, messageId, to, intern(fields.ReadText(Topics.MaxBytes)))
+        {
+            Id = fields.ReadFlag() ? DurableId.Read(ref fields) : messageId, From = fields.ReadPeer(),
+            PublicKey = intern(fields.ReadText(MaxTextBytes)), Name = intern(fields.ReadText(MaxTextBytes)),
+            KeyHash = fields.ReadFlag() ? new(fields.ReadFixed(), fields.ReadFixed()) : default, Size = fields.ReadCount(),
+            EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(), WorkTimeout = fields.ReadTime(),
+            NotBefore = fields.ReadNumber(), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, Outcome = Outcome.Read(ref fields),
+        };
+        return fields.HasFailed ? null : message;
+    }
+
+    public void Write(ArrayBufferWriter<byte> output)
+    {
+        MessageId.Write(output);
+        output.WriteFlag(!IsWork);
+        if (to.MemberId is { } addressee)
+            output.WritePeer(addressee);
+        else
+            output.WriteText(to.Label);
+        output.WriteText(topic);
+        output.WriteFlag(Id != MessageId);
+        if (Id != MessageId)
+            Id.Write(output);
+        output.WritePeer(From);
+        output.WriteText(HasBody ? PublicKey : "");
+        output.WriteText(Name);
+        output.WriteFlag(KeyHash != 0);
+        if (KeyHash != 0)
+        {
+            output.WriteFixed((ulong)(KeyHash >> 64));
+            output.WriteFixed((ulong)(KeyHash & ulong.MaxValue));
+        }
+
+        output.WriteNumber(Size);
+        output.WriteNumber(EnqueuedAt);
+        output.WriteNumber(FinishedAt);
+        output.WriteNumber(MaxAttempts);
+        output.WriteTime(WorkTimeout);
+        output.WriteNumber(NotBefore);
+        output.WriteFlag(Worker is not null);
+        if (Worker is { } worker)
+            output.WritePeer(worker);
+        Outcome.Write(output);
+    }
+}

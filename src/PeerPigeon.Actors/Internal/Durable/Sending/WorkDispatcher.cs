@@ -1,0 +1,264 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Assigns the messages of this peer's work queues to workers, and again when a worker fails, vanishes or is too slow.</summary>
+internal sealed class WorkDispatcher
+{
+    private readonly QueueContext _context;
+    private readonly DurableOutbox _outbox;
+    private readonly Receivers _receivers;
+    private readonly Dictionary<(To To, string Topic), WorkQueue> _queues = [];
+    private readonly Dictionary<PeerIdentity, Worker> _workers = [];
+    private readonly Dictionary<OutgoingMessage, Assignment> _assigned = [];
+    private readonly Queue<WorkQueue> _due = [];
+    private readonly List<OutgoingMessage> _loaded = [];
+
+    public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers)
+    {
+        (_context, _outbox, _receivers) = (context, outbox, receivers);
+        outbox.Added += OnAdded;
+        outbox.Finished += OnFinished;
+        receivers.Changed += OnWorkersChanged;
+        context.Members.Changed += OnWorkersChanged;
+        context.Members.PresenceChanged += member => Retire(member, "the worker has left or restarted");
+    }
+
+    private TimeSpan Now => _context.Clock.Monotonic;
+
+    public void OnHeard(PeerId member) => _workers.GetValueOrDefault(member)?.OnHeard(Now);
+
+    public void OnSessionLost(PeerId member)
+    {
+        foreach (Assignment assignment in _workers.GetValueOrDefault(member)?.Assignments.Where(one => !one.IsAccepted).ToArray() ?? [])
+            Decline(assignment);
+    }
+
+    public void OnReport(PeerId member, QueuePacket.WorkReport report)
+    {
+        if (_outbox.Table.Find(report.Id) is not { } message || message.Id != report.Id || !_assigned.TryGetValue(message, out Assignment? assignment)
+            || assignment.Worker.Id != member || message.Outcome.Attempts != report.Attempt)
+            return;
+        switch (report.Status)
+        {
+            case WorkStatus.Accepted when !assignment.IsAccepted:
+                message.MaxAttempts = Receivers.LimitOf(message.MaxAttempts, report.MaxAttempts);
+                assignment.Queue.OnAccepted(member);
+                Wake(assignment.Worker.Accept(assignment, report.Concurrency));
+                _context.Clock.Once(message, message.WorkTimeout, () => Fail(
+                    assignment, $"the worker did not finish within {message.WorkTimeout.TotalSeconds:0.###} s (WorkTimeout)", TimeSpan.Zero));
+                break;
+            case WorkStatus.Declined: Decline(assignment); break;
+            case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
+            case WorkStatus.Done: _outbox.Finish(message, new(report.State == QueueState.Handled ? report.State : QueueState.Rejected)); break;
+        }
+    }
+
+    private void OnAdded(OutgoingMessage message, bool isOld)
+    {
+        if (!message.IsWork)
+            return;
+        if (!isOld)
+        {
+            MakeReady(message);
+            return;
+        }
+
+        // A worker may have finished it while this peer was away.
+        _loaded.Add(message);
+        if (_loaded.Count > 1)
+            return;
+        _context.WhenSettled(() =>
+        {
+            _loaded.ForEach(old => MakeReady(old, TimeSpan.FromMilliseconds(Math.Max(old.NotBefore - _context.Now, 0))));
+            _loaded.Clear();
+        });
+    }
+
+    private void OnFinished(OutgoingMessage message)
+    {
+        if (!message.IsWork)
+            return;
+        _context.Clock.Cancel(message);
+        if (_assigned.TryGetValue(message, out Assignment? assignment))
+            Release(assignment);
+        if (_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue) && queue.Ready.Remove(message))
+            Wake([queue]);
+    }
+
+    private void OnWorkersChanged()
+    {
+        foreach (WorkQueue queue in _queues.Values)
+            queue.Candidates = null;
+        Wake(_queues.Values);
+    }
+
+    private void MakeReady(OutgoingMessage message, TimeSpan delay = default)
+    {
+        if (message.State != QueueState.Waiting || _assigned.ContainsKey(message))
+            return;
+        if (delay > TimeSpan.Zero)
+        {
+            _context.Clock.Once(message, delay < DurableId.MaxLifetime ? delay : DurableId.MaxLifetime, () => MakeReady(message));
+            return;
+        }
+
+        if (!_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
+            _queues[(message.To, message.Topic)] = queue = new(message.To, message.Topic);
+        queue.Ready.Add(message);
+        Wake([queue]);
+    }
+
+    private void Wake(IEnumerable<WorkQueue> queues)
+    {
+        foreach (WorkQueue queue in queues.Where(queue => !queue.IsDue))
+        {
+            queue.IsDue = true;
+            _due.Enqueue(queue);
+            if (_due.Count == 1)
+                _context.Clock.Next(DispatchDue);
+        }
+    }
+
+    private void DispatchDue()
+    {
+        while (_due.TryDequeue(out WorkQueue? queue))
+        {
+            queue.IsDue = false;
+            try
+            {
+                Dispatch(queue);
+            }
+            catch (IOException)
+            {
+                _context.Clock.Once(queue, QueueStore.RetryDelay, () => Wake([queue]));
+            }
+        }
+    }
+
+    private void Dispatch(WorkQueue queue)
+    {
+        while (queue.Ready.Min is { } message && Choose(queue, message) is { } slots)
+            Assign(queue, message, slots);
+        if (queue.Ready.Count > 0)
+        {
+            queue.Candidates!.ForEach(slots => slots.Await(queue));
+            if (queue.Candidates.Select(slots => queue.AvailableAt(slots.Worker)).Where(time => time > Now).Order().Take(1).ToArray() is [var next])
+                _context.Clock.Once(queue, next - Now, () => Wake([queue]));
+        }
+        else if (queue.Assigned == 0 && _queues.GetValueOrDefault((queue.To, queue.Topic)) == queue)
+        {
+            _queues.Remove((queue.To, queue.Topic));
+        }
+    }
+
+    // The least loaded worker, but not the one that has just failed the message if there is another.
+    private WorkerSlots? Choose(WorkQueue queue, OutgoingMessage message)
+    {
+        WorkerSlots[] available = [.. (queue.Candidates ??= FindCandidates(queue)).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
+        return available.Where(slots => slots.HasRoom && (available.Length == 1 || slots.Worker.Id != message.Worker))
+            .MinBy(slots => (slots.Load, slots.Worker.AssignedAt));
+    }
+
+    private List<WorkerSlots> FindCandidates(WorkQueue queue)
+    {
+        _context.Members.Follow(queue.To.ToSelector(queue.Topic));
+        _context.Members.Follow(queue.To.ToSelector() with { Subscribes = queue.Topic });
+        List<WorkerSlots> found = [];
+        foreach (QueueMembers.Member member in _context.Members.All.Where(member => !member.Keeper.IsSuspected))
+        {
+            if (member.Profile is { } profile && queue.To.Matches(member.Id, profile.Name, profile.Tags)
+                && profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null))
+                    .FirstOrDefault(interest => Topics.Matches(interest.Pattern, queue.Topic)) is { } served
+                && _context.Mesh.Ports.PeerKeys.Identity.Find(member.Id) is { } key)
+                found.Add(WorkerOf(member.Id, key, profile.Version).SlotsFor(served.Pattern));
+        }
+
+        MeshStatus self = _context.View.Status;
+        if (queue.To.Matches(_context.Self, self.Name, self.Tags) && _receivers.Find(queue.Topic, isWork: true) is { } endpoint)
+            found.Add(WorkerOf(_context.Self, _context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
+        return found;
+    }
+
+    private Worker WorkerOf(PeerId id, string key, long version)
+    {
+        if (!_workers.TryGetValue(id, out Worker? worker))
+            _workers[id] = worker = new(id, key);
+        worker.Version = version;
+        return worker;
+    }
+
+    private void Assign(WorkQueue queue, OutgoingMessage message, WorkerSlots slots)
+    {
+        MessageContent? content = _outbox.Open(message);
+        (Worker worker, long timeLeft) = (slots.Worker, message.Id.Expires - _context.Now);
+        queue.Ready.Remove(message);
+        if (content is null || HasReachedLimit(message))
+            _outbox.Finish(message, content is null ? Outcome.Unreadable : message.Outcome with { State = QueueState.Dead });
+        if (message.State != QueueState.Waiting || timeLeft <= 0)
+            return;
+        byte[] body = _context.Cipher.Seal(message.Key with { To = worker.Id }, worker.PublicKey, content!.Encode().Span);
+        (message.Worker, message.NotBefore) = (worker.Id, 0);
+        _outbox.Note(message, message.Outcome.Attempts + 1, message.Outcome.Reason);
+        worker.Add(_assigned[message] = new(message, queue, slots), Now);
+        _context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body));
+        if (!_context.Clock.IsRunning(worker))
+            Watch(worker);
+    }
+
+    // Membership can take minutes to notice a member that has lost power.
+    private void Watch(Worker worker) => _context.Clock.Once(worker, Worker.CheckInterval, () =>
+    {
+        if (worker.Assignments.Count == 0)
+            return;
+        if (worker.HasFallenSilent(Now))
+        {
+            FailAll(worker, "the worker has stopped answering");
+            return;
+        }
+
+        if (Now - worker.HeardAt >= Worker.CheckInterval / 2)
+            _context.Send(worker.Id, new QueuePacket.Query([]));
+        Watch(worker);
+    });
+
+    private void Retire(PeerId member, string reason)
+    {
+        if (_workers.Remove(member, out Worker? worker))
+            FailAll(worker, reason);
+    }
+
+    private void FailAll(Worker worker, string reason) => Array.ForEach([.. worker.Assignments], one => Fail(one, reason, TimeSpan.Zero));
+
+    private static bool HasReachedLimit(OutgoingMessage message) => message.MaxAttempts > 0 && message.Outcome.Attempts >= message.MaxAttempts;
+
+    private void Fail(Assignment assignment, string reason, TimeSpan delay)
+    {
+        OutgoingMessage message = assignment.Message;
+        Release(assignment);
+        assignment.Slots.Window = 1;
+        message.NotBefore = _context.Now + (long)delay.TotalMilliseconds;
+        _outbox.Note(message, message.Outcome.Attempts, reason);
+        if (HasReachedLimit(message))
+            _outbox.Finish(message, message.Outcome with { State = QueueState.Dead });
+        MakeReady(message, delay);
+    }
+
+    // The message has not run, so the attempt does not count.
+    private void Decline(Assignment assignment)
+    {
+        OutgoingMessage message = assignment.Message;
+        Release(assignment);
+        assignment.Queue.OnDeclined(assignment.Worker, Now);
+        message.Worker = null;
+        _outbox.Note(message, message.Outcome.Attempts - 1, message.Outcome.Reason);
+        MakeReady(message);
+    }
+
+    private void Release(Assignment assignment)
+    {
+        _assigned.Remove(assignment.Message);
+        _context.Clock.Cancel(assignment.Message);
+        Wake(assignment.Worker.Remove(assignment).Append(assignment.Queue));
+    }
+}

@@ -1,0 +1,164 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A member to which this peer assigns work.</summary>
+internal sealed class Worker(PeerId id, string publicKey)
+{
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+
+    private const int MaxWindow = 256, WindowBytes = 256 * 1024, MinBytesPerSecond = 2000;
+
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(25), MaxAvoidance = TimeSpan.FromHours(4);
+
+    private readonly Dictionary<string, WorkerSlots> _slots = new(StringComparer.Ordinal);
+    private readonly List<Assignment> _assignments = [];
+    private long _unacceptedBytes;
+    private int _silences;
+
+    public PeerId Id => id;
+
+    public string PublicKey => publicKey;
+
+    /// <summary>The version of its profile.</summary>
+    public long Version { get; set; }
+
+    public IReadOnlyList<Assignment> Assignments => _assignments;
+
+    public TimeSpan AssignedAt { get; private set; }
+
+    public TimeSpan HeardAt { get; private set; }
+
+    public TimeSpan AvoidedUntil { get; private set; }
+
+    /// <summary>Whether so much is on its way that more would only wait on the line.</summary>
+    public bool IsLineFull => _unacceptedBytes >= WindowBytes;
+
+    /// <summary>One second, doubling up to hours.</summary>
+    public static TimeSpan Avoidance(int failures) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, failures - 1), MaxAvoidance.TotalSeconds));
+
+    public WorkerSlots SlotsFor(string pattern) => _slots.GetValueOrDefault(pattern) ?? (_slots[pattern] = new(this));
+
+    public void OnHeard(TimeSpan now) => (HeardAt, _silences) = (now, 0);
+
+    /// <summary>Returns whether its assignments are overdue, and then avoids it for a while.</summary>
+    public bool HasFallenSilent(TimeSpan now)
+    {
+        if (now - HeardAt < SilenceTimeout + TimeSpan.FromSeconds((double)_unacceptedBytes / MinBytesPerSecond))
+            return false;
+        AvoidedUntil = now + SilenceTimeout + Avoidance(++_silences);
+        return true;
+    }
+
+    public void Add(Assignment assignment, TimeSpan now)
+    {
+        (AssignedAt, HeardAt) = (now, _assignments.Count == 0 ? now : HeardAt);
+        _assignments.Add(assignment);
+        Count(assignment, 1);
+    }
+
+    /// <returns>The queues that were waiting for room.</returns>
+    public IEnumerable<WorkQueue> Accept(Assignment assignment, int concurrency)
+    {
+        _unacceptedBytes -= assignment.Message.Size;
+        assignment.IsAccepted = true;
+        assignment.Slots.Window = concurrency > 0 ? Math.Min(concurrency, MaxWindow) : assignment.Slots.Window;
+        return TakeWaiting();
+    }
+
+    /// <inheritdoc cref="Accept" />
+    public IEnumerable<WorkQueue> Remove(Assignment assignment)
+    {
+        _assignments.Remove(assignment);
+        Count(assignment, -1);
+        return TakeWaiting();
+    }
+
+    private void Count(Assignment assignment, int sign)
+    {
+        assignment.Slots.Load += sign;
+        assignment.Queue.Assigned += sign;
+        _unacceptedBytes += assignment.IsAccepted ? 0 : sign * assignment.Message.Size;
+    }
+
+    private WorkQueue[] TakeWaiting() => [.. _slots.Values.SelectMany(slots => slots.TakeWaiting())];
+}
+
+/// <summary>The capacity of one handler or subscription of a worker. It is one message until the worker has reported its concurrency.</summary>
+internal sealed class WorkerSlots(Worker worker)
+{
+    private readonly Queue<WorkQueue> _waiting = [];
+    private readonly HashSet<WorkQueue> _isWaiting = [];
+
+    public Worker Worker => worker;
+
+    public int Window { get; set; } = 1;
+
+    public int Load { get; set; }
+
+    public bool HasRoom => Load < Window && !worker.IsLineFull;
+
+    public void Await(WorkQueue queue)
+    {
+        if (!HasRoom && _isWaiting.Add(queue))
+            _waiting.Enqueue(queue);
+    }
+
+    /// <summary>Takes one waiting queue for each free slot, so that topics take turns.</summary>
+    public IEnumerable<WorkQueue> TakeWaiting()
+    {
+        for (int free = HasRoom ? Window - Load : 0; free > 0 && _waiting.TryDequeue(out WorkQueue? queue);)
+        {
+            _isWaiting.Remove(queue);
+            free -= queue.Ready.Count > 0 ? 1 : 0;
+            yield return queue;
+        }
+    }
+}
+
+/// <summary>The work with one selection and topic that is ready to be assigned.</summary>
+internal sealed class WorkQueue(To to, string topic)
+{
+    // An announced pattern may be wider than the worker's handlers, or its receiver may not take durable messages.
+    private readonly Dictionary<PeerIdentity, (long Version, int Count, TimeSpan Until)> _declined = [];
+
+    public To To => to;
+
+    public string Topic => topic;
+
+    public SortedSet<OutgoingMessage> Ready { get; } = new(OutgoingMessage.InOrder);
+
+    /// <summary>Null until they have been looked up again.</summary>
+    public List<WorkerSlots>? Candidates { get; set; }
+
+    public int Assigned { get; set; }
+
+    public bool IsDue { get; set; }
+
+    public TimeSpan AvailableAt(Worker worker) => DeclinesOf(worker).Until is var until && until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
+
+    public void OnAccepted(PeerId worker) => _declined.Remove(worker);
+
+    public void OnDeclined(Worker worker, TimeSpan now)
+    {
+        if (DeclinesOf(worker) is var (_, count, until) && until <= now)
+            _declined[worker.Id] = (worker.Version, count + 1, now + Worker.Avoidance(count + 1));
+    }
+
+    private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker) =>
+        _declined.GetValueOrDefault(worker.Id) is var declines && declines.Version == worker.Version ? declines : default;
+}
+
+/// <summary>A message that a worker has been given.</summary>
+internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, WorkerSlots slots)
+{
+    public OutgoingMessage Message => message;
+
+    public WorkQueue Queue => queue;
+
+    public WorkerSlots Slots => slots;
+
+    public Worker Worker => slots.Worker;
+
+    public bool IsAccepted { get; set; }
+}

@@ -1,0 +1,57 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>Calls back at times of the wall clock, with one timer for any number of deadlines.</summary>
+internal sealed class Deadlines(IActorClock clock, Func<long> now)
+{
+    // The timer fires early, because the wall clock may be set meanwhile.
+    private const long MinCheck = 60_000, MaxCheck = 3_600_000;
+
+    // More would keep the actor from its other messages when a whole backlog expires.
+    private const int MaxPerTurn = 1024;
+
+    private readonly SortedSet<Deadline> _pending =
+        new(Comparer<Deadline>.Create(static (left, right) => (left.At, left.Order).CompareTo((right.At, right.Order))));
+
+    private long _order;
+    private TimeSpan _armedFor = TimeSpan.MaxValue;
+
+    public Deadline Add(long at, Action then)
+    {
+        Deadline deadline = new(at, _order++, then);
+        _pending.Add(deadline);
+        Arm(at);
+        return deadline;
+    }
+
+    public void Cancel(Deadline? deadline)
+    {
+        if (deadline is not null)
+            _pending.Remove(deadline);
+    }
+
+    private void Arm(long at)
+    {
+        long left = at - now();
+        TimeSpan delay = TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Math.Clamp(left / 16, MinCheck, MaxCheck)));
+        if (clock.Monotonic + delay >= _armedFor)
+            return;
+        _armedFor = clock.Monotonic + delay;
+        clock.Once(this, delay, OnTimer);
+    }
+
+    private void OnTimer()
+    {
+        _armedFor = TimeSpan.MaxValue;
+        for (var i = 0; i < MaxPerTurn && _pending.Min is { } next && next.At <= now(); i++)
+        {
+            _pending.Remove(next);
+            next.Then();
+        }
+
+        if (_pending.Min is { } first)
+            Arm(first.At);
+    }
+}
+
+/// <summary>An entry of <see cref="Deadlines"/>.</summary>
+internal sealed record Deadline(long At, long Order, Action Then);

@@ -1,0 +1,62 @@
+using System.Globalization;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// Keeps the rows of durable messages as notes in a document storage that has no tables for them: the in-memory one, or an application's own.
+/// Their bodies stay in memory.
+/// </summary>
+internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorage
+{
+    private const string Head = "head", Body = "body";
+
+    private readonly Dictionary<long, byte[]> _bodies = [];
+
+    public async ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network)
+    {
+        List<QueueRow> rows = [];
+        foreach (DocumentEntry entry in (await storage.LoadAsync(NetworkOf(network))).Select(row => row.Entry!.Entry))
+        {
+            long number = long.Parse(entry.Item, CultureInfo.InvariantCulture);
+            byte[] content = entry.Value.TryGetString(out string? text) ? Convert.FromBase64String(text) : [];
+            if (entry.Key.Label == Head)
+                rows.Add(new(number, content));
+            else
+                _bodies[number] = content;
+        }
+
+        return rows;
+    }
+
+    public byte[]? ReadQueueBody(NetworkName network, long number) => _bodies.GetValueOrDefault(number);
+
+    public ValueTask<string?> WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve)
+    {
+        network = NetworkOf(network);
+        List<StoredEntry> notes = [];
+        foreach (QueueRow change in changes)
+        {
+            notes.Add(NoteOf(network, Head, change.Number, change.Head ?? []));
+            if (change.Body is not { } body)
+                continue;
+            notes.Add(NoteOf(network, Body, change.Number, body));
+            _bodies.Remove(change.Number);
+            if (body.Length > 0)
+                _bodies[change.Number] = body;
+        }
+
+        return storage.WriteAsync(network, notes);
+    }
+
+    private static NetworkName NetworkOf(NetworkName home) => NetworkName.Parse($"{Bucket.PrefixOf(home)}queue");
+
+    private static StoredEntry NoteOf(NetworkName network, string label, long number, byte[] content)
+    {
+        DocumentEntry entry = DocumentEntry.Create(
+            DhtKey.Plain(network, label), RawJson.FromString(Convert.ToBase64String(content)), writer: default, time: 0, kind: DocumentKind.Note,
+            item: number.ToString(CultureInfo.InvariantCulture));
+        return new(entry.Slot, content.Length == 0 ? null : new(entry, RecordProof.Unsigned), IsPending: false);
+    }
+}

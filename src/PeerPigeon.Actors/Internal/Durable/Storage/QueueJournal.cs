@@ -1,0 +1,211 @@
+using System.Buffers;
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The first field of a row's head. The values are stored.</summary>
+internal enum RowKind
+{
+    Outgoing = 1,
+    Incoming = 2,
+    Held = 3,
+    Outcomes = 4,
+}
+
+/// <summary>An object that is stored as the head of a row. It is encoded when its commit starts.</summary>
+internal interface IJournaled
+{
+    long Row { get; }
+
+    RowKind Kind { get; }
+
+    void Write(ArrayBufferWriter<byte> output);
+}
+
+/// <summary>Commits the rows of durable messages in order, and in groups. The changes that one actor message makes share a transaction.</summary>
+/// <remarks>
+/// A failed commit refuses every new message that is not on the disk yet, so none is stored without its predecessors. All other changes drain the
+/// queues: they may use the disk's reserve, and are repeated until they succeed.
+/// </remarks>
+internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, BucketClock clock, IActorRef self)
+{
+    private const int BytesPerCommit = 4 << 20, CacheBytes = 4 << 20, CachedBodies = 4096;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
+    private readonly List<Batch> _batches = [];
+    private readonly Dictionary<long, byte[]> _bodies = [];      // those that are not on the disk yet, and the latest that are
+    private readonly Queue<(long Row, int Bytes)> _cached = [];
+    private readonly ArrayBufferWriter<byte> _head = new();
+    private long _lastRow, _cachedBytes;
+    private bool _isBusy;
+
+    /// <summary>Raised with the error of each failed commit.</summary>
+    public event Action<string>? Failed;
+
+    /// <summary>Raised after each successful commit.</summary>
+    public event Action? Committed;
+
+    /// <summary>The number of failed commits.</summary>
+    public long Failures { get; private set; }
+
+    /// <summary>The error, while not even the reserve can be written; otherwise null.</summary>
+    public string? Fault { get; private set; }
+
+    private Batch Open
+    {
+        get
+        {
+            if (_batches is [] or [.., { IsStarted: true }])
+                _batches.Add(new());
+            if (!_isBusy)
+                clock.Next(Commit);
+            _isBusy = true;
+            return _batches[^1];
+        }
+    }
+
+    public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => storage.LoadQueueAsync(network);
+
+    public void OnLoaded(IReadOnlyList<QueueRow> rows) => _lastRow = rows.Select(row => row.Number).DefaultIfEmpty().Max();
+
+    public long NewRow() => ++_lastRow;
+
+    /// <summary>Adds a new message.</summary>
+    /// <param name="row">Its head.</param>
+    /// <param name="body">Its content; null if the head has it.</param>
+    /// <param name="onRefused">Gets the error if it cannot be stored, and must delete the row. Null: it is stored like a change.</param>
+    public void Add(IJournaled row, byte[]? body, Action<string>? onRefused)
+    {
+        if (_batches is [.., { Bytes: >= BytesPerCommit }])
+            _batches.Add(new());
+        Batch batch = Open;
+        batch.Changes[row.Row] = new(row, body, onRefused);
+        batch.Bytes += QueueQuota.Overhead + (body?.Length ?? 0);
+        if (body is not null)
+            _bodies[row.Row] = body;
+    }
+
+    public void Save(IJournaled row) => Open.Changes.TryAdd(row.Row, new(row, Body: null, OnRefused: null));
+
+    public void SaveWithoutBody(IJournaled row) => Replace(row.Row, row, hasBody: true);
+
+    public void Delete(long row, bool hasBody) => Replace(row, head: null, hasBody);
+
+    /// <summary>Calls back when all earlier changes are on the disk or have been refused. Callbacks keep their order.</summary>
+    public void AfterCommit(Action then) => (_batches is [.., var last] ? last : Open).Callbacks.Add(then);
+
+    /// <returns>Null if the body is damaged.</returns>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public byte[]? ReadBody(long row) => _bodies.GetValueOrDefault(row) ?? storage.ReadQueueBody(network, row);
+
+    private void Replace(long row, IJournaled? head, bool hasBody)
+    {
+        _bodies.Remove(row);
+        Batch batch = Open;
+        batch.Changes[row] = new(head, hasBody ? [] : batch.Changes.GetValueOrDefault(row)?.Body, OnRefused: null);
+    }
+
+    private void Commit()
+    {
+        Batch batch = _batches[0];
+        batch.IsStarted = true;
+        QueueRow[] rows = [.. batch.Changes.Select(change => new QueueRow(change.Key, Encode(change.Value.Head), change.Value.Body))];
+        ValueTask<string?> write = rows.Length == 0 ? default : storage.WriteQueueAsync(network, rows, mayUseReserve: !batch.HasNewMessages);
+        if (write.IsCompletedSuccessfully)
+            OnCommitted(write.Result);
+        else
+            write.AsTask().PipeTo(self, useConfigureAwait: true, success: Resume, failure: error => Resume(error.Message));
+
+        object Resume(string? error) => new ActorClock.Due(clock.UnlessStopped(() => OnCommitted(error)));
+    }
+
+    private byte[]? Encode(IJournaled? row)
+    {
+        if (row is null)
+            return null;
+        _head.ResetWrittenCount();
+        _head.WriteNumber((long)row.Kind);
+        row.Write(_head);
+        return _head.WrittenSpan.ToArray();
+    }
+
+    private void OnCommitted(string? error)
+    {
+        if (error is not null)
+        {
+            OnFailed(error);
+            return;
+        }
+
+        Batch batch = _batches[0];
+        _batches.RemoveAt(0);
+        Fault = null;
+        foreach ((long row, Change change) in batch.Changes.Where(change => change.Value.Body is { Length: > 0 }))
+            Cache(row, change.Body!.Length);
+        batch.Callbacks.ForEach(then => then());
+        if (batch.Changes.Count > 0)
+            Committed?.Invoke();
+        if (_isBusy = _batches.Count > 0)
+            clock.Next(Commit);
+    }
+
+    private void OnFailed(string error)
+    {
+        Failures++;
+        Fault = _batches[0].HasNewMessages ? null : error;
+        List<Action<string>> refusals = [];
+        foreach (Batch batch in _batches)
+        {
+            foreach ((long row, Change change) in batch.Changes.Where(change => change.Value.OnRefused is not null).ToArray())
+            {
+                batch.Changes.Remove(row);
+                refusals.Add(change.OnRefused!);
+            }
+        }
+
+        // A later change to a refused row must not be written without it, so the deletions join the same transaction.
+        foreach (Batch later in _batches.Skip(1))
+            _batches[0].Append(later);
+        _batches.RemoveRange(1, _batches.Count - 1);
+        (_batches[0].IsStarted, _batches[0].Bytes) = (false, 0);
+        refusals.ForEach(refuse => refuse(error));
+        Failed?.Invoke(error);
+        clock.Once(this, Fault is null ? TimeSpan.Zero : RetryDelay, Commit);
+    }
+
+    private void Cache(long row, int bytes)
+    {
+        _cached.Enqueue((row, bytes));
+        for (_cachedBytes += bytes; _cachedBytes > CacheBytes || _cached.Count > CachedBodies;)
+        {
+            (long oldest, int size) = _cached.Dequeue();
+            _bodies.Remove(oldest);
+            _cachedBytes -= size;
+        }
+    }
+
+    private sealed record Change(IJournaled? Head, byte[]? Body, Action<string>? OnRefused);
+
+    private sealed class Batch
+    {
+        public Dictionary<long, Change> Changes { get; } = [];
+
+        public List<Action> Callbacks { get; } = [];
+
+        public long Bytes { get; set; }
+
+        public bool IsStarted { get; set; }
+
+        public bool HasNewMessages => Changes.Values.Any(change => change.OnRefused is not null);
+
+        public void Append(Batch later)
+        {
+            foreach ((long row, Change change) in later.Changes)
+                Changes[row] = change with { Body = change.Body ?? Changes.GetValueOrDefault(row)?.Body };
+            Callbacks.AddRange(later.Callbacks);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Waits until other members have this peer's waiting messages on their disks.</summary>
+internal sealed class CopyWaits
+{
+    private readonly QueueContext _context;
+    private readonly Forwarder _forwarder;
+    private readonly Func<PeerId, bool> _isWritingDocuments;
+    private readonly List<Wait> _waits = [];
+    private bool _isScheduled;
+
+    public CopyWaits(QueueContext context, Forwarder forwarder, Func<PeerId, bool> isWritingDocuments)
+    {
+        (_context, _forwarder, _isWritingDocuments) = (context, forwarder, isWritingDocuments);
+        forwarder.Progressed += Review;
+        context.Members.Changed += () => _waits.ForEach(Deposit);
+    }
+
+    /// <summary>Calls back with null when the copies exist, or with the error.</summary>
+    public void Begin(int members, TimeSpan within, Action<MeshProtocol.Refused?> then)
+    {
+        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], then);
+        if (wait.Flows.Count == 0)
+        {
+            then(null);
+            return;
+        }
+
+        _waits.Add(wait);
+        Deposit(wait);
+        _context.Clock.Once(wait, within, () => End(wait, TimedOut(wait, within)));
+        Review();
+    }
+
+    public void Review()
+    {
+        if (_isScheduled || _waits.Count == 0)
+            return;
+        _isScheduled = true;
+        _context.Clock.Next(() =>
+        {
+            _isScheduled = false;
+            foreach (Wait wait in _waits.ToArray().Where(wait => wait.Flows.TrueForAll(flow => CopiesOf(flow.Key, flow.Last) >= wait.Members)))
+                End(wait, refused: null);
+        });
+    }
+
+    public void End(MeshProtocol.Refused refused) => Array.ForEach([.. _waits], wait => End(wait, refused));
+
+    private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
+
+    // Finished messages need no copies, and the caller goes on to wait for the copies of documents.
+    private int CopiesOf(FlowKey key, QueueItem last) =>
+        _forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last) || (flow.UsesDocuments && !_isWritingDocuments(key.To))
+            ? int.MaxValue
+            : flow.CopiesUpTo(last);
+
+    private MeshProtocol.Refused? TimedOut(Wait wait, TimeSpan within)
+    {
+        (PeerId to, int copies) = wait.Flows.Select(flow => (flow.Key.To, Copies: CopiesOf(flow.Key, flow.Last))).MinBy(flow => flow.Copies);
+        return copies >= wait.Members ? null : new(
+            MeshErrors.NotAcknowledged,
+            $"{copies} of {wait.Members} other members confirmed storing the durable messages for {_context.View.LabelOf(to)} within "
+            + $"{within.TotalSeconds:0.###} s; only the addressee and up to {QueueMembers.Custodians} custodians can confirm, which need a state "
+            + "directory and room, and are not leaves. The messages are kept");
+    }
+
+    private void End(Wait wait, MeshProtocol.Refused? refused)
+    {
+        _context.Clock.Cancel(wait);
+        if (_waits.Remove(wait))
+            wait.Then(refused);
+    }
+
+    private sealed class Wait(int members, List<(FlowKey Key, QueueItem Last)> flows, Action<MeshProtocol.Refused?> then)
+    {
+        public int Members => members;
+
+        public List<(FlowKey Key, QueueItem Last)> Flows => flows;
+
+        public Action<MeshProtocol.Refused?> Then => then;
+    }
+}

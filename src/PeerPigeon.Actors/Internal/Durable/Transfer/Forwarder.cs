@@ -1,0 +1,123 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Moves the items that this peer holds towards their addressees. It owns the flows, and routes answers to their transfers.</summary>
+internal sealed class Forwarder
+{
+    private readonly QueueContext _context;
+    private readonly Dictionary<FlowKey, ItemFlow> _flows = [];
+    private readonly Dictionary<ItemKey, QueueItem> _items = [];
+    private readonly Dictionary<long, Transfer> _rounds = [];
+    private long _lastRound;
+
+    public Forwarder(QueueContext context, Func<PeerId, bool> isReleased)
+    {
+        (_context, IsReleased) = (context, isReleased);
+        context.Members.Changed += () => ForEachFlow(flow => flow.Review());
+        context.Members.PresenceChanged += member =>
+        {
+            ForEachFlow(flow => flow.OnPresence(member));
+            context.Clock.Once(this, TimeSpan.Zero, () => ForEachFlow(flow => flow.Review()));
+        };
+    }
+
+    /// <summary>Raised when the addressee of an item is done with it, with the outcome of the message. The holder must remove it.</summary>
+    public event Action<QueueItem, QueueState>? Done;
+
+    /// <summary>Raised when custodians have taken over an item. The holder must remove it.</summary>
+    public event Action<QueueItem>? HandedOver;
+
+    /// <summary>Raised when the body of an item is damaged. The holder must remove it.</summary>
+    public event Action<QueueItem>? Damaged;
+
+    /// <summary>Raised with an addressee whose messages must also be written in the released format.</summary>
+    public event Action<PeerId>? DocumentsNeeded;
+
+    /// <summary>Raised when an item has gained a copy, or has been removed.</summary>
+    public event Action? Progressed;
+
+    /// <summary>Whether a member was last seen with a released version.</summary>
+    public Func<PeerId, bool> IsReleased { get; }
+
+    public IEnumerable<ItemFlow> OwnMessages => _flows.Values.Where(flow => !flow.Key.IsNotices && flow.Key.From == _context.Self);
+
+    public ItemFlow? FindFlow(FlowKey key) => _flows.GetValueOrDefault(key);
+
+    public void Add(QueueItem item)
+    {
+        _items.Add(item.Key, item);
+        if (!_flows.TryGetValue(item.Key.Flow, out ItemFlow? flow))
+            _flows[item.Key.Flow] = flow = new(_context, this, item.Key.Flow);
+        flow.Add(item);
+    }
+
+    /// <inheritdoc cref="ItemFlow.Remove" />
+    public void Remove(QueueItem item, bool releases)
+    {
+        if (!Holds(item))
+            return;
+        ItemFlow flow = _flows[item.Key.Flow];
+        _items.Remove(item.Key);
+        flow.Remove(item, releases);
+        if (flow.IsEmpty)
+            _flows.Remove(flow.Key);
+        OnProgress();
+    }
+
+    public int CopiesOf(QueueItem item) => Holds(item) ? _flows[item.Key.Flow].CopiesOf(item) : 0;
+
+    public void OnAnswer(PeerId member, QueuePacket.Answer answer)
+    {
+        if (_rounds.TryGetValue(answer.Round, out Transfer? transfer) && transfer.Target == member)
+            transfer.OnAnswer(answer);
+    }
+
+    public void OnSessionLost(PeerId member) =>
+        Array.ForEach([.. _rounds.Values.Where(transfer => transfer.Target == member)], transfer => transfer.OnSessionLost());
+
+    /// <summary>Rounds start at a random number, because a member's answer to an earlier run of this actor may still arrive.</summary>
+    public long BeginRound(Transfer transfer)
+    {
+        _lastRound = _lastRound > 0 ? _lastRound + 1 : _context.Mesh.Ports.NewRandom().NextInt64(1, 1L << 32);
+        _rounds[_lastRound] = transfer;
+        return _lastRound;
+    }
+
+    public void EndRound(long round) => _rounds.Remove(round);
+
+    /// <returns>Null if it is damaged.</returns>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public byte[]? BodyOf(QueueItem item, bool isForAddressee)
+    {
+        if ((item.Body ?? _context.Journal.ReadBody(item.Row)) is not { } body)
+        {
+            Damaged?.Invoke(item);
+            return null;
+        }
+
+        return isForAddressee || item.Key.From != _context.Self
+            ? body
+            : ItemCipher.WithSignature(body, item.Signature ??= _context.Cipher.Sign(item.Key, body));
+    }
+
+    public void OnDone(QueueItem item, QueueState state)
+    {
+        if (Holds(item))
+            Done?.Invoke(item, state);
+    }
+
+    public void OnHandedOver(QueueItem item) => HandedOver?.Invoke(item);
+
+    public void OnDocumentsNeeded(PeerId addressee) => DocumentsNeeded?.Invoke(addressee);
+
+    public void OnProgress() => Progressed?.Invoke();
+
+    private bool Holds(QueueItem item) => _items.GetValueOrDefault(item.Key) == item;
+
+    private void ForEachFlow(Action<ItemFlow> then)
+    {
+        foreach (ItemFlow flow in _flows.Values.ToArray().Where(flow => !flow.IsEmpty))
+            then(flow);
+    }
+}

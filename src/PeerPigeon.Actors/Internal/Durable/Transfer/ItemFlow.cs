@@ -1,0 +1,289 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The items that this peer holds from one member to another. It decides who is sent them: their addressee, and custodians.</summary>
+/// <remarks>
+/// The author gives custodians what the addressee does not take in time. A custodian passes items to other custodians only to replace a lost one
+/// while the author is away, or to hand them to members that have become a better choice than itself.
+/// </remarks>
+internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKey key)
+{
+    private static readonly TimeSpan TakeTimeout = TimeSpan.FromSeconds(2);
+
+    // A custodian that only restarts is not replaced.
+    private static readonly TimeSpan ReplaceAfter = TimeSpan.FromMinutes(1);
+
+    // The head start of an author that is present, so that the addressee gets each item once.
+    private static readonly TimeSpan HandOverDelay = TimeSpan.FromSeconds(5);
+
+    private readonly SortedSet<QueueItem> _items = new(QueueItem.InOrder);
+
+    // Own items that custodians have not been given: those that the addressee has not taken yet, and those that it has.
+    private readonly SortedSet<QueueItem> _untaken = new(QueueItem.InOrder), _taken = new(QueueItem.InOrder);
+
+    private readonly List<Transfer> _custodians = [];
+    private readonly List<PeerId> _avoided = [];
+    private readonly object _replaceTimer = new();
+    private PeerId[]? _chosen;      // at a custodian, null if the others are unknown
+    private Transfer? _direct;
+    private bool _isDepositDue, _isReplaceDue, _isReplicating;
+
+    public FlowKey Key => key;
+
+    public bool IsEmpty => _items.Count == 0;
+
+    public QueueItem Last => _items.Max!;
+
+    /// <summary>Whether its messages also travel as documents, because the addressee or all possible custodians are of a released version.</summary>
+    public bool UsesDocuments { get; private set; }
+
+    private bool IsOwn => key.From == context.Self;
+
+    private bool HasDeposits => _items.Count > _untaken.Count + _taken.Count;
+
+    private IEnumerable<QueueItem> Deposits => _items.Where(IsDeposited);
+
+    private TimeSpan Now => context.Clock.Monotonic;
+
+    public void Add(QueueItem item)
+    {
+        item.AddedAt = Now;
+        if (IsEmpty)
+        {
+            _chosen = IsOwn || item.IsOld ? null : context.Members.ChooseCustodians(key, _avoided);
+            _items.Add(item);
+            _ = IsOwn && _untaken.Add(item);
+            Review();
+            return;
+        }
+
+        _items.Add(item);
+        _direct?.Add(item);
+        if (IsOwn)
+            _untaken.Add(item);
+        else
+            _custodians.ForEach(custodian => custodian.Add(item));
+        ScheduleDeposit();
+    }
+
+    /// <param name="item">The item.</param>
+    /// <param name="releases">Whether to tell the custodians that they can drop it.</param>
+    public void Remove(QueueItem item, bool releases)
+    {
+        bool wasDeposited = !_untaken.Remove(item) && !_taken.Remove(item);
+        _items.Remove(item);
+        _direct?.Remove(item);
+        foreach (Transfer custodian in _custodians)
+        {
+            custodian.Remove(item);
+            if (releases && wasDeposited)
+                context.Send(custodian.Target, new QueuePacket.Release(item.Key));
+        }
+
+        if (!IsEmpty)
+        {
+            _direct?.Resume();
+            return;
+        }
+
+        _direct?.Stop();
+        _custodians.ForEach(custodian => custodian.Stop());
+        context.Clock.Cancel(this);
+        context.Clock.Cancel(_replaceTimer);
+    }
+
+    public bool StartsAfter(QueueItem item) => QueueItem.InOrder.Compare(_items.Min, item) > 0;
+
+    /// <summary>How many other members have confirmed an item.</summary>
+    public int CopiesOf(QueueItem item) =>
+        (key.To != context.Self && _direct?.Has(item) == true ? 1 : 0)
+        + (IsDeposited(item) ? _custodians.Count(custodian => custodian.Has(item)) : 0);
+
+    /// <summary>How many other members have confirmed every item up to this one, after <see cref="DepositAll"/>.</summary>
+    public int CopiesUpTo(QueueItem last) =>
+        _custodians.Append(key.To == context.Self ? null : _direct).Count(transfer => transfer?.HasAllUpTo(last) == true);
+
+    /// <summary>Gives the custodians all items now, because the application waits for copies.</summary>
+    public void DepositAll()
+    {
+        Deposit([.. _taken, .. _untaken]);
+        ReviewCustodians(isUrgent: true);
+    }
+
+    public void OnPresence(PeerId member)
+    {
+        if (member == key.To)
+        {
+            StopDirect();
+        }
+        else if (_custodians.Find(custodian => custodian.Target == member) is { } custodian)
+        {
+            custodian.Stop();
+            _custodians.Remove(custodian);
+        }
+    }
+
+    /// <summary>Starts and stops transfers after a change of the members.</summary>
+    public void Review()
+    {
+        context.Members.Follow(new() { Id = key.To });
+        if (!context.Members.IsPresent(key.To))
+        {
+            StopDirect();
+        }
+        else if (_direct is null)
+        {
+            _untaken.UnionWith(_taken);      // it may have lost them
+            _taken.Clear();
+            _direct = new(context, forwarder, this, key.To);
+            _direct.Start(_items, IsOwn || key.IsNotices || !context.Members.IsPresent(key.From) ? TimeSpan.Zero : HandOverDelay);
+        }
+
+        ReviewCustodians(isUrgent: false);
+        ScheduleDeposit();
+    }
+
+    public QueueItem? FirstFor(Transfer transfer) => transfer.IsDirect ? _items.Min : Deposits.FirstOrDefault();
+
+    public void Resend(Transfer transfer) => transfer.Start(transfer.IsDirect ? _items : Deposits);
+
+    public void OnStored(Transfer transfer, QueueItem item)
+    {
+        if (transfer.IsDirect && _untaken.Remove(item))
+            _taken.Add(item);
+
+        // The author of a receipt does not wait for the sender, whose own copy of the message asks again if the custodians lose the receipt.
+        bool handsOver = IsOwn ? item.Key.Kind == ItemKind.Receipt : Array.IndexOf(_chosen ?? [], context.Self) < 0;
+        if (!transfer.IsDirect && handsOver && _custodians.Count == _chosen?.Length && _custodians.TrueForAll(custodian => custodian.Has(item)))
+            forwarder.OnHandedOver(item);
+        forwarder.OnProgress();
+    }
+
+    public void OnFailed(Transfer transfer)
+    {
+        bool isUseless = transfer is { IsDirect: false, IsFailing: true } && _avoided.Count < QueueMembers.Custodians
+            && !_avoided.Contains(transfer.Target);
+        if (isUseless)
+        {
+            _avoided.Add(transfer.Target);
+            ReviewCustodians(isUrgent: true);
+        }
+        else if (transfer.IsDirect && !context.Members.IsPresent(key.To))
+        {
+            Review();
+        }
+    }
+
+    private bool IsDeposited(QueueItem item) => !_untaken.Contains(item) && !_taken.Contains(item);
+
+    private void StopDirect()
+    {
+        _direct?.Stop();
+        _direct = null;
+    }
+
+    private TimeSpan DepositTime(QueueItem item)
+    {
+        if (_direct is null)
+            return item.AddedAt + (context.Members.IsComplete || forwarder.IsReleased(key.To) ? TimeSpan.Zero : TakeTimeout);
+
+        // An addressee that is still taking earlier items is limited by the line, which custodians would have to share.
+        return (item.AddedAt > _direct.StoredAt ? item.AddedAt : _direct.StoredAt) + TakeTimeout;
+    }
+
+    private void ScheduleDeposit()
+    {
+        if (_untaken.Min is not { } first || key.To == context.Self)
+            return;
+        if (DepositTime(first) <= Now)
+            Deposit([.. _untaken.TakeWhile(item => DepositTime(item) <= Now)]);
+        if (_isDepositDue || _untaken.Min is not { } next)
+            return;
+        _isDepositDue = true;
+        context.Clock.Once(this, DepositTime(next) - Now, () =>
+        {
+            _isDepositDue = false;
+            ScheduleDeposit();
+        });
+    }
+
+    private void Deposit(QueueItem[] items)
+    {
+        bool isFirst = !HasDeposits;
+        foreach (QueueItem item in items)
+        {
+            _ = _untaken.Remove(item) || _taken.Remove(item);
+            _custodians.ForEach(custodian => custodian.Add(item));
+        }
+
+        if (isFirst)
+            ReviewCustodians(isUrgent: true);
+    }
+
+    private void ReviewCustodians(bool isUrgent)
+    {
+        if (IsEmpty || !HasDeposits)
+            return;
+        bool isReleased = IsOwn && forwarder.IsReleased(key.To);
+        PeerId[] best = isReleased ? [] : context.Members.ChooseCustodians(key, _avoided);
+        if (IsOwn && !key.IsNotices)
+            SetUsesDocuments(isReleased || (best.Length == 0 && context.Members.HasReleased));
+        bool isChanged = _chosen is null || _chosen.Length != best.Length || _chosen.Except(best).Any();
+        if (IsOwn && (isUrgent || _custodians.Count == 0 || _chosen is null || !_chosen.Except(best).Any()))
+        {
+            _chosen = best;
+        }
+        else if (IsOwn ? isChanged : MustReplicate(best, isChanged))
+        {
+            if (isUrgent)
+                (_chosen, _isReplicating) = (best, true);
+            else
+                ScheduleReplacement();
+        }
+
+        if (IsOwn || _isReplicating)
+            SetTransfers([.. _chosen!.Where(member => member != context.Self && context.Members.IsPresent(member))]);
+    }
+
+    // A leaf knows only its uplinks, so they keep what it has given them.
+    private bool MustReplicate(PeerId[] best, bool isChanged) => _isReplicating ? isChanged
+        : Array.IndexOf(best, context.Self) < 0 ? !context.Members.IsOwnLeaf(key.From)
+        : isChanged && !context.Members.IsPresent(key.From);
+
+    private void ScheduleReplacement()
+    {
+        if (_isReplaceDue)
+            return;
+        _isReplaceDue = true;
+        context.Clock.Once(_replaceTimer, ReplaceAfter, () =>
+        {
+            _isReplaceDue = false;
+            ReviewCustodians(isUrgent: true);
+        });
+    }
+
+    private void SetUsesDocuments(bool usesDocuments)
+    {
+        bool isNew = usesDocuments && !UsesDocuments;
+        UsesDocuments = usesDocuments;
+        if (isNew)
+            forwarder.OnDocumentsNeeded(key.To);
+    }
+
+    private void SetTransfers(PeerId[] targets)
+    {
+        foreach (Transfer former in _custodians.Where(custodian => !targets.Contains(custodian.Target)).ToArray())
+        {
+            former.Stop();
+            _custodians.Remove(former);
+        }
+
+        foreach (PeerId target in targets.Where(target => !_custodians.Exists(custodian => custodian.Target == target)))
+        {
+            context.Members.Follow(new() { Id = target });
+            _custodians.Add(new(context, forwarder, this, target));
+            _custodians[^1].Start(Deposits);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The receiving end of transfers. It accepts the offers of a round in order, and answers each after it has reached the disk.</summary>
+/// <param name="context">The shared components.</param>
+/// <param name="held">Takes items for other members.</param>
+/// <param name="inbox">Takes messages and cancellations for this peer.</param>
+/// <param name="outbox">Takes receipts for this peer.</param>
+/// <param name="isBlocked">Whether the operator has blocked a member.</param>
+internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableInbox inbox, DurableOutbox outbox, Func<PeerId, bool> isBlocked)
+{
+    private readonly TwoGenerationDictionary<(PeerIdentity Member, FlowKey Flow), Round> _rounds = new(16_384);
+
+    public void OnOffer(PeerId member, QueuePacket.Offer offer, TimeSpan age, QueueSessions.Channel? channel)
+    {
+        (PeerIdentity, FlowKey) key = (member, offer.Key.Flow);
+        if (offer.Index == 0)
+            _rounds.Set(key, new(offer.Round, context.Journal.Failures));
+        if (context.Journal.Fault is not null)
+        {
+            context.Send(member, new QueuePacket.Answer(offer.Round, offer.Index, OfferAnswer.Full), channel);
+            return;
+        }
+
+        // A failed commit may have refused an earlier item of the round.
+        bool isNext = _rounds.TryPromote(key, out Round? round) && round.Id == offer.Round && round.Next == offer.Index
+            && round.Failures == context.Journal.Failures;
+        OfferAnswer result = !isNext ? OfferAnswer.Later
+            : isBlocked(member) || isBlocked(offer.Key.From) ? OfferAnswer.Full
+            : Accept(member, offer, age);
+        if (isNext)
+            round!.Next = result is OfferAnswer.Full or OfferAnswer.Later ? -1 : round.Next + 1;
+        (long id, long index, ItemKey item) = (offer.Round, offer.Index, offer.Key);
+        context.Journal.AfterCommit(() =>
+        {
+            (OfferAnswer answer, QueueState state) =
+                result is OfferAnswer.Stored or OfferAnswer.Done ? Confirm(member, item, result) : (result, default);
+            context.Send(member, new QueuePacket.Answer(id, index, answer, state), channel);
+        });
+    }
+
+    private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
+    {
+        long timeLeft = Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, (long)DurableId.MaxLifetime.TotalMilliseconds + DurableId.Retention);
+        if (offer.Key.To != context.Self)
+            return held.OnOffer(member, offer, context.Now + timeLeft);
+        if (offer.Key.Kind == ItemKind.Message)
+            return inbox.OnOffer(member, offer, context.Now + timeLeft);
+        if (offer.Body.IsEmpty)
+            return OfferAnswer.Wanted;
+        if (context.Cipher.Open(offer.Key, offer.Body) is not { } content)
+            context.Mesh.Counters.Drop(DropReason.InvalidContent);
+        else if (offer.Key.Kind == ItemKind.Receipt)
+            outbox.OnReceipt(offer.Key, content);
+        else
+            inbox.OnCancellation(offer.Key);
+        return OfferAnswer.Done;
+    }
+
+    private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result) =>
+        key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
+        : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
+        : inbox.Confirm(member, key, result);
+
+    private sealed record Round(long Id, long Failures)
+    {
+        public long Next { get; set; }
+    }
+}

@@ -1,0 +1,35 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>An item that this peer holds until its addressee is done with it: an own one, or one that it keeps as a custodian.</summary>
+/// <param name="key">Its key.</param>
+/// <param name="row">The row that has its body.</param>
+/// <param name="deadline">When it expires, on this peer's clock.</param>
+/// <param name="size">Its size, as quotas count it.</param>
+internal class QueueItem(ItemKey key, long row, long deadline, int size)
+{
+    public static Comparer<QueueItem> InOrder { get; } = Comparer<QueueItem>.Create(static (left, right) =>
+        DurableId.BySequence.Compare(left.Key.Id, right.Key.Id) is not 0 and var order ? order : left.Key.Kind - right.Key.Kind);
+
+    public ItemKey Key => key;
+
+    public long Row => row;
+
+    public long Deadline { get; set; } = deadline;
+
+    public int Size => size;
+
+    /// <summary>The body of a notice, which stays in memory.</summary>
+    public byte[]? Body { get; init; }
+
+    /// <summary>This peer's signature, once an own item has gone to a custodian.</summary>
+    public byte[]? Signature { get; set; }
+
+    /// <summary>Whether other members may have had it since before this run, so that it is offered to custodians before it is sent.</summary>
+    public bool IsOld { get; init; }
+
+    /// <summary>Whether any member has been sent it in this run.</summary>
+    public bool WasSent { get; set; }
+
+    /// <summary>When it joined its flow, on the monotonic clock.</summary>
+    public TimeSpan AddedAt { get; set; }
+}

@@ -1,0 +1,98 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The members with <c>queue/1</c> that can be reached now, and the choice of custodians among them.</summary>
+internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
+{
+    public const int Custodians = 3;
+
+    // A member that has sent a packet is there, although its announcement may be late, or unknown to a leaf.
+    private static readonly TimeSpan HeardLifetime = TimeSpan.FromMinutes(2);
+
+    private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _heard = new(4096);
+    private Dictionary<PeerIdentity, Member> _members = [];
+    private Keeper[] _candidates = [];
+
+    /// <summary>Raised for a member that has arrived, left or restarted. What it has confirmed may no longer hold.</summary>
+    public event Action<PeerId>? PresenceChanged;
+
+    /// <summary>Raised after any change of the members or their profiles.</summary>
+    public event Action? Changed;
+
+    public IEnumerable<Member> All => _members.Values;
+
+    /// <summary>Whether a member that is not present is known to be absent.</summary>
+    public bool IsComplete => memory.Directory?.Directory == DirectoryState.Complete && !IsLeaf;
+
+    /// <summary>Whether members of a released version are present. They carry durable messages only as documents.</summary>
+    public bool HasReleased => memory.HasReleasedHolder;
+
+    public bool IsLeaf => context.Mesh.Settings.NodeType == NodeType.Leaf;
+
+    public bool IsPresent(PeerId peer) => peer == context.Self || _members.ContainsKey(peer)
+        || (_heard.TryGetValue(peer, out TimeSpan until) && context.Clock.Monotonic < until);
+
+    public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
+
+    public string? NameOf(PeerId peer) => peer == context.Self ? context.View.Status.Name : _members.GetValueOrDefault(peer)?.Profile?.Name;
+
+    /// <summary>Servers first, and then by rendezvous hashing, so that all holders of items for one member choose the same custodians.</summary>
+    /// <param name="flow">Neither of its ends is chosen.</param>
+    /// <param name="avoided">Members that are chosen last.</param>
+    public PeerId[] ChooseCustodians(FlowKey flow, List<PeerId> avoided) =>
+    [
+        .. _candidates.Where(member => member.Id != flow.From && member.Id != flow.To)
+            .OrderBy(member => (avoided.Contains(member.Id), member.IsSuspected, !member.IsServer, member.WeightFor(DocumentViews.PrefixOf(flow.To))))
+            .Take(Custodians).Select(member => member.Id),
+    ];
+
+    /// <summary>Makes a leaf follow some members.</summary>
+    public void Follow(MemberSelector members)
+    {
+        if (IsLeaf && memory.Directory?.Coverage?.Covers(members) != true)
+            context.Tell(new QueueSessions.Learn(context.Network, members));
+    }
+
+    public void OnHeard(PeerId peer)
+    {
+        bool wasPresent = IsPresent(peer);
+        _heard.Set(peer, context.Clock.Monotonic + HeardLifetime);
+        if (!wasPresent)
+            PresenceChanged?.Invoke(peer);
+    }
+
+    public void Update()
+    {
+        Dictionary<PeerIdentity, Member> before = _members, now = [];
+        foreach (MemberFact fact in memory.Members.Where(fact => fact.IsProven && fact.Capabilities.Contains(Capabilities.Queue)))
+            now[fact.Id] = new(Keeper.Of(fact.Id.ToLowerCase(), fact.Capabilities) with { IsSuspected = fact.IsSuspected }, fact);
+        foreach (LinkEntry link in memory.Links.Entries.Values.Where(link => link.Capabilities?.Contains(Capabilities.Queue) == true))
+            now.TryAdd(link.Peer, new(Keeper.Of(link.Peer.ToLowerCase(), link.Capabilities!.Value), Fact: null));
+        PeerId[] arrived = [.. now.Keys.Select(peer => peer.Id).Where(peer => !IsPresent(peer))];
+        PeerId[] lost = [.. before.Where(known => now.GetValueOrDefault(known.Key)?.IsSameRun(known.Value) != true).Select(known => known.Key.Id)];
+        _members = now;
+        _candidates = [.. now.Values.Select(member => member.Keeper).Append(Keeper.Of(context.Self, context.Mesh.Capabilities))
+            .Where(member => member is { HasDisk: true, IsLeaf: false })];
+        foreach (PeerId peer in lost)
+        {
+            _heard.Set(peer, TimeSpan.MinValue);
+            context.Tell(new QueueSessions.Reset(context.Network, peer));
+        }
+
+        foreach (PeerId peer in lost.Concat(arrived))
+            PresenceChanged?.Invoke(peer);
+        Changed?.Invoke();
+    }
+
+    /// <summary>A present member. A neighbour has no fact until its announcement has arrived.</summary>
+    public sealed record Member(Keeper Keeper, MemberFact? Fact)
+    {
+        public PeerId Id => Keeper.Id;
+
+        public MemberProfile? Profile => Fact?.Profile;
+
+        public bool IsSameRun(Member earlier) => Fact is null || earlier.Fact is null || Fact.Incarnation == earlier.Fact.Incarnation;
+    }
+}

@@ -1,0 +1,234 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Sends the items of one flow to one member, in order, until that member has stored them all.</summary>
+/// <remarks>
+/// It is go-back-N: after a refusal or a lost session, a new round starts with the first item that is not stored. An item that the member may
+/// already have is offered without its body first.
+/// </remarks>
+internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFlow flow, PeerId target)
+{
+    private const int MaxPending = 256, WindowBytes = 256 * 1024, MinBytesPerSecond = 2000;
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10), MinRetry = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FirstCheck = TimeSpan.FromMinutes(10), MaxDelay = TimeSpan.FromHours(12);
+
+    private readonly SortedSet<QueueItem> _missing = new(QueueItem.InOrder);
+    private readonly Queue<(QueueItem Item, bool NeedsOffer)> _unsent = [];
+    private readonly Queue<QueueItem> _wanted = [];
+    private readonly Queue<(QueueItem Item, int Bytes)> _pending = [];      // without bytes, it was an offer
+    private long _round, _sent, _bytes;
+    private int _offers;
+    private TimeSpan _activeAt = context.Clock.Monotonic, _quietSince = context.Clock.Monotonic, _timerAt = TimeSpan.MaxValue;
+    private TimeSpan? _failingSince, _pausedUntil;
+    private QueueItem? _checked;
+    private bool _isPumping, _isStopped;
+
+    public PeerId Target => target;
+
+    public bool IsDirect => target == flow.Key.To;
+
+    /// <summary>Whether it has been refused or unanswered for a while.</summary>
+    public bool IsFailing => Now - _failingSince >= 2 * MinRetry;
+
+    /// <summary>When the member last stored an item.</summary>
+    public TimeSpan StoredAt { get; private set; }
+
+    private TimeSpan Now => context.Clock.Monotonic;
+
+    /// <summary>Whether the member has stored an item that this transfer was given.</summary>
+    public bool Has(QueueItem item) => !_missing.Contains(item);
+
+    public bool HasAllUpTo(QueueItem last) => _missing.Min is not { } first || QueueItem.InOrder.Compare(first, last) > 0;
+
+    /// <summary>Starts with these items, and forgets what the member has confirmed.</summary>
+    public void Start(IEnumerable<QueueItem> items, TimeSpan delay = default)
+    {
+        _missing.UnionWith(items);
+        _failingSince = null;
+        Restart(delay);
+    }
+
+    public void Add(QueueItem item)
+    {
+        bool isLast = flow.Key.IsNotices || _missing.Max is not { } last || QueueItem.InOrder.Compare(item, last) > 0;
+        _missing.Add(item);
+        if (_pausedUntil is not null)
+            return;
+        if (isLast)
+            _unsent.Enqueue((item, item.IsOld));
+        else
+            Restart(TimeSpan.Zero);
+        PumpSoon();
+    }
+
+    public void Remove(QueueItem item) => _missing.Remove(item);
+
+    /// <summary>The member has made room, so a refused item is worth another try.</summary>
+    public void Resume()
+    {
+        if (_failingSince is not null && _pausedUntil > Now + MinRetry)
+            Restart(MinRetry);
+    }
+
+    public void OnSessionLost()
+    {
+        if (_pending.Count > 0)
+            Fail();
+    }
+
+    public void OnAnswer(QueuePacket.Answer answer)
+    {
+        if (answer.Index != _sent - _pending.Count || !_pending.TryDequeue(out (QueueItem Item, int Bytes) sent))
+        {
+            Fail();
+            return;
+        }
+
+        (_bytes, _offers, _activeAt) = (_bytes - sent.Bytes, _offers - (sent.Bytes == 0 ? 1 : 0), Now);
+        PumpSoon();
+        if (sent.Item == _checked && answer.Result != OfferAnswer.Stored)
+        {
+            flow.Resend(this);
+            return;
+        }
+
+        switch (answer.Result)
+        {
+            case OfferAnswer.Stored when sent.Item == _checked: _checked = null; break;
+            case OfferAnswer.Wanted when sent.Bytes == 0: _wanted.Enqueue(sent.Item); break;
+            case OfferAnswer.Stored:
+                (_failingSince, StoredAt, _quietSince) = (null, Now, Now);
+                if (_missing.Remove(sent.Item))
+                    flow.OnStored(this, sent.Item);
+                break;
+            case OfferAnswer.Done when IsDirect:
+                (_failingSince, StoredAt) = (null, Now);
+                _missing.Remove(sent.Item);
+                forwarder.OnDone(sent.Item, answer.State);
+                break;
+            default:
+                Fail();
+                break;
+        }
+    }
+
+    public void Stop()
+    {
+        _isStopped = true;
+        forwarder.EndRound(_round);
+        context.Clock.Cancel(this);
+    }
+
+    private static TimeSpan Clamp(TimeSpan delay, TimeSpan min) => TimeSpan.FromTicks(Math.Clamp(delay.Ticks, min.Ticks, MaxDelay.Ticks));
+
+    // The delay grows with the length of the trouble, so a short one ends quickly and a long one costs little.
+    private void Fail()
+    {
+        _failingSince ??= _activeAt;
+        Restart(Clamp((Now - _failingSince.Value) / 2, MinRetry));
+        flow.OnFailed(this);
+    }
+
+    private void Restart(TimeSpan delay)
+    {
+        forwarder.EndRound(_round);
+        (_round, _sent, _bytes, _offers, _checked) = (forwarder.BeginRound(this), 0, 0, 0, null);
+        _pending.Clear();
+        _wanted.Clear();
+        _unsent.Clear();
+        _pausedUntil = delay > TimeSpan.Zero ? Now + delay : null;
+        if (_pausedUntil is { } until)
+        {
+            WakeAt(until);
+            return;
+        }
+
+        foreach (QueueItem item in _missing)
+            _unsent.Enqueue((item, item.IsOld || item.WasSent));
+        PumpSoon();
+    }
+
+    private void PumpSoon()
+    {
+        if (!_isPumping)
+            context.Clock.Next(Pump);
+        _isPumping = true;
+    }
+
+    private void Pump()
+    {
+        _isPumping = false;
+        if (_isStopped || _pausedUntil is not null)
+            return;
+        try
+        {
+            // Until a failing member stores an item again, it is sent one at a time.
+            while (!_isStopped && _pending.Count < (_failingSince is null ? MaxPending : 1) && _bytes < WindowBytes)
+            {
+                if (_wanted.TryDequeue(out QueueItem? wanted))
+                    Send(wanted, withBody: true);
+                else if (_unsent.TryDequeue(out (QueueItem Item, bool NeedsOffer) next))
+                    Send(next.Item, withBody: next.Item.Key.IsNotice || (!next.NeedsOffer && _offers == 0));      // a body must not overtake an offer
+                else
+                    break;
+            }
+        }
+        catch (IOException)
+        {
+            Fail();
+            return;
+        }
+
+        WakeAt(NextDeadline());
+    }
+
+    private void Send(QueueItem item, bool withBody)
+    {
+        long timeLeft = item.Deadline - context.Now;
+        if ((item != _checked && !_missing.Contains(item)) || timeLeft <= 0 || (withBody ? forwarder.BodyOf(item, IsDirect) : []) is not { } body)
+            return;
+        if (_pending.Count == 0)
+            _activeAt = Now;
+        _pending.Enqueue((item, body.Length));
+        (_bytes, _offers, item.WasSent) = (_bytes + body.Length, _offers + (withBody ? 0 : 1), true);
+        context.Send(target, new QueuePacket.Offer(_round, _sent++, item.Key, TimeSpan.FromMilliseconds(timeLeft), item.Size, body));
+    }
+
+    private TimeSpan NextDeadline() => _pausedUntil ?? (_pending.Count > 0
+        ? _activeAt + AnswerTimeout + TimeSpan.FromSeconds((double)_bytes / MinBytesPerSecond)
+        : _activeAt + Clamp(_activeAt - _quietSince, FirstCheck));
+
+    private void WakeAt(TimeSpan time)
+    {
+        if (_isStopped || time >= _timerAt)
+            return;
+        _timerAt = time;
+        context.Clock.Once(this, time - Now, OnTimer);
+    }
+
+    private void OnTimer()
+    {
+        _timerAt = TimeSpan.MaxValue;
+        if (NextDeadline() > Now)
+            WakeAt(NextDeadline());
+        else if (_pausedUntil is not null)
+            Restart(TimeSpan.Zero);
+        else if (_pending.Count > 0)
+            Fail();
+        else
+            Check();
+    }
+
+    // A member can lose items, or a release can be lost, without any change of membership. One offer shows whether to repeat them all.
+    private void Check()
+    {
+        _activeAt = Now;
+        if (_missing.Count > 0 || !context.Members.IsPresent(target))
+            Fail();
+        else if ((_checked = flow.FirstFor(this)) is { } item)
+            Send(item, withBody: false);
+        WakeAt(NextDeadline());
+    }
+}

@@ -1,0 +1,115 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using System.Text;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Encrypts items with a key that both identity keys derive, and signs those that go to custodians.</summary>
+/// <remarks>
+/// A body is: signature (may be empty), the author's public key, salt, ciphertext and tag. The tag proves the author to the other end, so the direct
+/// path needs no signature. The signature proves it to a custodian that gets the item from another custodian.
+/// </remarks>
+internal sealed class ItemCipher(MeshContext mesh, NetworkName network)
+{
+    private const int KeyBytes = 32, SaltBytes = 16, NonceBytes = 12, TagBytes = 16, MaxPublicKeyBytes = 512;
+
+    private readonly TwoGenerationDictionary<string, (PeerId Id, byte[] Secret)> _agreed = new(1024);
+    private readonly byte[] _context = Encoding.UTF8.GetBytes($"peerpigeon-queue/1\n{network.WireName}\n");
+
+    private Random Random => field ??= mesh.Ports.NewRandom();
+
+    private IPeerKey Own => mesh.Ports.Key!;
+
+    public static string PublicKeyOf(ReadOnlyMemory<byte> body) => Split(body).PublicKey;
+
+    /// <summary>Returns the body with this signature.</summary>
+    public static byte[] WithSignature(ReadOnlyMemory<byte> body, byte[] signature) =>
+        [checked((byte)signature.Length), .. signature, .. Split(body).Signed.Span];
+
+    /// <param name="key">The item.</param>
+    /// <param name="otherKey">The public key of the other end.</param>
+    /// <param name="content">The plaintext.</param>
+    /// <exception cref="MeshException">The key is unusable.</exception>
+    public byte[] Seal(ItemKey key, string otherKey, ReadOnlySpan<byte> content)
+    {
+        byte[] secret = Agree(otherKey)?.Secret
+            ?? throw new MeshException(MeshErrors.NotEncrypted, $"the key of peer {key.To} cannot be used to encrypt");
+        var prefix = new ArrayBufferWriter<byte>();
+        prefix.WriteBlock([]);
+        prefix.WriteText(key.From.SameBytes(Own.Id) ? Own.PublicKey : otherKey);
+        var body = new byte[prefix.WrittenCount + SaltBytes + content.Length + TagBytes];
+        prefix.WrittenSpan.CopyTo(body);
+        Span<byte> rest = body.AsSpan(prefix.WrittenCount);
+        Random.NextBytes(rest[..SaltBytes]);
+        using AesGcm aes = Derive(secret, rest[..SaltBytes], key);
+        aes.Encrypt(stackalloc byte[NonceBytes], content, rest[SaltBytes..^TagBytes], rest[^TagBytes..]);      // each key encrypts once
+        return body;
+    }
+
+    /// <param name="key">The item.</param>
+    /// <param name="body">Its body.</param>
+    /// <param name="addresseeKey">The public key of the other end, if this peer is the author.</param>
+    /// <returns>Null unless its author has sealed it.</returns>
+    public byte[]? Open(ItemKey key, ReadOnlyMemory<byte> body, string? addresseeKey = null)
+    {
+        (_, _, string publicKey, ReadOnlyMemory<byte> encrypted) = Split(body);
+        if (encrypted.Length < SaltBytes + TagBytes || Agree(addresseeKey ?? publicKey) is not var (id, secret)
+            || !id.SameBytes(addresseeKey is null ? key.From : key.To))
+            return null;
+        ReadOnlySpan<byte> rest = encrypted.Span;
+        var content = new byte[rest.Length - SaltBytes - TagBytes];
+        using AesGcm aes = Derive(secret, rest[..SaltBytes], key);
+        try
+        {
+            aes.Decrypt(stackalloc byte[NonceBytes], rest[SaltBytes..^TagBytes], rest[^TagBytes..], content);
+            return content;
+        }
+        catch (AuthenticationTagMismatchException)
+        {
+            return null;
+        }
+    }
+
+    public byte[] Sign(ItemKey key, ReadOnlyMemory<byte> body) => Own.Sign([.. ContextOf(key), .. Split(body).Signed.Span]);
+
+    public bool IsSignedByAuthor(ItemKey key, ReadOnlyMemory<byte> body)
+    {
+        (ReadOnlyMemory<byte> signature, ReadOnlyMemory<byte> signed, string publicKey, _) = Split(body);
+        return mesh.Ports.Verifier.TryGetId(publicKey, out PeerId id) && id.SameBytes(key.From)
+            && mesh.Ports.Verifier.Verify(publicKey, [.. ContextOf(key), .. signed.Span], signature.Span);
+    }
+
+    private static (ReadOnlyMemory<byte> Signature, ReadOnlyMemory<byte> Signed, string PublicKey, ReadOnlyMemory<byte> Encrypted) Split(
+        ReadOnlyMemory<byte> body)
+    {
+        var fields = new BinaryFieldReader(body);
+        return (fields.ReadBlock(), fields.Remaining, fields.ReadText(MaxPublicKeyBytes), fields.HasFailed ? default : fields.Remaining);
+    }
+
+    private ReadOnlySpan<byte> ContextOf(ItemKey key)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        output.Write(_context);
+        key.Write(output);
+        return output.WrittenSpan;
+    }
+
+    private AesGcm Derive(byte[] secret, ReadOnlySpan<byte> salt, ItemKey key)
+    {
+        Span<byte> derived = stackalloc byte[KeyBytes];
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, derived, salt, ContextOf(key));
+        return new(derived, TagBytes);
+    }
+
+    private (PeerId Id, byte[] Secret)? Agree(string publicKey)
+    {
+        if (_agreed.TryPromote(publicKey, out (PeerId, byte[]) known))
+            return known;
+        if (!mesh.Ports.Verifier.TryGetId(publicKey, out PeerId id) || !Own.TryAgree(publicKey, out byte[]? secret))
+            return null;
+        _agreed.Set(publicKey, (id, secret));
+        return (id, secret);
+    }
+}

@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using System.Text;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The content of a durable message, which only its sender and its addressee can read.</summary>
+/// <param name="MessageId">The id that applications see. A dead letter that is retried travels under a new one.</param>
+/// <param name="FromName">The name that the sender claims.</param>
+/// <param name="Payload">The application's message.</param>
+internal sealed record MessageContent(DurableId MessageId, string? FromName, TopicPayload Payload)
+{
+    private const int MaxNameBytes = 512;
+
+    /// <summary>The last message to the same addressee that was waiting when this one was enqueued.</summary>
+    public DurableId? After { get; init; }
+
+    /// <summary>0 for no limit.</summary>
+    public int MaxAttempts { get; init; }
+
+    public bool IsStrict { get; init; }
+
+    /// <returns>Null if it is absent or malformed.</returns>
+    public static MessageContent? Read(ReadOnlyMemory<byte> bytes)
+    {
+        var fields = new BinaryFieldReader(bytes);
+        DurableId id = DurableId.Read(ref fields);
+        DurableId? after = fields.ReadFlag() ? DurableId.Read(ref fields) : null;
+        (int maxAttempts, bool isStrict, string name) = (fields.ReadCount(), fields.ReadFlag(), fields.ReadText(MaxNameBytes));
+        ImmutableSortedDictionary<string, string>? headers = fields.ReadFlag() ? MessageHeaders.Read(ref fields) : MessageHeaders.None;
+        TopicPayload payload = TopicPayload.Read(ref fields);
+        return fields.HasFailed || headers is null || Topics.Validate(payload.Topic, allowsWildcards: false) is not null
+            ? null
+            : new(id, Labels.ValidateName(name) is null ? name : null, payload.With(headers))
+            {
+                After = after, MaxAttempts = maxAttempts, IsStrict = isStrict,
+            };
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var output = new ArrayBufferWriter<byte>(Payload.Cost + 256);
+        MessageId.Write(output);
+        output.WriteFlag(After is not null);
+        After?.Write(output);
+        output.WriteNumber(MaxAttempts);
+        output.WriteFlag(IsStrict);
+        output.WriteText(FromName ?? "");
+        output.WriteFlag(!Payload.Headers.IsEmpty);
+        if (!Payload.Headers.IsEmpty)
+            MessageHeaders.Write(output, Payload.Headers);
+        Payload.Write(output);
+        return output.WrittenMemory;
+    }
+}
+
+/// <summary>How a message has ended. It is the content of a receipt.</summary>
+/// <param name="State">The state.</param>
+/// <param name="Attempts">The number of deliveries; 0 if it is unknown.</param>
+/// <param name="Reason">Why it failed; empty if it is unknown.</param>
+/// <param name="Cause">For a rejected message, who rejected it.</param>
+internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason = "", RejectionCause Cause = RejectionCause.Application)
+{
+    public const int MaxReasonLength = 512;
+
+    public static Outcome Unreadable { get; } =
+        new(QueueState.Rejected, Reason: "it is damaged, or cannot be decrypted", Cause: RejectionCause.Content);
+
+    /// <summary>The outcome of a delivery; null if the message should be delivered again.</summary>
+    public static Outcome? Of(Delivery delivery, SessionMessage.Reply reply) => reply.Status switch
+    {
+        ReplyStatus.BadContent => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply), RejectionCause.Content),
+        _ when delivery.Decline is { RetryAfter: null } => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply)),
+        ReplyStatus.Ok when delivery.Decline is null => new(QueueState.Handled, delivery.Attempt),
+        _ => null,
+    };
+
+    public static string ReasonOf(Delivery delivery, SessionMessage.Reply reply) => Clip(
+        delivery.Decline?.Reason ?? (reply.ErrorType.Length > 0 ? $"{reply.ErrorType}: {Encoding.UTF8.GetString(reply.Body.Span)}"
+            : reply.Body.IsEmpty ? "the subscription ended before it asked for the next message"
+            : Encoding.UTF8.GetString(reply.Body.Span)));
+
+    /// <summary>Bounds and escapes a reason, which may come from another member.</summary>
+    public static string Clip(string reason) => Labels.Escape(reason, MaxReasonLength);
+
+    public static string ReadReason(ref BinaryFieldReader fields) => Clip(fields.ReadText(8 * MaxReasonLength));
+
+    public static Outcome Read(ref BinaryFieldReader fields) => new(
+        (QueueState)fields.ReadNumber((long)QueueState.Dead), fields.ReadCount(), ReadReason(ref fields),
+        (RejectionCause)fields.ReadNumber((long)RejectionCause.NoState));
+
+    public void Write(ArrayBufferWriter<byte> output)
+    {
+        output.WriteNumber((long)State);
+        output.WriteNumber(Attempts);
+        output.WriteText(Reason);
+        output.WriteNumber((long)Cause);
+    }
+}
+
+/// <summary>Selects the error code of a rejected message. The values are on the wire.</summary>
+internal enum RejectionCause
+{
+    Application,
+    Content,
+    NoState,
+}

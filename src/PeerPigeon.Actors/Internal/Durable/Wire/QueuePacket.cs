@@ -1,0 +1,202 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The answer to an offered item. The values are on the wire.</summary>
+internal enum OfferAnswer
+{
+    /// <summary>Send its body.</summary>
+    Wanted,
+
+    /// <summary>It is on the disk.</summary>
+    Stored,
+
+    /// <summary>From the member to which it is addressed: no copy is needed any more.</summary>
+    Done,
+
+    /// <summary>There is no room for it.</summary>
+    Full,
+
+    /// <summary>It is out of order, or is arriving from another member.</summary>
+    Later,
+}
+
+/// <summary>What a worker reports about an assignment. The values are on the wire.</summary>
+internal enum WorkStatus
+{
+    Accepted,
+
+    /// <summary>It has not run, because the worker has no receiver or no room for it.</summary>
+    Declined,
+    Failed,
+
+    /// <summary>The worker has finished it earlier.</summary>
+    Done,
+}
+
+/// <summary>A packet of durable messaging (docs/protocol.md, "Durable messages").</summary>
+internal abstract record QueuePacket
+{
+    public const int MaxIds = 256;
+
+    private QueuePacket()
+    {
+    }
+
+    /// <returns>Null if it is malformed or of an unknown type. Fields after the known ones are ignored.</returns>
+    public static QueuePacket? Read(ReadOnlyMemory<byte> bytes)
+    {
+        var fields = new BinaryFieldReader(bytes);
+        QueuePacket? packet = fields.ReadNumber() switch
+        {
+            1 => new Offer(
+                fields.ReadNumber(), fields.ReadNumber(), ItemKey.Read(ref fields), fields.ReadTime(), fields.ReadCount(), fields.ReadBlock()),
+            2 => new Answer(fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Later), ReadState(ref fields)),
+            3 => new Release(ItemKey.Read(ref fields)),
+            4 => new Progress(DurableId.Read(ref fields), fields.ReadCount(), Outcome.ReadReason(ref fields)),
+            5 => new Query(ReadIds(ref fields)),
+            6 => new Finished(ReadIds(ref fields)),
+            7 => new Assign(DurableId.Read(ref fields), fields.ReadCount(), fields.ReadTime(), fields.ReadBlock()),
+            8 => new WorkReport(DurableId.Read(ref fields), fields.ReadCount(), (WorkStatus)fields.ReadNumber((long)WorkStatus.Done))
+            {
+                Concurrency = fields.ReadCount(), MaxAttempts = fields.ReadCount(), RetryAfter = fields.ReadTime(), State = ReadState(ref fields),
+                Reason = Outcome.ReadReason(ref fields),
+            },
+            _ => null,
+        };
+        return fields.HasFailed ? null : packet;
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var output = new ArrayBufferWriter<byte>(128);
+        Write(output);
+        return output.WrittenMemory;
+    }
+
+    protected abstract void Write(ArrayBufferWriter<byte> output);
+
+    private static QueueState ReadState(ref BinaryFieldReader fields) => (QueueState)fields.ReadNumber((long)QueueState.Dead);
+
+    private static ImmutableArray<DurableId> ReadIds(ref BinaryFieldReader fields)
+    {
+        var ids = new DurableId[fields.ReadNumber(MaxIds)];
+        for (var i = 0; i < ids.Length; i++)
+            ids[i] = DurableId.Read(ref fields);
+        return [.. ids];
+    }
+
+    private static void WriteIds(ArrayBufferWriter<byte> output, int type, ImmutableArray<DurableId> ids)
+    {
+        output.WriteNumber(type);
+        output.WriteNumber(ids.Length);
+        foreach (DurableId id in ids)
+            id.Write(output);
+    }
+
+    /// <summary>Offers an item, with or without its body. The offers of a round are numbered from 0, and are accepted only without gaps.</summary>
+    public sealed record Offer(long Round, long Index, ItemKey Key, TimeSpan TimeLeft, int Size, ReadOnlyMemory<byte> Body) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(1);
+            output.WriteNumber(Round);
+            output.WriteNumber(Index);
+            Key.Write(output);
+            output.WriteTime(TimeLeft);
+            output.WriteNumber(Size);
+            output.WriteBlock(Body.Span);
+        }
+    }
+
+    /// <summary>Answers an offer. With <see cref="OfferAnswer.Done"/>, the state is the outcome of the message.</summary>
+    public sealed record Answer(long Round, long Index, OfferAnswer Result, QueueState State = QueueState.Waiting) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(2);
+            output.WriteNumber(Round);
+            output.WriteNumber(Index);
+            output.WriteNumber((long)Result);
+            output.WriteNumber((long)State);
+        }
+    }
+
+    /// <summary>From either end of an item to a custodian: its copy is not needed any more.</summary>
+    public sealed record Release(ItemKey Key) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(3);
+            Key.Write(output);
+        }
+    }
+
+    /// <summary>To the sender: an attempt has failed, and there will be another.</summary>
+    public sealed record Progress(DurableId Id, int Attempts, string Reason) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(4);
+            Id.Write(output);
+            output.WriteNumber(Attempts);
+            output.WriteText(Reason);
+        }
+    }
+
+    /// <summary>Asks a sender which of its messages have finished. Without ids, it checks that a worker is alive.</summary>
+    public sealed record Query(ImmutableArray<DurableId> Ids) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 5, Ids);
+    }
+
+    /// <summary>Answers a <see cref="Query"/>.</summary>
+    public sealed record Finished(ImmutableArray<DurableId> Ids) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids);
+    }
+
+    /// <summary>Gives a message of a work queue to a worker. The body is sealed for that worker.</summary>
+    public sealed record Assign(DurableId Id, int Attempt, TimeSpan TimeLeft, ReadOnlyMemory<byte> Body) : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(7);
+            Id.Write(output);
+            output.WriteNumber(Attempt);
+            output.WriteTime(TimeLeft);
+            output.WriteBlock(Body.Span);
+        }
+    }
+
+    /// <summary>From a worker. A message that it has handled or rejected gets a receipt instead.</summary>
+    public sealed record WorkReport(DurableId Id, int Attempt, WorkStatus Status) : QueuePacket
+    {
+        /// <summary>How many messages the receiver runs at once.</summary>
+        public int Concurrency { get; init; }
+
+        /// <summary>The receiver's attempt limit, or 0.</summary>
+        public int MaxAttempts { get; init; }
+
+        public TimeSpan RetryAfter { get; init; }
+
+        public QueueState State { get; init; }
+
+        public string Reason { get; init; } = "";
+
+        protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(8);
+            Id.Write(output);
+            output.WriteNumber(Attempt);
+            output.WriteNumber((long)Status);
+            output.WriteNumber(Concurrency);
+            output.WriteNumber(MaxAttempts);
+            output.WriteTime(RetryAfter);
+            output.WriteNumber((long)State);
+            output.WriteText(Reason);
+        }
+    }
+}

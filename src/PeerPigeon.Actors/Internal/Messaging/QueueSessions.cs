@@ -1,0 +1,159 @@
+using Akka.Actor;
+using Akka.Event;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// Carries the packets of durable messaging between the storage actor and other members. It uses sessions of its own, in both directions, so that a
+/// receipt needs no second handshake and requests do not wait behind a backlog.
+/// </summary>
+internal sealed class QueueSessions(NetworkContext network, ServiceDirectory directory, QueueView view)
+{
+    // Beyond these, packets are dropped, and the protocol above repeats them.
+    private const long MaxUnreadBytes = 64 << 20;
+    private const int MaxQueuedPackets = 1 << 18, PacketOverhead = 128;
+
+    private const int RetriesWithoutMember = 5;
+
+    // A client closes an idle session after five minutes, without telling the server.
+    private static readonly TimeSpan ServerLifetime = TimeSpan.FromMinutes(4);
+
+    private readonly Dictionary<PeerIdentity, Channel> _clients = [], _servers = [];
+    private long _unreadBytes;
+
+    public bool IsFlushed => _clients.Values.Concat(_servers.Values).All(channel => channel.QueuedBytes == 0 || !directory.IsReachable(channel.Peer));
+
+    private NetworkContext Network => network;
+
+    public Channel Accept(ServerSession session) => new(this, session.Peer) { Session = session };
+
+    public void On(ICommand command)
+    {
+        switch (command)
+        {
+            case Send m when !network.IsFallback: Choose(m).Add(m.Packet); break;
+            case Learn m: directory.Learn(m.Members); break;
+            case Reset m:
+                _servers.Remove(m.Peer);
+                _clients.GetValueOrDefault(m.Peer)?.Session.Close();
+                break;
+        }
+    }
+
+    private Channel Choose(Send send)
+    {
+        if (send.ReplyOn is { Session.IsClosed: false } channel)
+            return channel;
+        if (_clients.TryGetValue(send.To, out Channel? client))
+            return client;
+        if (_servers.TryGetValue(send.To, out Channel? server) && network.Now - server.Session.ActiveAt < ServerLifetime)
+            return server;
+        _clients[send.To] = client = new(this, send.To);
+        client.Session = network.Sessions.Open(send.To, client);
+        return client;
+    }
+
+    private void OnPacket(Channel channel, SessionMessage.QueueData data, TimeSpan sentAt)
+    {
+        if (network.IsFallback || Volatile.Read(ref _unreadBytes) > MaxUnreadBytes)
+            return;
+        if (channel.Session is ServerSession)
+            _servers[channel.Peer] = channel;
+        Interlocked.Add(ref _unreadBytes, data.Packet.Length + PacketOverhead);
+        view.Storage?.Tell(new Received(network.Name, channel, data.Packet, network.Now - sentAt + data.Waited), ActorRefs.NoSender);
+    }
+
+    private void OnClosed(Channel channel)
+    {
+        Dictionary<PeerIdentity, Channel> channels = channel.Session is ServerSession ? _servers : _clients;
+        if (channels.GetValueOrDefault(channel.Peer) == channel)
+            channels.Remove(channel.Peer);
+        if (!network.IsFallback)
+            view.Storage?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
+    }
+
+    private bool IsGone(Channel channel) =>
+        channel.Session is ClientSession { Retries: >= RetriesWithoutMember } && !directory.IsReachable(channel.Peer);
+
+    /// <summary>From the storage actor.</summary>
+    public interface ICommand : IDeadLetterSuppression
+    {
+        NetworkName Network { get; }
+    }
+
+    /// <summary>Sends a packet, on the given channel if that is still open.</summary>
+    public sealed record Send(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Packet, Channel? ReplyOn) : ICommand;
+
+    /// <summary>The member has left or restarted, so later packets need a new session.</summary>
+    public sealed record Reset(NetworkName Network, PeerId Peer) : ICommand;
+
+    /// <summary>Makes a leaf follow these members.</summary>
+    public sealed record Learn(NetworkName Network, MemberSelector Members) : ICommand;
+
+    /// <summary>To the storage actor, which must call <see cref="Channel.OnRead"/>. The age is the time since the member queued it.</summary>
+    public sealed record Received(NetworkName Network, Channel Channel, ReadOnlyMemory<byte> Packet, TimeSpan Age) : IDeadLetterSuppression;
+
+    /// <summary>To the storage actor: a session has ended, and packets may have been lost.</summary>
+    public sealed record Closed(NetworkName Network, PeerId Peer) : IDeadLetterSuppression;
+
+    /// <summary>The packets of one session. Other actors may use only <see cref="Peer"/> and <see cref="OnRead"/>.</summary>
+    public sealed class Channel(QueueSessions owner, PeerId peer) : ISessionClient
+    {
+        private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [];
+
+        public PeerId Peer => peer;
+
+        public Session Session { get; set; } = null!;
+
+        public long QueuedBytes { get; private set; }
+
+        public bool IsIdle => _packets.Count == 0 && Session.IsDrained;
+
+        public bool IsPresent => true;
+
+        public bool AwaitsReplies => false;
+
+        public void Add(ReadOnlyMemory<byte> packet)
+        {
+            if (_packets.Count >= MaxQueuedPackets)
+                return;
+            _packets.Enqueue((packet, Session.Now));
+            QueuedBytes += packet.Length + PacketOverhead;
+            Session.TransmitSoon();
+        }
+
+        public void OnRead(Received received) => Interlocked.Add(ref owner._unreadBytes, -received.Packet.Length - PacketOverhead);
+
+        public SessionMessage? TakeNext(long segment)
+        {
+            if (!_packets.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
+                return null;
+            QueuedBytes -= next.Packet.Length + PacketOverhead;
+            return new SessionMessage.QueueData(Session.Now - next.At, next.Packet);
+        }
+
+        public void OnMessage(SessionMessage message, TimeSpan sentAt)
+        {
+            if (message is SessionMessage.QueueData data)
+                owner.OnPacket(this, data, sentAt);
+        }
+
+        public void OnAcknowledged(long segment)
+        {
+            // The protocol above has its own confirmations.
+        }
+
+        public void OnHealthChanged()
+        {
+            if (owner.IsGone(this))
+                owner.Network.Sessions.Transport.Clock.Next(Session.Close);
+        }
+
+        public void OnClosed()
+        {
+            _packets.Clear();
+            owner.OnClosed(this);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Core;
+
+/// <summary>The rows of durable messages in a document storage. A row has a small head that is loaded at startup, and may have a body.</summary>
+internal interface IQueueStorage
+{
+    /// <summary>All rows of a network, without their bodies. The head of a damaged row is empty.</summary>
+    ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network);
+
+    /// <summary>Reads a body, and waits for a commit that is under way.</summary>
+    /// <returns>Null if it is missing or damaged.</returns>
+    /// <exception cref="IOException">The storage cannot be read.</exception>
+    byte[]? ReadQueueBody(NetworkName network, long number);
+
+    /// <inheritdoc cref="IDocumentStorage.WriteAsync" />
+    /// <param name="network">The network.</param>
+    /// <param name="changes">The rows.</param>
+    /// <param name="mayUseReserve">Whether the changes serve to drain the queues, so that a full disk accepts them like deletions.</param>
+    ValueTask<string?> WriteQueueAsync(NetworkName network, IReadOnlyList<QueueRow> changes, bool mayUseReserve);
+}
+
+/// <summary>A row of an <see cref="IQueueStorage"/>, or a change to it.</summary>
+/// <param name="Number">Identifies it in its network.</param>
+/// <param name="Head">Null to delete the head.</param>
+/// <param name="Body">Null to keep the body, and empty to delete it.</param>
+internal sealed record QueueRow(long Number, byte[]? Head, byte[]? Body = null);

@@ -1,0 +1,87 @@
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class WorkQueueTests : DurableSpec
+{
+    private static readonly ReceiveOptions OneAtATime = new() { MaxConcurrency = 1 };
+
+    [Fact]
+    public void Work_waits_for_workers_and_runs_on_them_in_parallel()
+    {
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 12).Select(i => Enqueue(i, to: To.Any))];
+        Restart(Office);
+        List<TopicMessage<int>> listener = Subscribe<int>(Carrier, "work");
+        TestPeer diskless = Add("diskless");
+        Pass(30);
+        List<int> first = Serve(Edge, seconds: 10, options: OneAtATime), second = Serve(diskless, seconds: 10, options: new() { MaxConcurrency = 3 });
+        Assert.InRange(SecondsOf(() => Array.ForEach(sent, AwaitReceipt)), 30, 34);
+        Assert.Equal(Enumerable.Range(0, 12), first.Concat(second).Order());
+        Assert.Equal((3, 0, 0), (first.Count, listener.Count, World.Peers.Where(peer => peer != diskless).Sum(Bodies)));
+    }
+
+    [Fact]
+    public void Tag_selects_the_workers_and_a_subscription_group_can_work()
+    {
+        TestPeer printer = Add("printer");
+        List<int> other = Serve(Edge);
+        List<TopicMessage<int>> printed = Subscribe<int>(printer, "work", new() { Group = "printers" });
+        EnqueuedMessage sent = Enqueue(1, to: To.Tag("role", "printer"));
+        AwaitReceipt(sent);
+        Assert.Equal((1, 0, printer.Id), (printed.Single().Attempt, other.Count, Describe(sent).Worker));
+    }
+
+    [Theory]
+    [InlineData("throws")]
+    [InlineData("crashes")]
+    [InlineData("hangs")]
+    public void Another_worker_takes_over(string fault)
+    {
+        var runs = 0;
+        Edge.Mesh.Handle<int, int>("work", (_, _) => ++runs > 0 && fault == "throws" ? throw new IOException() : new TaskCompletionSource<int>().Task);
+        EnqueuedMessage sent = Enqueue(1, to: To.Any, options: new() { WorkTimeout = TimeSpan.FromSeconds(fault == "hangs" ? 20 : 3000) });
+        World.WaitUntil(() => runs > 0);
+        List<int> second = Serve(Carrier);
+        if (fault == "crashes")
+            Edge.Crash();
+        AwaitReceipt(sent);
+        Assert.Equal((1, 2), (second.Count, Describe(sent).Attempts));
+    }
+
+    [Fact]
+    public void Work_that_finishes_while_the_sender_is_away_is_not_repeated()
+    {
+        List<int> first = Serve(Edge, seconds: 10);
+        EnqueuedMessage sent = Enqueue(1, to: To.Any);
+        World.WaitUntil(() => first.Count > 0);
+        Office.Crash();
+        List<int> second = Serve(Carrier);
+        Pass(60);
+        Edge.Crash();
+        Office.Start();
+        AwaitReceipt(sent);
+        Assert.Empty(second);
+    }
+
+    [Fact]
+    public void Failing_work_becomes_a_dead_letter_and_holds_back_nothing()
+    {
+        Edge.Mesh.Handle<int, int>("work", (value, _) => value == 1 ? throw new IOException("down") : Task.FromResult(0), OneAtATime);
+        EnqueuedMessage poison = Enqueue(1, to: To.Any, options: new() { MaxAttempts = 3 });
+        AwaitReceipt(Enqueue(2, to: To.Any));
+        Assert.Equal(QueueState.Waiting, Describe(poison).State);
+        Fails(MeshErrors.Dead, () => AwaitReceipt(poison));
+        Assert.Equal((3, "System.IO.IOException: down"), (Describe(poison).Attempts, Describe(poison).Reason));
+    }
+
+    [Fact]
+    public void Worker_that_takes_no_durable_messages_uses_up_no_attempts_and_the_sender_can_work_itself()
+    {
+        Serve(Edge, options: new() { AcceptDurable = false });
+        EnqueuedMessage sent = Enqueue(1, to: To.Any, options: new() { MaxAttempts = 1 });
+        Pass(600);
+        List<int> own = Serve(Office);
+        AwaitReceipt(sent);
+        Assert.Equal([1], own);
+    }
+}
