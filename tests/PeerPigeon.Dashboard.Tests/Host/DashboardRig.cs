@@ -40,7 +40,7 @@ internal sealed class DashboardRig : IAsyncDisposable
 
     public static async Task<DashboardRig> StartAsync(
         Action<DashboardOptions>? configure = null, string network = "gaming", bool withHubPage = false, string links = Direct, UnderPath? proxy = null,
-        string? key = null, string settings = "")
+        string? key = null, string settings = "", TimeProvider? time = null)
     {
         HubServer hub = await HubServer.StartAsync(new()
         {
@@ -62,7 +62,7 @@ internal sealed class DashboardRig : IAsyncDisposable
             (mesh.NetworkName, mesh.NetworkKey) = (network, key);
             mesh.SignalingUrl = SocketOf(hub.Urls[0]);
         }));
-        builder.Services.AddPeerPigeonDashboard(configure);
+        builder.Services.AddSingleton(time ?? TimeProvider.System).AddPeerPigeonDashboard(configure);
         WebApplication service = builder.Build();
         proxy?.Use(service);
         service.MapPeerPigeonDashboard();

@@ -328,6 +328,19 @@ public sealed class DocumentTests(Chromium chromium)
         await BrowserPage.ContainsTextAsync(look.Page.Locator("#document"), "of work");
     }
 
+    [BrowserFact]
+    public async Task List_keeps_following_changes_after_a_slow_read()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(time: new EverythingTakesAMinute());
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
+        ILocator list = look.Page.Locator("[aria-labelledby=documents]");
+        await BrowserPage.ContainsTextAsync(list, "No documents yet.");
+
+        await stage.Mesh.Storage.StoreAsync("later", 1, Shared);
+
+        await BrowserPage.ContainsTextAsync(list, "later");
+    }
+
     // The editor is rendered before it gets its value. Text that is typed earlier is based on no version, so saving it is a conflict.
     private static Task EditorLoadedAsync(BrowserPage look) => Assertions.Expect(look.Page.Locator("#document-value")).Not.ToHaveValueAsync("");
 
@@ -344,5 +357,13 @@ public sealed class DocumentTests(Chromium chromium)
         await ChooseAsync(look, name);
         await EditorLoadedAsync(look);
         return look;
+    }
+
+    /// <summary>A clock on which every measured operation is slow. Its timers run in real time.</summary>
+    private sealed class EverythingTakesAMinute : TimeProvider
+    {
+        private long _timestamp;
+
+        public override long GetTimestamp() => Interlocked.Add(ref _timestamp, 60 * TimestampFrequency);
     }
 }
