@@ -1,5 +1,6 @@
 using PeerPigeon.Actors;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
@@ -8,6 +9,10 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
 {
     /// <summary>How long a change may take from the wire to the status.</summary>
     public static readonly TimeSpan Lag = TimeSpan.FromSeconds(5);
+
+    // Reused, because they are filled for every peer every second.
+    private readonly HashSet<PeerId> _remotes = [];
+    private readonly HashSet<(PeerId Remote, NetworkName Network)> _links = [];
 
     public override void StatusChanged(SimulatedPeer peer, MeshStatusChanged change) => CheckConsistency(peer, change.Status);
 
@@ -49,7 +54,15 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
     private void CheckLinks(SimulatedPeer peer, MeshStatus status)
     {
         IReadOnlyList<MeshPeer> shown = [.. peer.Mesh.GetPeers(), .. peer.Mesh.GetOnDemandLinks()];
-        int distinct = CountRemotes(peer.Links);
+        _remotes.Clear();
+        _links.Clear();
+        foreach (TappedLink link in peer.Links)
+        {
+            _remotes.Add(link.Remote);
+            _links.Add((link.Remote, link.Network));
+        }
+
+        int distinct = _remotes.Count;
         if (status.ConnectedCount + status.OnDemandLinkCount != shown.Count || shown.Count < distinct || shown.Count > peer.Links.Count)
             ReportStatus(
                 peer,
@@ -57,36 +70,9 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
                 $"reports connectedCount {status.ConnectedCount}, shows {shown.Count} peers, has {peer.Links.Count} links to {distinct} peers");
         foreach (MeshPeer other in shown)
         {
-            if (!HasLink(peer, other))
+            if (!_links.Contains((other.PeerId, other.NetworkName)))
                 ReportStatus(peer, $"link {other.PeerId}", $"shows a link with {other.PeerId} in '{other.NetworkName}' that does not exist");
         }
-    }
-
-    // Plain loops instead of LINQ, because this runs for every peer every second.
-    private static int CountRemotes(IReadOnlyList<TappedLink> links)
-    {
-        var count = 0;
-        for (var i = 0; i < links.Count; i++)
-        {
-            var before = 0;
-            while (links[before].Remote != links[i].Remote)
-                before++;
-            count += before == i ? 1 : 0;
-        }
-
-        return count;
-    }
-
-    private static bool HasLink(SimulatedPeer peer, MeshPeer other)
-    {
-        for (var i = 0; i < peer.Links.Count; i++)
-        {
-            TappedLink link = peer.Links[i];
-            if (link.Remote == other.PeerId && link.Network == other.NetworkName)
-                return true;
-        }
-
-        return false;
     }
 
     private void ReportStatus(SimulatedPeer peer, string what, string detail) => Report($"{what} {peer.Id}", $"{peer.Id} of '{peer.Home}' {detail}");

@@ -29,6 +29,20 @@ internal sealed class EntryTable
 
     public IReadOnlyList<EntryHead> InLeaf(int leaf) => _leaves[leaf] ?? (IReadOnlyList<EntryHead>)[];
 
+    /// <summary>The leaves in an inclusive range that have entries.</summary>
+    public List<int> OccupiedLeaves(int first, int last)
+    {
+        List<int> occupied = [];
+        ReadOnlySpan<List<EntryHead>?> leaves = _leaves;
+        for (int leaf = first; leaf <= last; leaf++)
+        {
+            if (leaves[leaf] is { Count: > 0 })
+                occupied.Add(leaf);
+        }
+
+        return occupied;
+    }
+
     /// <summary>A copy of the versions in a place.</summary>
     public IReadOnlyList<EntryHead> At(ulong place)
     {

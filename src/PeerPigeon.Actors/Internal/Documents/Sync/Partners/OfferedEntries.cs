@@ -77,14 +77,8 @@ internal sealed class OfferedEntries
 
     private bool IsListed(EntryHead head) => head.Kind != DocumentKind.Part && _views.IsOffered(head);
 
-    private IEnumerable<int> LeavesOf(PlaceRange range)
-    {
-        for (int leaf = DocumentStore.LeafOf(range.First), last = DocumentStore.LeafOf(range.Last); leaf <= last; leaf++)
-        {
-            if (_table.Entries.InLeaf(leaf).Count > 0)
-                yield return leaf;
-        }
-    }
+    private List<int> LeavesOf(PlaceRange range) =>
+        _table.Entries.OccupiedLeaves(DocumentStore.LeafOf(range.First), DocumentStore.LeafOf(range.Last));
 
     private LeafSummary SummaryOf(int leaf)
     {
