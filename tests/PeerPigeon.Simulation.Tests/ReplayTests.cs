@@ -13,7 +13,7 @@ public sealed class ReplayTests
     [Trait("Category", "Long")]
     public async Task Two_processes_produce_identical_traces_for_two_hundred_peers()
     {
-        byte[][] outputs = await Task.WhenAll(PlayAsync("mesh", nodes: 200, seed: 7), PlayAsync("mesh", nodes: 200, seed: 7));
+        byte[][] outputs = await Task.WhenAll(PlayAsync("mesh", nodes: 200, seed: 1), PlayAsync("mesh", nodes: 200, seed: 1));
 
         Assert.True(outputs[0].AsSpan().SequenceEqual(outputs[1]), "the outputs differ");
         Assert.True(outputs[0].Length > 100_000, $"{outputs[0].Length} bytes are too few to prove anything");

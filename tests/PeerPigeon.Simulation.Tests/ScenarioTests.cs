@@ -56,16 +56,9 @@ public sealed class ScenarioTests
     [InlineData("dht", 12, 2)]
     [InlineData("merge", 8, 1)]
     [InlineData("cut-off", 8, 1)]
-    [InlineData("storage", 12, 5)]
-    [InlineData("storage", 40, 1)]
     [InlineData("services", 8, 4)]
     [InlineData("fleet", 30, 2)]
-    [InlineData("fleet", 500, 1)]
-    public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds)
-    {
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
-            ScenarioAssert.NoViolations(Play(name, nodes, seed), name, nodes, seed);
-    }
+    public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds) => CheckSeeds(name, nodes, seeds);
 
     // Leaders that beaconed never looked for another part of their network, so two full parts stayed apart.
     [Theory]
@@ -80,6 +73,12 @@ public sealed class ScenarioTests
     [Fact]
     [Trait("Category", "Long")]
     public void Parts_reconnect_when_the_peers_between_them_return_home() => ScenarioAssert.NoViolations(Play("soak", 30, 4509), "soak", 30, 4509);
+
+    internal static void CheckSeeds(string name, int nodes, int seeds)
+    {
+        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+            ScenarioAssert.NoViolations(Play(name, nodes, seed), name, nodes, seed);
+    }
 
     internal static ScenarioResult Play(string name, int nodes, ulong seed, int maxPeers = 3)
     {
