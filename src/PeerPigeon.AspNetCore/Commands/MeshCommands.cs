@@ -20,10 +20,14 @@ internal sealed class MeshCommands : IDisposable
         _mesh = mesh;
         _time = time;
         Messaging = new(mesh);
+        Queue = new(mesh, time);
     }
 
     /// <summary>Topics and requests.</summary>
     public MessagingCommands Messaging { get; }
+
+    /// <summary>Durable messages.</summary>
+    public QueueCommands Queue { get; }
 
     /// <summary>The documents of the home network.</summary>
     public IMeshStorage Storage => _mesh.Storage;

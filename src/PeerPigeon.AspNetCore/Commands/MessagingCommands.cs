@@ -6,8 +6,6 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Topics and requests with JSON content, shared by JSON Lines and the HTTP API.</summary>
 internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 {
-    private const int MaxExpirySeconds = 365 * 86_400;
-
     private readonly WorkCounter _asking = new();
 
     public async Task<JObject> PublishAsync(CommandFields fields, CancellationToken stop)
@@ -27,8 +25,8 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
     public IAsyncEnumerable<TopicMessage<JToken>> SubscribeAsync(string topic, ReceiveOptions options, CancellationToken stop) =>
         mesh.SubscribeAsync<JToken>(topic, options, stop);
 
-    public IAsyncDisposable Handle(string topic, Func<TopicMessage<JToken>, CancellationToken, Task<JToken>> handler) =>
-        mesh.Handle<JToken, JToken>(topic, (_, request, cancel) => handler(request, cancel), MessagingFields.Receiving);
+    public IAsyncDisposable Handle(string topic, ReceiveOptions options, Func<TopicMessage<JToken>, CancellationToken, Task<JToken>> handler) =>
+        mesh.Handle<JToken, JToken>(topic, (_, request, cancel) => handler(request, cancel), options);
 
     public async Task<JObject> WaitUntilKnownAsync(CommandFields fields, CancellationToken stop)
     {
@@ -47,17 +45,6 @@ internal sealed class MessagingCommands(IPeerPigeonMesh mesh)
 
     /// <summary>Completes when no request of these commands is waiting for its reply.</summary>
     public Task WhenAnsweredAsync() => _asking.WhenIdle();
-
-    public async Task<JObject> EnqueueAsync(CommandFields fields, CancellationToken stop)
-    {
-        EnqueuedMessage sent = await mesh.EnqueueAsync(
-            To.Parse(fields.Text("to")), fields.Text("topic"), fields.Value("content"),
-            TimeSpan.FromSeconds(fields.Number("expiresInSeconds", 1, MaxExpirySeconds)),
-            MessagingFields.SendOptions(fields) with { AcceptChangedId = fields.OptionalFlag("acceptChangedId") }, stop);
-        return new() { ["messageId"] = sent.MessageId, ["to"] = sent.To.ToString(), ["expiresAt"] = sent.ExpiresAt.ToUnixTimeMilliseconds() };
-    }
-
-    public Task WaitForReceiptAsync(string messageId, CancellationToken stop) => mesh.WaitForReceiptAsync(messageId, stop);
 
     private async Task<JObject> AskAsync(CommandFields fields, Func<To, string, JToken, CallOptions, Task<JObject>> ask)
     {

@@ -22,6 +22,8 @@ internal static class MessagingFields
         Idempotent = fields.OptionalFlag("idempotent"),
     };
 
+    public static int? MaxAttempts(CommandFields fields) => (int?)fields.OptionalNumber("maxAttempts", 1, int.MaxValue);
+
     /// <summary><c>group</c>, <c>monitor</c>.</summary>
     public static ReceiveOptions SubscribeOptions(CommandFields fields) =>
         SubscribeOptions(fields.WithoutLookalikeOf("group").OptionalText("group"), fields.Has("monitor") ? fields.Flag("monitor") : null);
@@ -40,8 +42,13 @@ internal static class MessagingFields
     {
         if (fields.OptionalText("to") is { } to)
             return fields.Has("tag") ? throw new MeshException(MeshErrors.BadCommand, "'to' and 'tag' are both given; use only one") : To.Parse(to);
-        if (fields.WithOnly(["to", "tag", .. known]).OptionalText("tag") is not { } tag)
-            return To.Any;
+        return fields.WithOnly(["to", "tag", .. known]).OptionalText("tag") is { } tag ? Tagged(tag) : To.Any;
+    }
+
+    /// <summary>Selects the members with a tag, given as <c>KEY=VALUE</c>.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
+    public static To Tagged(string tag)
+    {
         (string key, string value) = SplitTag(tag);
         return To.Tag(key, value);
     }

@@ -20,6 +20,8 @@ internal static class SelectorFields
         ["default"] = [],
         ["ifVersion"] = ["ifversion"],
         ["readers"] = ["readerid"],
+        ["dedupKey"] = ["dedupkey", "dedupekey", "deduplicationkey"],
+        ["acceptDurable"] = ["acceptdurable", "durable"],
     };
 
     /// <summary>If the command lacks the field <paramref name="selector"/>, refuses a field that seems to stand for it.</summary>

@@ -32,6 +32,10 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
                 ["status"] = ready.StorageFault is not null ? "failing" : ready.StorageShortage is not null ? "nearly-full" : "ok",
                 ["detail"] = ready.StorageFault ?? ready.StorageShortage,
             };
+            QueueHealth queues = health.Queues();
+            body["queue"] = new JObject(
+                new JProperty("status", queues.Warning is null ? "ok" : "warning"), new JProperty("detail", queues.Warning),
+                queues.Figures.Select(figure => new JProperty(figure.Name, figure.Value)));
         }
 
         return AnswerAsync(http, ready.IsReady, body);

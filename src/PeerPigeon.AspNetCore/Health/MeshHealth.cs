@@ -76,6 +76,9 @@ internal sealed class MeshHealth
         };
     }
 
+    /// <summary>The depth of the durable queues.</summary>
+    public QueueHealth Queues() => QueueHealth.Of(_mesh);
+
     private static bool IsGood(MeshStatus status) => status.Connected || status.ConnectedCount > 0;
 
     private void Observe()

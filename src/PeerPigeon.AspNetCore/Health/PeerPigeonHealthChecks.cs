@@ -15,7 +15,8 @@ public static class PeerPigeonHealthChecks
 
     /// <summary>
     /// Adds two checks: <c>peerpigeon-live</c>, tagged <see cref="LiveTag"/>, and <c>peerpigeon-ready</c>, tagged <see cref="ReadyTag"/>, which is
-    /// degraded while storage is nearly full or writes to disk fail.
+    /// degraded while storage is nearly full or writes to disk fail, and while a queue is nearly full or has dead letters. Its data has the
+    /// depth of the durable queues.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>
@@ -45,11 +46,13 @@ public static class PeerPigeonHealthChecks
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
         {
             MeshReadiness ready = health.Ready();
-            string? trouble = ready.StorageFault ?? ready.StorageShortage;
+            QueueHealth queues = health.Queues();
+            string? trouble = ready.StorageFault ?? ready.StorageShortage ?? queues.Warning;
+            var data = queues.Figures.ToDictionary(figure => $"queue.{figure.Name}", figure => (object)(figure.Value ?? 0), StringComparer.Ordinal);
             return Task.FromResult(
-                !ready.IsReady ? new(context.Registration.FailureStatus, ready.Detail)
-                : trouble is null ? HealthCheckResult.Healthy(ready.Detail)
-                : HealthCheckResult.Degraded(trouble));
+                !ready.IsReady ? new(context.Registration.FailureStatus, ready.Detail, data: data)
+                : trouble is null ? HealthCheckResult.Healthy(ready.Detail, data)
+                : HealthCheckResult.Degraded(trouble, data: data));
         }
     }
 }

@@ -19,6 +19,9 @@ internal static partial class MeshJson
         return json;
     }
 
+    /// <summary>The number of a durable message's delivery attempt; null for other messages.</summary>
+    public static int? AttemptOf(TopicMessage<JToken> message) => message.MessageId is null ? null : message.Attempt;
+
     /// <summary>The fields of a <c>message</c> event. They include all those of a broadcast, which existing scripts expect.</summary>
     public static (string Name, JToken? Value)[] FieldsOf(TopicMessage<JToken> message, string? group) =>
     [
@@ -31,6 +34,7 @@ internal static partial class MeshJson
         ("networkName", message.NetworkName.Value),
         ("missed", message.Missed),
         ("messageId", message.MessageId),
+        ("attempt", AttemptOf(message)),
         ("hops", null),
         ("direct", message.MessageId is not null),
         ("encrypted", true),

@@ -54,13 +54,6 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(RepliesBody), Json)],
             Problems = [400, 409, 413, 503],
         },
-        new("POST", "/api/enqueue", "Send a durable message to one member", Command(_commands.Messaging.EnqueueAsync, StatusCodes.Status202Accepted))
-        {
-            Description = "Responds when the message is on this peer's disk. The member may be absent. Both sides need a state directory.",
-            Body = typeof(EnqueueRequest),
-            Responses = [(202, typeof(EnqueuedBody), Json)],
-            Problems = [400, 404, 409, 413, 503, 507],
-        },
     ];
 
     // Messages wait in the subscription, which counts those that a slow client misses.

@@ -60,6 +60,7 @@ internal sealed partial class NodeApiEndpoints
             Problems = [400, 404, 409, 413, 503, 504],
         },
         .. MessagingRoutes(),
+        .. QueueRoutes(),
         new("PUT", "/api/dht/{**key}", "Write a record", PutRecordAsync)
         {
             Description = $"The body is the value, any JSON. A key is at most {DhtKey.MaxNameLength} characters.",
@@ -146,7 +147,7 @@ internal sealed partial class NodeApiEndpoints
         {
             IsOpen = true,
             Description = $"503 before the first connection, after {MeshHealth.Grace.TotalSeconds:0} s without one, after a disconnect, "
-                + "and while documents are syncing. A full disk shows in `storage` and does not affect readiness.",
+                + "and while documents are syncing. A full disk shows in `storage`, and dead letters in `queue`. Neither affects readiness.",
             Responses = [(200, typeof(ReadyBody), Json), (503, typeof(ReadyBody), Json)],
         },
         new("GET", "/metrics", "Get metrics in Prometheus text format", MetricsAsync) { Responses = [(200, typeof(string), "text/plain")] },

@@ -34,13 +34,13 @@ internal static class Problems
         MeshErrors.ConnectedAlready
             or MeshErrors.NotConnected or MeshErrors.NoSignalingUrl or MeshErrors.HomeAway or MeshErrors.Conflict or MeshErrors.Frozen
             or MeshErrors.NotEncrypted or MeshErrors.NotReadable or MeshErrors.AmbiguousName or MeshErrors.KeyMissing
-            or MeshErrors.NoState or MeshErrors.NameChanged or MeshErrors.BucketNotKept =>
+            or MeshErrors.NoState or MeshErrors.NameChanged or MeshErrors.BucketNotKept or MeshErrors.Cancelled =>
             StatusCodes.Status409Conflict,
         MeshErrors.NotOwner => StatusCodes.Status403Forbidden,
         MeshErrors.StoreFull => StatusCodes.Status507InsufficientStorage,
         MeshErrors.TooLarge => StatusCodes.Status413PayloadTooLarge,
         MeshErrors.OutboxFull or MeshErrors.LinkFull or MeshErrors.Busy or MeshErrors.PeerUnreachable => StatusCodes.Status503ServiceUnavailable,
-        MeshErrors.HubUnreachable or MeshErrors.HandlerFailed => StatusCodes.Status502BadGateway,
+        MeshErrors.HubUnreachable or MeshErrors.HandlerFailed or MeshErrors.Rejected or MeshErrors.Dead => StatusCodes.Status502BadGateway,
         MeshErrors.Unauthorized => StatusCodes.Status401Unauthorized,
         MeshErrors.ForeignOrigin => StatusCodes.Status403Forbidden,
         MeshErrors.Internal => StatusCodes.Status500InternalServerError,

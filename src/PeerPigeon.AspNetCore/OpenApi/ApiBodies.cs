@@ -212,7 +212,8 @@ internal sealed record ReadyBody(
     [property: Description("ready, grace (contact was lost recently), syncing (documents have not caught up), waiting or disconnected.")] string? Detail = null,
     [property: Description("Whether the hub connection is open.")] bool? Hub = null,
     [property: Description("Open links.")] int? Links = null,
-    [property: Description("Whether records and documents can be written to disk.")] StorageBody? Storage = null);
+    [property: Description("Whether records and documents can be written to disk.")] StorageBody? Storage = null,
+    [property: Description("The depth of the durable queues.")] QueueHealthBody? Queue = null);
 
 [Description("The state of the record and document stores.")]
 internal sealed record StorageBody(

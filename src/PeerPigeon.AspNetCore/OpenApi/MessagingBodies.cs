@@ -5,7 +5,7 @@ namespace PeerPigeon.AspNetCore;
 
 // The bodies of topics and requests, for the OpenAPI document.
 
-file static class MessagingDescriptions
+internal static class MessagingDescriptions
 {
     public const string Headers = "A string for each name: up to 128 headers, and 16 KiB in total. The receiver needs version 0.4.0.";
 }
@@ -56,18 +56,3 @@ internal sealed record ReplyErrorBody(
 
 [Description("The outcomes of a request to all matching members.")]
 internal sealed record RepliesBody([property: Description("In order of arrival; empty if no member handles the topic.")] ReplyBody[] Replies);
-
-[Description("A durable message.")]
-internal sealed record EnqueueRequest(
-    [property: Description("The name or id of a member that this peer has seen.")] string To,
-    [property: Description("Tokens separated by dots.")] string Topic,
-    [property: Description("Any JSON value.")] JsonNode? Content,
-    [property: Description("How long it may wait, from 1 second to 365 days.")] int ExpiresInSeconds,
-    [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false,
-    [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
-
-[Description("A durable message that was stored.")]
-internal sealed record EnqueuedBody(
-    [property: Description("Its id, which the addressee also sees.")] string MessageId,
-    [property: Description("The addressee's id.")] string To,
-    [property: Description("When it expires, ms since the Unix epoch.")] long ExpiresAt);

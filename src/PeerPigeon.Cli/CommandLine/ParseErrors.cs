@@ -58,7 +58,7 @@ internal static class ParseErrors
                 : $"unexpected argument '{shown}'; quote values that contain spaces";
         }
 
-        if (command.Subcommands.Count > 0)
+        if (command is { Subcommands.Count: > 0, Action: null })
             return $"no verb given; use one of {string.Join(", ", command.Subcommands.Where(verb => !verb.Hidden).Select(verb => verb.Name))}";
         ParseError first = parsed.Errors[0];
         return first.SymbolResult is { Tokens.Count: 0 } && Missing(parsed) is { } argument

@@ -33,6 +33,7 @@ internal sealed class JsonCommandLoop : IDisposable
     private readonly MeshEventLines _events;
     private readonly DocumentCommands _documents;
     private readonly TopicCommands _topics;
+    private readonly DurableCommands _durable;
     private readonly TimeProvider _time;
     private readonly HashSet<Task> _running = [], _asking = [];
     private readonly CancellationTokenSource _cancellation = new();
@@ -45,6 +46,7 @@ internal sealed class JsonCommandLoop : IDisposable
         _events = events;
         _documents = new(mesh, events);
         _topics = new(mesh.Messaging, events, output);
+        _durable = new(mesh.Queue, events);
         _time = time;
     }
 
@@ -71,6 +73,7 @@ internal sealed class JsonCommandLoop : IDisposable
     {
         _documents.Dispose();
         _topics.Dispose();
+        _durable.Dispose();
         _cancellation.Dispose();
     }
 
@@ -166,6 +169,7 @@ internal sealed class JsonCommandLoop : IDisposable
             fields.Text("key"), DhtFields.GetOptions(fields),
             change => _events.Emit("dht-changed", ("key", change["key"]), ("found", change["found"])), stop),
         _ when TopicCommands.Names.Contains(name) => await _topics.RunAsync(name, fields, stop),
+        _ when DurableCommands.Names.Contains(name) => await _durable.RunAsync(name, fields, stop),
         _ when DocumentCommands.Names.Contains(name) => await _documents.RunAsync(name, fields, stop),
         _ => throw new MeshException(
             MeshErrors.UnknownCommand, $"no command '{Printable.Brief(name)}'; use one of {string.Join(", ", Names)}"),
@@ -175,7 +179,8 @@ internal sealed class JsonCommandLoop : IDisposable
     public static IReadOnlyList<string> Names { get; } =
     [
         "send", "dm", "binary", "stream", "status", "peers", "members", "networks", "connect", "disconnect", "network", "fallback",
-        "dhtPut", "dhtGet", "dhtDelete", "dhtSubscribe", .. DocumentCommands.Names, .. TopicCommands.Names, "groupKey", "quit",
+        "dhtPut", "dhtGet", "dhtDelete", "dhtSubscribe", .. DocumentCommands.Names, .. TopicCommands.Names, .. DurableCommands.Names,
+        "groupKey", "quit",
     ];
 
     private async Task<bool> QuitAsync(string id)

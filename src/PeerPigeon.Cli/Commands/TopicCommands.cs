@@ -13,25 +13,26 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
 {
     private const int MaxTopics = 1024;
 
+    private static readonly string[] Failures = ["error", "reject", "retryAfterMs"];
+
     private readonly CancellationTokenSource _stopping = new();
-    private readonly HashSet<string> _subscribed = new(StringComparer.Ordinal), _served = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, TaskCompletionSource<JToken>> _unanswered = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ReceiveOptions> _subscribed = new(StringComparer.Ordinal), _served = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Unanswered> _unanswered = new(StringComparer.Ordinal);
     private volatile bool _isAbandoned;
 
     /// <summary>The command names, in the order in which help lists them.</summary>
-    public static IReadOnlyList<string> Names { get; } = ["subscribe", "publish", "serve", "waitUntilKnown", "answer", "ask", "askAll", "enqueue"];
+    public static IReadOnlyList<string> Names { get; } = ["subscribe", "publish", "serve", "waitUntilKnown", "answer", "ask", "askAll"];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
     public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
     {
-        "subscribe" => Subscribe(fields.Text("topic"), MessagingFields.SubscribeOptions(fields)),
+        "subscribe" => Subscribe(fields.Text("topic"), WithDurable(MessagingFields.SubscribeOptions(fields), fields)),
         "publish" => await messaging.PublishAsync(fields, stop),
-        "serve" => StartOnce(_served, fields.Text("topic"), group: null, Serve),
+        "serve" => StartOnce(_served, fields.Text("topic"), WithDurable(MessagingFields.Receiving, fields), Serve),
         "waitUntilKnown" => await messaging.WaitUntilKnownAsync(fields, stop),
         "answer" => Answer(fields),
         "ask" => await messaging.AskAsync(fields, stop),
         "askAll" => await messaging.AskAllAsync(fields, stop),
-        "enqueue" => await EnqueueAsync(fields, stop),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a topic command"),
     };
 
@@ -39,8 +40,8 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     public void AbandonRequests()
     {
         _isAbandoned = true;
-        foreach (TaskCompletionSource<JToken> answer in _unanswered.Values)
-            answer.TrySetException(Abandoned());
+        foreach (Unanswered request in _unanswered.Values)
+            request.Answer.TrySetException(Abandoned());
     }
 
     /// <summary>Stops all subscriptions and handlers.</summary>
@@ -52,17 +53,31 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
 
     private static InvalidOperationException Abandoned() => new("the peer stopped before its script had answered");
 
-    // A repeated command changes nothing, so that a script does not get every event twice.
-    private static JObject StartOnce(HashSet<string> started, string topic, string? group, Action<string> start)
+    private static ReceiveOptions WithDurable(ReceiveOptions options, CommandFields fields) => options with
     {
+        AcceptDurable = !fields.WithoutLookalikeOf("acceptDurable").Has("acceptDurable") || fields.Flag("acceptDurable"),
+        MaxAttempts = MessagingFields.MaxAttempts(fields),
+    };
+
+    // A repeated command changes nothing, so that a script does not get every event twice.
+    private static JObject StartOnce(
+        Dictionary<string, ReceiveOptions> started, string topic, ReceiveOptions options, Action<string, ReceiveOptions> start)
+    {
+        string? group = options.Group;
         // Neither a topic nor a group contains a space.
         string key = To.NormalizeName($"{Payloads.CheckTopic(topic, allowsWildcards: true)} {group}")!;
-        if (!started.Contains(key))
+        if (!started.TryGetValue(key, out ReceiveOptions? earlier))
         {
             if (started.Count >= MaxTopics)
                 throw new MeshException(MeshErrors.Busy, $"the limit of {MaxTopics} topics is reached; use a wildcard, such as 'orders.*'");
-            start(topic);
-            started.Add(key);
+            start(topic, options);
+            started.Add(key, options);
+        }
+        else if ((earlier.AcceptDurable, earlier.MaxAttempts) != (options.AcceptDurable, options.MaxAttempts))
+        {
+            throw new MeshException(
+                MeshErrors.Conflict,
+                $"'{Printable.Brief(topic)}' is already received with another 'acceptDurable' or 'maxAttempts'; restart the peer to change them");
         }
 
         return group is null ? new() { ["topic"] = topic } : new() { ["topic"] = topic, ["group"] = group };
@@ -70,12 +85,12 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
 
     // The enumerator registers the subscription, so a refusal fails the command.
     private JObject Subscribe(string topic, ReceiveOptions options) => StartOnce(
-        _subscribed, topic, options.Group, pattern => _ = ReportFailureAsync(EmitMessagesAsync(
-            messaging.SubscribeAsync(pattern, options, _stopping.Token).GetAsyncEnumerator(CancellationToken.None), options.Group)));
+        _subscribed, topic, options, (pattern, given) => _ = ReportFailureAsync(EmitMessagesAsync(
+            messaging.SubscribeAsync(pattern, given, _stopping.Token).GetAsyncEnumerator(CancellationToken.None), given.Group)));
 
-    private void Serve(string topic)
+    private void Serve(string topic, ReceiveOptions options)
     {
-        IAsyncDisposable handler = messaging.Handle(topic, WaitForAnswerAsync);
+        IAsyncDisposable handler = messaging.Handle(topic, options, WaitForAnswerAsync);
         _stopping.Token.Register(() => _ = handler.DisposeAsync().AsTask());
     }
 
@@ -89,27 +104,6 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
             // Asking for the next message acknowledges a durable one, so its event must have left the process.
             if (messages.Current.MessageId is not null && output is not null)
                 await output.FlushAsync(stopping);
-        }
-    }
-
-    private async Task<JObject> EnqueueAsync(CommandFields fields, CancellationToken stop)
-    {
-        CancellationToken stopping = _stopping.Token;
-        JObject sent = await messaging.EnqueueAsync(fields, stop);
-        _ = ReportFailureAsync(EmitReceiptAsync((string)sent["messageId"]!, stopping));
-        return sent;
-    }
-
-    private async Task EmitReceiptAsync(string messageId, CancellationToken stop)
-    {
-        try
-        {
-            await messaging.WaitForReceiptAsync(messageId, stop);
-            events.Emit("receipt", ("messageId", messageId), ("ok", true));
-        }
-        catch (MeshException failure)
-        {
-            events.Emit("receipt", ("messageId", messageId), ("ok", false), ("error", MeshJson.Error(failure.Code, failure.Message)));
         }
     }
 
@@ -130,13 +124,15 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     {
         // Random, so that a late answer cannot match another request after a restart of the peer.
         var id = Guid.NewGuid().ToString("N");
-        TaskCompletionSource<JToken> answer = _unanswered[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<JToken> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _unanswered[id] = new(request, answer);
         try
         {
             events.Emit(
                 "request", ("requestId", id), ("topic", request.Topic), ("from", request.From.ToString()), ("fromName", request.FromName),
                 ("content", request.Value), ("headers", MeshJson.Of(request.Headers)), ("networkName", request.NetworkName.Value),
-                ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId));
+                ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId),
+                ("attempt", MeshJson.AttemptOf(request)));
             return _isAbandoned ? throw Abandoned() : await answer.Task.WaitAsync(cancel);
         }
         finally
@@ -149,21 +145,40 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
     private JObject Answer(CommandFields fields)
     {
         string id = fields.Text("requestId");
+        if (Failures.Count(fields.Has) > 1)
+            throw new MeshException(MeshErrors.BadCommand, "give only one of 'error', 'reject' and 'retryAfterMs'");
         if (fields.OptionalText("error") is { } error)
         {
-            Take(id).TrySetException(new InvalidOperationException(error));
+            Take(id).Answer.TrySetException(new InvalidOperationException(error));
+        }
+        else if (fields.OptionalText("reject") is { } reason)
+        {
+            Take(id).Decline(request => request.Reject(reason));
+        }
+        else if (fields.OptionalNumber("retryAfterMs", 0, QueueFields.MaxExpirySeconds * 1000L) is { } delay)
+        {
+            Take(id).Decline(request => request.RetryAfter(TimeSpan.FromMilliseconds(delay)));
         }
         else
         {
             JToken content = fields.Value("content");
             _ = Payloads.Serialize(content, PayloadSerializer.NewtonsoftJson);
-            Take(id).TrySetResult(content);
+            Take(id).Answer.TrySetResult(content);
         }
 
         return new() { ["requestId"] = id };
     }
 
-    private TaskCompletionSource<JToken> Take(string id) => _unanswered.TryRemove(id, out TaskCompletionSource<JToken>? answer)
-        ? answer
+    private Unanswered Take(string id) => _unanswered.TryRemove(id, out Unanswered? request)
+        ? request
         : throw new MeshException(MeshErrors.NotFound, $"no request '{Printable.Brief(id)}' is waiting; answer each one once, within its timeLeftMs");
+
+    private sealed record Unanswered(TopicMessage<JToken> Request, TaskCompletionSource<JToken> Answer)
+    {
+        public void Decline(Action<TopicMessage<JToken>> decline)
+        {
+            decline(Request);
+            Answer.TrySetResult(JValue.CreateNull());
+        }
+    }
 }

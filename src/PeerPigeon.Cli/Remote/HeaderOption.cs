@@ -4,7 +4,7 @@ using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>The option <c>--header</c> of <c>pigeon pub</c> and <c>pigeon ask</c>.</summary>
+/// <summary>The option <c>--header</c> of <c>pigeon pub</c>, <c>pigeon ask</c> and <c>pigeon queue add</c>.</summary>
 internal static class HeaderOption
 {
     public static readonly Option<string[]> Option = new("--header")

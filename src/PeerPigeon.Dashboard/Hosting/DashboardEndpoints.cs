@@ -14,7 +14,7 @@ public static class DashboardEndpoints
 {
     private static readonly string[] Paths =
     [
-        "/", "/network", "/mesh", "/members", "/messages", "/data", "/log", "/hub", "/peer", "/peer/{file}", "/token",
+        "/", "/network", "/mesh", "/members", "/messages", "/queue", "/data", "/log", "/hub", "/peer", "/peer/{file}", "/token",
         "/_dashboard/{**file}", "/_blazor/{**rest}", "/_framework/{**rest}",
     ];
 

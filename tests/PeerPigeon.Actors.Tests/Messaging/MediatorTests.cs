@@ -124,6 +124,24 @@ public sealed class MediatorTests : MessagingSpec
         Assert.Equal(2, _received.Count);
     }
 
+    [Theory, InlineData("serve"), InlineData("subscribe"), InlineData("pool")]
+    public void Slow_actor_can_postpone_and_then_reject_a_durable_message(string kind)
+    {
+        var gate = new TaskCompletionSource();
+        Props props = Props.Create(() => new Declining(gate.Task, _received));
+        IActorRef actor = World.System.ActorOf(kind == "pool" ? new RoundRobinPool(2).Props(props) : props);
+        Call<SubscribeAck>(_edge, kind == "serve" ? new Serve<int>("print", actor) : new Subscribe<int>("print", actor));
+        EnqueuedMessage sent = Call<EnqueuedMessage>(_office, new Enqueue(To.Name("edge"), "print", 1, TimeSpan.FromHours(1)));
+        Pass(20);
+        gate.SetResult();
+        Pass(290);
+        Assert.Equal([1], _received);
+
+        MeshException rejection = Fails(MeshErrors.Rejected, () => World.Run(() => _office.Mesh.WaitForReceiptAsync(sent.MessageId)));
+        Assert.Contains("no paper", rejection.Message);
+        Assert.Equal([1, 2], _received);
+    }
+
     [Fact]
     public void Subscription_that_opts_out_leaves_a_durable_message_for_the_next_receiver()
     {
@@ -232,6 +250,20 @@ public sealed class MediatorTests : MessagingSpec
             if (message is TopicMessage<int> { Value: var number })
                 Sender.Tell(number < 0 ? new Status.Failure(new InvalidOperationException("negative")) : 2 * number);
         }
+    }
+
+    private sealed class Declining : ReceiveActor
+    {
+        public Declining(Task gate, List<object> attempts) => ReceiveAsync<TopicMessage<int>>(async message =>
+        {
+            await gate;
+            attempts.Add(message.Attempt);
+            if (message.Attempt == 1)
+                message.RetryAfter(TimeSpan.FromMinutes(5));
+            else
+                message.Reject("no paper");
+            Sender.Tell(0);
+        });
     }
 
     private sealed class Blocked : ReceiveActor

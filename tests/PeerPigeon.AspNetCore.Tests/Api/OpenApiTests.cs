@@ -30,6 +30,12 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/publish", "post", "202 400 409 413 503")]
     [InlineData("/api/subscribe", "get", "200 400 409 503")]
     [InlineData("/api/enqueue", "post", "202 400 404 409 413 503 507")]
+    [InlineData("/api/queue", "get", "200 409")]
+    [InlineData("/api/queue/messages", "get", "200 400 404 409")]
+    [InlineData("/api/queue/messages/{messageId}", "get", "200 400 404 409")]
+    [InlineData("/api/queue/cancel", "post", "200 400 404 409 413 507")]
+    [InlineData("/api/queue/retry", "post", "200 400 404 409 413 507")]
+    [InlineData("/api/queue/purge", "post", "200 400 404 409 413 507")]
     [InlineData("/api/wait-until-known", "post", "200 400 404 409 413 503")]
     [InlineData("/api/ask", "post", "200 400 404 409 413 502 503 504")]
     [InlineData("/api/ask/all", "post", "200 400 409 413 503")]
@@ -147,6 +153,12 @@ public sealed class OpenApiTests : IAsyncLifetime
     {
         PeerId other = PeerId.Parse(new string('b', 40));
         NetworkName global = NetworkName.Global;
+        JObject queues = MeshJson.Of(new QueueUsage([new("*", null)], [new("edge", other)], [], 1));
+        Same<QueueUsageBody>(queues);
+        Same<AddresseeBody>((JObject)queues["outgoing"]![0]!);
+        Same<QueueDepthBody>((JObject)queues["incoming"]![0]!);
+        Same<QueuedBody>(MeshJson.Of(new QueuedMessage("1", "*", "jobs", QueueState.Dead)));
+        Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch)));
         Same<StatusBody>(MeshJson.Of(_api.Mesh.GetStatus()));
         Same<FallbackBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["fallback"]!);
         Same<HubBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["hub"]!);

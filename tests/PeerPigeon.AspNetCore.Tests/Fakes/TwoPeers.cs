@@ -18,7 +18,8 @@ internal sealed class TwoPeers : IAsyncDisposable
 
     public IPeerPigeonMesh Second => Mesh("second");
 
-    public static async Task<TwoPeers> StartAsync(string? statePath = null, Action<IServiceCollection>? services = null, string hocon = "")
+    public static async Task<TwoPeers> StartAsync(
+        string? statePath = null, Action<IServiceCollection>? services = null, string hocon = "", Action<MeshOptions>? second = null)
     {
         ApiHost host = await ApiHost.StartAsync(
             all =>
@@ -29,7 +30,11 @@ internal sealed class TwoPeers : IAsyncDisposable
                         HoconAddMode.Prepend)
                     .WithPeerPigeonHub()
                     .WithPeerPigeon("first", mesh => (mesh.NetworkName, mesh.StatePath) = ("gaming", statePath))
-                    .WithPeerPigeon("second", mesh => mesh.NetworkName = "gaming"));
+                    .WithPeerPigeon("second", mesh =>
+                    {
+                        mesh.NetworkName = "gaming";
+                        second?.Invoke(mesh);
+                    }));
                 services?.Invoke(all);
             },
             static host =>
@@ -38,6 +43,16 @@ internal sealed class TwoPeers : IAsyncDisposable
                 host.MapPeerPigeonHub(HubEndpointExtensions.AnyPath);
             });
         return new(host);
+    }
+
+    /// <summary>Two linked peers with state directories below <paramref name="directory"/>. The first knows the second as "edge".</summary>
+    public static async Task<TwoPeers> StartDurableAsync(string directory, Action<IServiceCollection>? services = null)
+    {
+        TwoPeers peers = await StartAsync(
+            Path.Combine(directory, "first"), services, second: mesh => (mesh.Name, mesh.StatePath) = ("edge", Path.Combine(directory, "second")));
+        await peers.LinkedAsync();
+        await peers.First.WaitUntilKnownAsync(To.Name("edge"));
+        return peers;
     }
 
     /// <summary>Connects both and waits for their link.</summary>

@@ -65,7 +65,7 @@ internal static class MetricsPage
         }
     }
 
-    private static string Describe(string tag, IEnumerable<KeyValuePair<string, object?>> measured) => tag == "network"
+    private static string Describe(string tag, IEnumerable<KeyValuePair<string, object?>> measured) => tag is "network" or "addressee"
         ? tag
         : $"{tag}: {GeneratedPage.CodeList(measured.Select(pair => $"{pair.Value}").Distinct().Order(StringComparer.Ordinal))}";
 

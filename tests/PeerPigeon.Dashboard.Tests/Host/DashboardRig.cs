@@ -40,7 +40,7 @@ internal sealed class DashboardRig : IAsyncDisposable
 
     public static async Task<DashboardRig> StartAsync(
         Action<DashboardOptions>? configure = null, string network = "gaming", bool withHubPage = false, string links = Direct, UnderPath? proxy = null,
-        string? key = null, string settings = "", TimeProvider? time = null)
+        string? key = null, string settings = "", TimeProvider? time = null, string? statePath = null)
     {
         HubServer hub = await HubServer.StartAsync(new()
         {
@@ -59,7 +59,7 @@ internal sealed class DashboardRig : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
         {
-            (mesh.NetworkName, mesh.NetworkKey) = (network, key);
+            (mesh.NetworkName, mesh.NetworkKey, mesh.StatePath) = (network, key, statePath);
             mesh.SignalingUrl = SocketOf(hub.Urls[0]);
         }));
         builder.Services.AddSingleton(time ?? TimeProvider.System).AddPeerPigeonDashboard(configure);

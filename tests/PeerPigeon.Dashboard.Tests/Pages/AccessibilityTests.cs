@@ -10,7 +10,7 @@ namespace PeerPigeon.Dashboard.Tests.Pages;
 [Trait("Category", "Long")]
 public sealed class AccessibilityTests(Chromium chromium)
 {
-    private static readonly string[] Tabs = ["network", "mesh", "members", "messages", "data", "log"];
+    private static readonly string[] Tabs = ["network", "mesh", "members", "messages", "queue", "data", "log"];
 
     [BrowserTheory, InlineData(1280, false), InlineData(1280, true), InlineData(390, false), InlineData(390, true)]
     public async Task No_tab_has_a_violation_nor_a_line_too_wide(int width, bool dark)

@@ -26,7 +26,7 @@ public sealed class LongNameTests(Chromium chromium)
         await Until.HoldsAsync(() => stage.State.Mesh!.Chat.Added == 1, "message");
         List<string> wide = [];
         foreach (string address in (string[])[
-            .. ((string[])["network", "mesh", "members", "messages", "data", "log"]).Select(tab => $"{stage.Url}/{tab}"),
+            .. ((string[])["network", "mesh", "members", "messages", "queue", "data", "log"]).Select(tab => $"{stage.Url}/{tab}"),
             $"{stage.HubUrl}/dashboard"])
         {
             await using BrowserPage look = await (await chromium.OpenAsync(address, 390)).AliveAsync();

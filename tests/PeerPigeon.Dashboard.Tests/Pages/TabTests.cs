@@ -16,7 +16,7 @@ public sealed class TabTests(Chromium chromium)
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await look.Tab("Network").FocusAsync();
-        foreach (string name in (string[])["Mesh", "Members", "Messages", "Data", "Log", "Network"])
+        foreach (string name in (string[])["Mesh", "Members", "Messages", "Queue", "Data", "Log", "Network"])
         {
             await look.Page.Keyboard.PressAsync("ArrowRight");
             await Assertions.Expect(look.Tab(name)).ToHaveAttributeAsync("aria-selected", "true");

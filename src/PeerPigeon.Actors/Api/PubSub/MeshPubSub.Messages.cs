@@ -15,7 +15,8 @@ public sealed partial class MeshPubSub
         Registration IRegistration.Key => new(Subscriber, Topic, IsHandler: false);
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
-            mailbox.ForwardAsync(mesh.SubscribeAsync<T>(Topic, Options ?? ReceiveOptions.Default, stop), stop);
+            mailbox.ForwardAsync(
+                mesh.SubscribeAsync<T>(Topic, Options ?? ReceiveOptions.Default, stop), message => message.MessageId is not null, stop);
     }
 
     /// <summary>
@@ -58,7 +59,7 @@ public sealed partial class MeshPubSub
         Registration IRegistration.Key => new(Subscriber, Topic: null, IsHandler: false);
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
-            mailbox.ForwardAsync(MeshEventFeed.ReadAsync(mesh, stop), stop);
+            mailbox.ForwardAsync(MeshEventFeed.ReadAsync(mesh, stop), _ => false, stop);
     }
 
     /// <summary>

@@ -92,6 +92,7 @@ public static class MeshMeters
         DefineGossip();
         DefineRoutingAndRecords();
         DefineDocuments();
+        QueueMeters.Define(Mesh, ByNetwork);
         Bridge.CreateObservableCounter(
             "peerpigeon.bridge.messages", () => Names<BridgeVerdict>().Select((name, verdict) =>
                 new Measurement<long>(_bridges.Sum(bridge => bridge.Of((BridgeVerdict)verdict)), new KeyValuePair<string, object?>("verdict", name))),

@@ -7,6 +7,7 @@ internal sealed class MeteredMesh : IDisposable
 {
     private readonly MeshView _view;
     private readonly Func<bool> _isStorageFailing;
+    private readonly HashSet<string> _addressees = new(StringComparer.Ordinal);
     private long _fallbacks;
     private long _returns;
     private long _hubLosses;
@@ -38,6 +39,19 @@ internal sealed class MeteredMesh : IDisposable
     public long HubLosses => Interlocked.Read(ref _hubLosses);
 
     public bool IsStorageFailing => _isStorageFailing();
+
+    public QueueUsage Queues => _view.Queue.Usage?.Invoke() ?? new([], [], [], 0);
+
+    /// <summary>The tag of an addressee's metrics. It never changes, because a counter must not move between time series.</summary>
+    public string TagOf(string addressee)
+    {
+        lock (_addressees)
+        {
+            if (_addressees.Count < QueueMeters.MaxAddressees)
+                _addressees.Add(addressee);
+            return _addressees.Contains(addressee) ? addressee : QueueMeters.OtherAddressees;
+        }
+    }
 
     public void Dispose() => _view.StatusNoted -= OnStatus;
 

@@ -32,12 +32,17 @@ internal sealed class SubscriberMailbox
         ? _actor.Children.OfType<ActorRefWithCell>().Sum(routee => routee.Underlying.NumberOfMessages)
         : 0);
 
-    public async Task ForwardAsync(IAsyncEnumerable<object> messages, CancellationToken stop)
+    /// <param name="messages">The messages for the actor.</param>
+    /// <param name="isDurable">Selects those that the actor must process first, because reading the next message settles them.</param>
+    /// <param name="stop">Ends the forwarding.</param>
+    public async Task ForwardAsync<T>(IAsyncEnumerable<T> messages, Func<T, bool> isDurable, CancellationToken stop) where T : class
     {
-        await foreach (object message in messages.WithCancellation(stop))
+        await foreach (T message in messages.WithCancellation(stop))
         {
             await WaitForRoomAsync(stop);
             _actor.Tell(message, ActorRefs.NoSender);
+            if (isDurable(message))
+                await WaitUntilProcessedAsync();
         }
     }
 
@@ -64,6 +69,20 @@ internal sealed class SubscriberMailbox
             throw _terminated.IsCancellationRequested
                 ? new InvalidOperationException("the actor stopped before it replied")
                 : new TimeoutException($"the actor did not reply to Sender within {timeout}; reply sooner, or raise Serve.RedeliverAfter");
+        }
+    }
+
+    // Every actor answers Identify in mailbox order, without the application's code seeing it.
+    private async Task WaitUntilProcessedAsync()
+    {
+        try
+        {
+            foreach (IActorRef actor in _actor.Underlying.Props.RouterConfig is Pool ? _actor.Children.ToArray() : [_actor])
+                await actor.Ask<object>(new Identify(null), Timeout.InfiniteTimeSpan, _terminated);
+        }
+        catch (OperationCanceledException)
+        {
+            // The actor has stopped, perhaps because of this message.
         }
     }
 

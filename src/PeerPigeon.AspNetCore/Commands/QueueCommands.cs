@@ -1,0 +1,66 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>Sends and manages durable messages with JSON content, shared by JSON Lines and the HTTP API.</summary>
+internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
+{
+    public IPeerPigeonMesh Mesh => mesh;
+
+    public async Task<JObject> EnqueueAsync(CommandFields fields, CancellationToken stop) => MeshJson.Of(await mesh.EnqueueAsync(
+        QueueFields.Addressee(fields), fields.Text("topic"), fields.Value("content"),
+        TimeSpan.FromSeconds(fields.Number("expiresInSeconds", 1, QueueFields.MaxExpirySeconds)), QueueFields.EnqueueOptions(fields), stop));
+
+    public async Task<JObject> UsageAsync(CancellationToken stop) => MeshJson.Of(await mesh.Queue.GetUsageAsync(stop));
+
+    public async Task<JObject> ListAsync(CommandFields fields, CancellationToken stop)
+    {
+        QueueQuery query = QueueFields.Query(fields);
+        // The extra message shows whether another page follows.
+        IReadOnlyList<QueuedMessage> found = await mesh.Queue.ListAsync(query with { Limit = query.Limit + 1 }, stop);
+        return new()
+        {
+            ["messages"] = new JArray(found.Take(query.Limit).Select(MeshJson.Of)),
+            ["next"] = found.Count > query.Limit ? found[query.Limit - 1].MessageId : null,
+        };
+    }
+
+    /// <summary>Describes one message, after waiting up to <c>wait</c> seconds for its outcome.</summary>
+    public async Task<JObject> GetAsync(string messageId, CommandFields fields, CancellationToken stop)
+    {
+        if (fields.OptionalNumber("wait", 1, QueueFields.MaxWaitSeconds) is { } seconds)
+        {
+            using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(seconds), time);
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+            // However the wait ends, the next call reports the state or the error.
+            await mesh.WaitForReceiptAsync(messageId, waiting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return MeshJson.Of(await mesh.Queue.GetAsync(messageId, stop));
+    }
+
+    public async Task<JObject> CancelAsync(CommandFields fields, CancellationToken stop)
+    {
+        string id = fields.Text("messageId");
+        return Changed(id, await mesh.Queue.CancelAsync(id, stop));
+    }
+
+    public async Task<JObject> RetryAsync(CommandFields fields, CancellationToken stop)
+    {
+        string id = fields.Text("messageId");
+        await mesh.Queue.RetryAsync(id, stop);
+        return Changed(id, QueueState.Waiting);
+    }
+
+    public async Task<JObject> PurgeAsync(CommandFields fields, CancellationToken stop)
+    {
+        (string? id, To? to) = QueueFields.DeadLetters(fields);
+        if (id is null)
+            return new() { ["purged"] = await mesh.Queue.PurgeAllAsync(to, stop) };
+        await mesh.Queue.PurgeAsync(id, stop);
+        return new() { ["purged"] = 1 };
+    }
+
+    private static JObject Changed(string id, QueueState state) => new() { ["messageId"] = id, ["state"] = state.ToText() };
+}

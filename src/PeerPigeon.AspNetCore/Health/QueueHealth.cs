@@ -1,0 +1,25 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>The totals of a mesh's durable messages, for its health checks.</summary>
+/// <param name="Warning">Why an operator should look at them; otherwise null.</param>
+/// <param name="Figures">The totals by name. The oldest age is null if no message is waiting.</param>
+internal sealed record QueueHealth(string? Warning, IReadOnlyList<(string Name, long? Value)> Figures)
+{
+    /// <summary>Reads the latest snapshot, so a busy storage actor does not delay a health check.</summary>
+    public static QueueHealth Of(IPeerPigeonMesh mesh)
+    {
+        QueueView? view = MeshProbe.QueueOf(mesh);
+        QueueUsage usage = view?.Usage?.Invoke() ?? new([], [], [], 0);
+        return new(
+            view?.Warning,
+            [
+                ("waiting", usage.Outgoing.Sum(depth => depth.Waiting)),
+                ("oldestAgeMs", (long?)usage.Outgoing.Max(depth => depth.OldestAge)?.TotalMilliseconds),
+                ("dead", usage.Outgoing.Sum(depth => depth.Dead)),
+                ("incoming", usage.Incoming.Sum(depth => depth.Waiting)),
+                ("custody", usage.Custody.Sum(depth => depth.Waiting)),
+            ]);
+    }
+}

@@ -1,0 +1,62 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.AspNetCore;
+
+// Durable messages and the depth of their queues.
+internal static partial class MeshJson
+{
+    public static JObject Of(EnqueuedMessage sent) => new()
+    {
+        ["messageId"] = sent.MessageId,
+        ["to"] = sent.To.SameBytes(default(PeerId)) ? null : sent.To.ToString(),
+        ["expiresAt"] = sent.ExpiresAt.ToUnixTimeMilliseconds(),
+        ["duplicate"] = sent.IsDuplicate,
+    };
+
+    public static JObject Of(QueuedMessage message) => new()
+    {
+        ["messageId"] = message.MessageId,
+        ["to"] = message.To?.ToString(),
+        ["addressee"] = message.Addressee,
+        ["topic"] = message.Topic,
+        ["state"] = message.State.ToText(),
+        ["attempts"] = message.Attempts,
+        ["reason"] = message.Reason,
+        ["worker"] = message.Worker?.ToString(),
+        ["bytes"] = message.Bytes,
+        ["copies"] = message.Copies,
+        ["enqueuedAt"] = message.EnqueuedAt.ToUnixTimeMilliseconds(),
+        ["expiresAt"] = message.ExpiresAt.ToUnixTimeMilliseconds(),
+        ["finishedAt"] = message.FinishedAt?.ToUnixTimeMilliseconds(),
+    };
+
+    public static JObject Of(QueueUsage usage) => new()
+    {
+        ["outgoing"] = new JArray(usage.Outgoing.Select(WithOutcomes)),
+        ["incoming"] = new JArray(usage.Incoming.Select(Of)),
+        ["custody"] = new JArray(usage.Custody.Select(Of)),
+        ["maxBytes"] = usage.MaxBytes,
+    };
+
+    private static JObject Of(QueueDepth depth) => new()
+    {
+        ["member"] = depth.Member,
+        ["peerId"] = depth.Id?.ToString(),
+        ["waiting"] = depth.Waiting,
+        ["bytes"] = depth.Bytes,
+        ["oldestAgeMs"] = (long?)depth.OldestAge?.TotalMilliseconds,
+    };
+
+    private static JObject WithOutcomes(QueueDepth depth)
+    {
+        JObject json = Of(depth);
+        json["dead"] = depth.Dead;
+        json["handled"] = depth.Handled;
+        json["rejected"] = depth.Rejected;
+        json["expired"] = depth.Expired;
+        json["cancelled"] = depth.Cancelled;
+        return json;
+    }
+}

@@ -1,0 +1,70 @@
+using Microsoft.AspNetCore.Http;
+
+namespace PeerPigeon.AspNetCore;
+
+// Durable messages. The bodies have the fields of the JSON Lines commands.
+internal sealed partial class NodeApiEndpoints
+{
+    private ApiRoute[] QueueRoutes() =>
+    [
+        new("POST", "/api/enqueue", "Send a durable message", Command(_commands.Queue.EnqueueAsync, StatusCodes.Status202Accepted))
+        {
+            Description = "Responds when the message is on this peer's disk. The member may be absent. Sender and addressee need a state directory."
+                + " Workers do not.",
+            Body = typeof(EnqueueRequest),
+            Responses = [(202, typeof(EnqueuedBody), Json)],
+            Problems = [400, 404, 409, 413, 503, 507],
+        },
+        new("GET", "/api/queue", "Count the durable messages of each addressee", async http =>
+            await OkAsync(http, await _commands.Queue.UsageAsync(http.RequestAborted)))
+        {
+            Responses = [(200, typeof(QueueUsageBody), Json)],
+            Problems = [409],
+        },
+        new("GET", "/api/queue/messages", "List the durable messages that this peer has enqueued", async http =>
+            await OkAsync(http, await _commands.Queue.ListAsync(QueryOf(http), http.RequestAborted)))
+        {
+            Description = "Waiting messages, dead letters and recently finished messages, oldest first. Unknown parameters give 400.",
+            Query =
+            [
+                ("to", "string", "Only the messages to this name or id."),
+                ("tag", "string", "Only the work that was enqueued with this tag, as KEY=VALUE."),
+                ("anyWorker", "boolean", "Only the work that was enqueued without `to` and `tag`."),
+                ("state", "string", $"Only the messages in this state: {string.Join(", ", QueueStateNames.All)}."),
+                ("after", "string", "The `next` of the previous page."),
+                ("limit", "integer", $"Messages per page, 1 to {QueueFields.MaxLimit}. Default: {QueueFields.DefaultLimit}."),
+            ],
+            Responses = [(200, typeof(QueuePageBody), Json)],
+            Problems = [400, 404, 409],
+        },
+        new("GET", "/api/queue/messages/{messageId}", "Get the state of a durable message", async http => await OkAsync(
+            http, await _commands.Queue.GetAsync((string)http.Request.RouteValues["messageId"]!, QueryOf(http), http.RequestAborted)))
+        {
+            Description = "A message that has failed also gives 200. Check its `state`.",
+            Query = [("wait", "integer", $"Seconds to wait while the state is waiting, 1 to {QueueFields.MaxWaitSeconds}.")],
+            Responses = [(200, typeof(QueuedBody), Json)],
+            Problems = [400, 404, 409],
+        },
+        new("POST", "/api/queue/cancel", "Cancel a waiting durable message", Command(_commands.Queue.CancelAsync))
+        {
+            Description = "A message that has already finished keeps its state. A cancelled one becomes handled if the cancellation came too late.",
+            Body = typeof(QueuedRequest),
+            Responses = [(200, typeof(QueueStateBody), Json)],
+            Problems = [400, 404, 409, 507],
+        },
+        new("POST", "/api/queue/retry", "Enqueue a dead letter again", Command(_commands.Queue.RetryAsync))
+        {
+            Description = "It keeps its id, and its attempts and lifetime start again. 409 conflict: it is not a dead letter.",
+            Body = typeof(QueuedRequest),
+            Responses = [(200, typeof(QueueStateBody), Json)],
+            Problems = [400, 404, 409, 507],
+        },
+        new("POST", "/api/queue/purge", "Delete dead letters", Command(_commands.Queue.PurgeAsync))
+        {
+            Description = "409 conflict: the message with this id is not a dead letter.",
+            Body = typeof(PurgeRequest),
+            Responses = [(200, typeof(PurgedBody), Json)],
+            Problems = [400, 404, 409, 507],
+        },
+    ];
+}

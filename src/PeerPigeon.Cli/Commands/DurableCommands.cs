@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.Cli.Commands;
+
+/// <summary>Runs the commands of <c>pigeon join --json</c> for durable messages, and emits a <c>receipt</c> for each one sent.</summary>
+/// <remarks>A waiting message costs only its id here, and the queue's quota bounds their number.</remarks>
+internal sealed class DurableCommands : IDisposable
+{
+    private readonly QueueCommands _queue;
+    private readonly MeshEventLines _events;
+    private readonly QueueView? _view;
+    private readonly ConcurrentDictionary<string, bool> _watched = new(StringComparer.Ordinal);
+
+    // Only watched messages pass through it. It keeps a slow reader of the events from blocking the storage actor.
+    private readonly Channel<(string Id, MeshException? Failure)> _receipts =
+        Channel.CreateUnbounded<(string, MeshException?)>(new() { SingleReader = true });
+
+    public DurableCommands(QueueCommands queue, MeshEventLines events)
+    {
+        (_queue, _events, _view) = (queue, events, MeshProbe.QueueOf(queue.Mesh));
+        _view?.Finished += OnFinished;
+        _ = EmitReceiptsAsync();
+    }
+
+    /// <summary>The command names, in the order in which help lists them.</summary>
+    public static IReadOnlyList<string> Names { get; } = ["enqueue", "queue", "queueGet", "queueUsage", "queueCancel", "queueRetry", "queuePurge"];
+
+    /// <summary>Runs one of <see cref="Names"/>.</summary>
+    public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
+    {
+        "enqueue" => Watch(await _queue.EnqueueAsync(fields, stop)),
+        "queue" => await _queue.ListAsync(fields, stop),
+        "queueGet" => await _queue.GetAsync(fields.Text("messageId"), fields, stop),
+        "queueUsage" => await _queue.UsageAsync(stop),
+        "queueCancel" => await _queue.CancelAsync(fields, stop),
+        "queueRetry" => Watch(await _queue.RetryAsync(fields, stop)),
+        "queuePurge" => await _queue.PurgeAsync(fields, stop),
+        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "not a command for durable messages"),
+    };
+
+    public void Dispose()
+    {
+        _view?.Finished -= OnFinished;
+        _receipts.Writer.TryComplete();
+    }
+
+    private JObject Watch(JObject result)
+    {
+        var id = (string)result["messageId"]!;
+        if (_watched.TryAdd(id, value: true))
+            _ = CatchUpAsync(id);
+        return result;
+    }
+
+    // The message may have finished before it was watched. A duplicate may have done so long ago.
+    private async Task CatchUpAsync(string id)
+    {
+        try
+        {
+            if (_view is not null && (await _queue.Mesh.Queue.GetAsync(id)).State == QueueState.Waiting)
+                return;
+            await _queue.Mesh.WaitForReceiptAsync(id);
+            OnFinished(id, failure: null);
+        }
+        catch (MeshException failure)
+        {
+            OnFinished(id, failure);
+        }
+    }
+
+    private void OnFinished(string id, MeshException? failure)
+    {
+        if (_watched.TryRemove(id, out _))
+            _receipts.Writer.TryWrite((id, failure));
+    }
+
+    private async Task EmitReceiptsAsync()
+    {
+        await foreach ((string id, MeshException? failure) in _receipts.Reader.ReadAllAsync())
+        {
+            if (failure is null)
+                _events.Emit("receipt", ("messageId", id), ("ok", true));
+            else
+                _events.Emit("receipt", ("messageId", id), ("ok", false), ("error", MeshJson.Error(failure.Code, failure.Message)));
+        }
+    }
+}

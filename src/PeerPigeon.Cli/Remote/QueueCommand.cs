@@ -1,0 +1,217 @@
+using System.CommandLine;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Terminal;
+
+namespace PeerPigeon.Cli.Remote;
+
+/// <summary><c>pigeon queue</c>: sends, inspects and manages the durable messages of a running peer.</summary>
+internal static partial class QueueCommand
+{
+    private const string MessageFields =
+        "messageId, to, addressee, topic, state, attempts, reason, worker, bytes, copies, and enqueuedAt, expiresAt and finishedAt (ms since 1970).";
+
+    private static readonly Argument<string> Id = new("ID") { Description = "The id of the message, as pigeon queue add or list shows it" };
+
+    private static readonly Option<string?> Member = new("--to") { Description = "The addressee: its name or whole id", HelpName = "NAME" };
+
+    private static readonly Option<string?> Tag = new("--tag") { Description = "The work queue of members with this tag", HelpName = "KEY=VALUE" };
+
+    private static readonly Option<bool> AnyWorker = new("--any-worker") { Description = "The work queue of all members that handle the topic" };
+
+    private static readonly Option<string?> State = StateOption();
+
+    private static readonly Option<int?> Limit = CliOptions.Number(
+        "--limit", 1, int.MaxValue, "messages", "Maximum number of messages to list [default: all]");
+
+    private static readonly Option<int?> Wait = CliOptions.Number(
+        "--wait", 1, QueueFields.MaxExpirySeconds, "seconds",
+        "Seconds to wait for the outcome; the exit code is then 1 unless the message is handled");
+
+    public static Command Create(CliEnvironment env)
+    {
+        Verb verb = new("queue", "Show the depth of a running peer's queues, or send and manage its durable messages.")
+        {
+            NodeUrl.Option,
+            NodeUrl.Json,
+            NodeVerb.Sub(
+                "queue", "list", "List waiting messages, dead letters and recently finished messages, oldest first.", env, ListAsync, [],
+                [Member, Tag, AnyWorker, State, Limit], ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json"],
+                ["One message-listed line for each:", MessageFields]),
+            NodeVerb.Sub(
+                "queue", "show", "Show one message, or wait for its outcome.", env, ShowAsync, [Id], [Wait],
+                ["pigeon queue show ID", "pigeon queue show ID --wait 60"], ["One message-listed line:", MessageFields]),
+        };
+        foreach (Verb change in ChangeVerbs(env))
+            verb.Subcommands.Add(change);
+        verb.Sections = NodeVerb.Help(
+            ["pigeon queue --node http://127.0.0.1:8080", "pigeon queue list --state waiting"],
+            ("Without a verb",
+            [
+                "outgoing  this peer's messages, by addressee; outcomes are counted since the peer started",
+                "incoming  the messages that wait for this peer's handlers, by sender",
+                "custody   the messages that this peer keeps for other members, by addressee",
+            ]),
+            ("With --json", ["One queue-usage line: outgoing, incoming, custody and maxBytes, as in GET /api/queue."]));
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, node => SummarizeAsync(node, parsed, env)));
+        return verb;
+    }
+
+    private static async Task SummarizeAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JObject usage = await node.GetAsync("api/queue", ("outgoing", JTokenType.Array), ("maxBytes", JTokenType.Integer));
+        if (parsed.GetValue(NodeUrl.Json))
+        {
+            env.WriteEvent("queue-usage", usage);
+            return;
+        }
+
+        WritePart("outgoing", "addressee", "dead", "handled", "rejected", "expired", "cancelled");
+        WritePart("incoming", "sender");
+        WritePart("custody", "addressee");
+
+        void WritePart(string part, string role, params string[] outcomes)
+        {
+            JObject[] rows = [.. NodeJson.Objects(usage[part])];
+            env.Out.WriteLine(
+                $"{part}: {rows.Sum(row => Count(row, "waiting"))} waiting, "
+                + $"{ProgressText.Bytes(rows.Sum(row => Count(row, "bytes")))} of {ProgressText.Bytes(Count(usage, "maxBytes"))}");
+            WriteTable(env, [role, "waiting", "size", "oldest", .. outcomes], rows.Select(row => (string[])
+            [
+                NodeJson.Text(row["member"]), $"{Count(row, "waiting")}", ProgressText.Bytes(Count(row, "bytes")),
+                Duration(NodeJson.Number(row["oldestAgeMs"])),
+                .. outcomes.Select(outcome => $"{Count(row, outcome)}"),
+            ]));
+        }
+    }
+
+    // Each page is printed as it arrives, so a long backlog needs no more memory than a short one.
+    private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JObject filter = ReadAddressee("queue list", parsed);
+        if (parsed.GetValue(State) is { } state)
+            filter["state"] = state;
+        string query = string.Concat(
+            filter.Properties().Select(field => $"&{field.Name}={Uri.EscapeDataString(NodeJson.Raw(field.Value) ?? "true")}"));
+        int left = parsed.GetValue(Limit) ?? int.MaxValue;
+        string? next = null;
+        do
+        {
+            string after = next is null ? "" : $"&after={Uri.EscapeDataString(next)}";
+            JObject page = await node.GetAsync(
+                $"api/queue/messages?limit={Math.Min(left, QueueFields.DefaultLimit)}{query}{after}", ("messages", JTokenType.Array));
+            JObject[] messages = [.. NodeJson.Objects(page["messages"])];
+            if (messages.Length == 0 && next is null && !parsed.GetValue(NodeUrl.Json))
+                env.Out.WriteLine("no messages");
+            WriteMessages(messages, parsed, env);
+            (next, left) = (messages.Length == 0 ? null : NodeJson.Raw(page["next"]), left - messages.Length);
+        }
+        while (next is not null && left > 0);
+
+        if (next is not null)
+            env.Error.WriteLine("pigeon queue list: more messages follow; raise or omit --limit");
+    }
+
+    private static async Task ShowAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        string id = parsed.GetValue(Id)!;
+        if (id.Trim('.').Length == 0)
+            throw Usage.Error("queue show", $"ID '{id}' is not a message id; use one from pigeon queue list");
+        await ReportAsync("queue show", node, id, parsed, env);
+    }
+
+    private static async Task ReportAsync(string verb, NodeClient node, string id, ParseResult parsed, CliEnvironment env)
+    {
+        int left = parsed.GetValue(Wait) ?? 0;
+        JObject message;
+        do
+        {
+            int seconds = Math.Min(left, QueueFields.MaxWaitSeconds);
+            message = await node.GetAsync(
+                $"api/queue/messages/{Uri.EscapeDataString(id)}{(seconds > 0 ? $"?wait={seconds}" : "")}", ("state", JTokenType.String));
+            left -= seconds;
+        }
+        while (left > 0 && Is(message, QueueState.Waiting));
+
+        WriteMessages([message], parsed, env);
+        if (parsed.GetValue(Wait) is not null && !Is(message, QueueState.Handled))
+            throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the message was not handled; its state is {NodeJson.Text(message["state"])}");
+    }
+
+    /// <summary>The field <c>to</c>, <c>tag</c> or <c>anyWorker</c>, or no field.</summary>
+    private static JObject ReadAddressee(string verb, ParseResult parsed)
+    {
+        JObject fields = [];
+        if (parsed.GetValue(Member) is { } member)
+        {
+            NodeVerb.Validate(verb, () => To.Parse(member));
+            fields["to"] = member;
+        }
+
+        if (parsed.GetValue(Tag) is { } tag)
+        {
+            NodeVerb.Validate(verb, () => MessagingFields.Tagged(tag));
+            fields["tag"] = tag;
+        }
+
+        if (parsed.GetValue(AnyWorker))
+            fields["anyWorker"] = true;
+        return fields.Count <= 1 ? fields : throw Usage.Error(verb, "give only one of --to, --tag and --any-worker");
+    }
+
+    private static void WriteMessages(JObject[] messages, ParseResult parsed, CliEnvironment env)
+    {
+        if (parsed.GetValue(NodeUrl.Json))
+        {
+            foreach (JObject message in messages)
+                env.WriteEvent("message-listed", message);
+            return;
+        }
+
+        long now = env.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        WriteTable(env, ["id", "addressee", "topic", "state", "attempts", "age", "reason"], messages.Select(message => (string[])
+        [
+            NodeJson.Text(message["messageId"]), NodeJson.Text(message["addressee"]), NodeJson.Text(message["topic"]),
+            NodeJson.Text(message["state"]),
+            $"{Count(message, "attempts")}", Duration(now - NodeJson.Number(message["enqueuedAt"])), NodeJson.Text(message["reason"]),
+        ]));
+    }
+
+    private static void WriteTable(CliEnvironment env, string[] header, IEnumerable<string[]> rows)
+    {
+        if (TextTable.Lines([header, .. rows]) is not [var first, _, ..] lines)
+            return;
+        env.Out.WriteLine(env.Colors.Dim(first));
+        foreach (string line in lines.Skip(1))
+            env.Out.WriteLine(line);
+    }
+
+    private static bool Is(JObject message, QueueState state) => NodeJson.Raw(message["state"]) == state.ToText();
+
+    private static long Count(JObject row, string field) => NodeJson.Number(row[field]) ?? 0;
+
+    // Clamped, because the peer's clock may differ from this machine's.
+    private static string Duration(long? milliseconds) =>
+        milliseconds is { } known ? ProgressText.Time(TimeSpan.FromSeconds(Math.Clamp(known / 1000, 0, int.MaxValue))) : "-";
+
+    private static Option<string?> StateOption()
+    {
+        Option<string?> option = new("--state")
+        {
+            Description = $"Only messages in this state: {string.Join(", ", QueueStateNames.All)} [default: all]",
+            HelpName = "STATE",
+            CustomParser = static result =>
+            {
+                string state = result.Tokens[^1].Value;
+                if (QueueStateNames.Find(state) is null)
+                    result.AddError($"--state '{CliOptions.Shown(state)}' must be one of {string.Join(", ", QueueStateNames.All)}");
+                return state;
+            },
+        };
+        option.CompletionSources.Add([.. QueueStateNames.All]);
+        return option;
+    }
+}

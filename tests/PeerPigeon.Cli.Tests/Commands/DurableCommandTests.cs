@@ -1,0 +1,137 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore.Tests.Fakes;
+using PeerPigeon.Cli.Commands;
+using PeerPigeon.Cli.Tests.Fakes;
+
+namespace PeerPigeon.Cli.Tests.Commands;
+
+/// <summary>The commands of <c>pigeon join --json</c> for durable messages, between two real peers.</summary>
+public sealed class DurableCommandTests : IAsyncLifetime
+{
+    private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-durable");
+    private TwoPeers _peers = null!;
+    private Script _office = null!, _edge = null!;
+
+    public async Task InitializeAsync()
+    {
+        _peers = await TwoPeers.StartDurableAsync(_state.FullName);
+        (_office, _edge) = (new(_peers.First), new(_peers.Second));
+    }
+
+    public async Task DisposeAsync()
+    {
+        _office.Dispose();
+        _edge.Dispose();
+        await _peers.DisposeAsync();
+        _state.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Script_postpones_and_then_rejects_a_message_that_a_logger_has_left()
+    {
+        await _edge.RunAsync("subscribe", new { topic = "jobs", acceptDurable = false });
+        Assert.Equal(MeshErrors.Conflict, await _edge.FailAsync("subscribe", new { topic = "jobs" }));
+        Assert.Equal(MeshErrors.BadCommand, await _edge.FailAsync("subscribe", new { topic = "logs", durable = false }));
+        object message = new { to = "edge", topic = "jobs", content = 1, expiresInSeconds = 600, dedupKey = "k" };
+        string id = await EnqueueAsync(message);
+        Assert.Equal(id, await EnqueueAsync(message));
+
+        await _edge.RunAsync("serve", new { topic = "jobs" });
+        string requestId = await RequestAsync(attempt: 1);
+        Assert.Equal(MeshErrors.BadCommand, await _edge.FailAsync("answer", new { requestId, reject = "no", retryAfterMs = 1 }));
+        await _edge.RunAsync("answer", new { requestId, retryAfterMs = 1 });
+        await _edge.RunAsync("answer", new { requestId = await RequestAsync(attempt: 2), reject = "no paper" });
+
+        Assert.Equal(id, await ReceiptAsync(MeshErrors.Rejected));
+        JToken listed = Assert.Single((await _office.RunAsync("queue", new { to = "edge" }))["messages"]!);
+        Assert.Equal(
+            $"{id} {_peers.Second.PeerId} jobs 2 rejected",
+            $"{listed["messageId"]} {listed["to"]} {listed["topic"]} {listed["attempts"]} {listed["state"]}");
+        Assert.Single(_office.Screen.Lines, line => (string?)Screen.Parse(line)["event"] == "receipt");
+        Assert.DoesNotContain(_edge.Screen.Lines, line => (string?)Screen.Parse(line)["event"] == "message");
+    }
+
+    [Fact]
+    public async Task Retried_work_gets_a_second_receipt()
+    {
+        await _edge.RunAsync("serve", new { topic = "jobs", maxAttempts = 1 });
+        string messageId = await EnqueueAsync(new { topic = "jobs", content = 1, expiresInSeconds = 600 });
+        string failed = await RequestAsync(attempt: 1);
+        await _edge.RunAsync("answer", new { requestId = failed, error = "jam" });
+        Assert.Equal(messageId, await ReceiptAsync(MeshErrors.Dead));
+        Assert.Equal(1, (int)(await _office.RunAsync("queueUsage", new { }))["outgoing"]![0]!["dead"]!);
+
+        await _office.RunAsync("queueRetry", new { messageId });
+        await _edge.RunAsync("answer", new { requestId = await RequestAsync(attempt: 1, except: failed), content = "done" });
+        Assert.Equal(messageId, await ReceiptAsync(code: null));
+        Assert.Equal($"{_peers.Second.PeerId}", (string?)(await _office.RunAsync("queueGet", new { messageId }))["worker"]);
+        Assert.Equal(0, (int)(await _office.RunAsync("queuePurge", new { all = true }))["purged"]!);
+    }
+
+    [Fact]
+    public async Task Duplicate_of_a_finished_message_gets_its_receipt()
+    {
+        EnqueuedMessage earlier = await _peers.First.EnqueueAsync(To.Any, "jobs", 1, TimeSpan.FromHours(1), new() { DeduplicationKey = "k" });
+        Assert.Equal("cancelled", (string?)(await _office.RunAsync("queueCancel", new { messageId = earlier.MessageId }))["state"]);
+        Assert.Equal(
+            MeshErrors.BadCommand, await _office.FailAsync("enqueue", new { name = "edge", topic = "jobs", content = 1, expiresInSeconds = 9 }));
+
+        await EnqueueAsync(new { topic = "jobs", content = 1, expiresInSeconds = 600, dedupKey = "k" });
+        Assert.Equal(earlier.MessageId, await ReceiptAsync(MeshErrors.Cancelled));
+    }
+
+    private async Task<string> EnqueueAsync(object fields) => (string)(await _office.RunAsync("enqueue", fields))["messageId"]!;
+
+    private async Task<string> RequestAsync(int attempt, string? except = null) => (string)(await _edge.Screen.EventAsync(
+        "request", request => (int?)request["attempt"] == attempt && (string?)request["requestId"] != except))["requestId"]!;
+
+    private async Task<string?> ReceiptAsync(string? code) =>
+        (string?)(await _office.Screen.EventAsync("receipt", receipt => (string?)receipt["error"]?["code"] == code))["messageId"];
+
+    private sealed class Script : IDisposable
+    {
+        private readonly Keyboard _keyboard = new();
+        private readonly MeshCommands _commands;
+        private readonly MeshEventLines _events;
+        private readonly JsonCommandLoop _loop;
+        private int _id;
+
+        public Script(IPeerPigeonMesh mesh)
+        {
+            _commands = new(mesh, TimeProvider.System);
+            _events = new(mesh, TimeProvider.System);
+            _events.Add(Screen.WriteLine);
+            _loop = new(new LineReader(_keyboard.Stream), _commands, _events, TimeProvider.System);
+            _ = _loop.RunAsync(CancellationToken.None);
+        }
+
+        public Screen Screen { get; } = new();
+
+        public async Task<JToken> RunAsync(string command, object fields)
+        {
+            JObject reply = await SendAsync(command, fields);
+            Assert.True((bool)reply["ok"]!, reply.ToString());
+            return reply["result"]!;
+        }
+
+        public async Task<string?> FailAsync(string command, object fields) => (string?)(await SendAsync(command, fields))["error"]?["code"];
+
+        public void Dispose()
+        {
+            _keyboard.Close();
+            _loop.Dispose();
+            _events.Dispose();
+            _commands.Dispose();
+            Screen.Dispose();
+        }
+
+        private async Task<JObject> SendAsync(string command, object fields)
+        {
+            var line = JObject.FromObject(fields);
+            (line["id"], line["cmd"]) = (++_id, command);
+            await _keyboard.TypeAsync(JsonText.Of(line));
+            return await Screen.ReplyAsync(line["id"]!);
+        }
+    }
+}

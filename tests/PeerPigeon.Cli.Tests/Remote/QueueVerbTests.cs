@@ -1,0 +1,84 @@
+using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore.Tests.Fakes;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Tests.Fakes;
+
+namespace PeerPigeon.Cli.Tests.Remote;
+
+/// <summary><c>pigeon queue</c>, through a real peer.</summary>
+public sealed class QueueVerbTests : IAsyncLifetime
+{
+    private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-queue");
+    private TwoPeers _peers = null!;
+    private string _error = "";
+
+    public async Task InitializeAsync() => _peers = await TwoPeers.StartDurableAsync(_state.FullName);
+
+    public async Task DisposeAsync()
+    {
+        await _peers.DisposeAsync();
+        _state.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Dead_letter_is_listed_with_its_escaped_reason_retried_and_purged()
+    {
+        await using IAsyncDisposable handler = _peers.Second.Handle<int, int>(
+            "jobs", (value, _) => value > 0 ? Task.FromResult(value) : throw new InvalidOperationException("jam\u001b[2J\nnext"));
+        await RunAsync(0, "add", "jobs", "1", "--to", "edge", "--wait", "60");
+        string id = (await RunAsync(1, "add", "jobs", "0", "--to", "edge", "--max-attempts", "1", "--wait", "60"))[0];
+        Assert.EndsWith("its state is dead", _error, StringComparison.Ordinal);
+
+        string row = Assert.Single((await RunAsync(0, "list", "--state", "dead")).Skip(1));
+        Assert.Matches($"^{id} +edge +jobs +dead +1 .*jam.*next", row);
+        Assert.True(Printable.Is(row), row);
+        string[] summary = await RunAsync(0);
+        Assert.Equal(["outgoing:", "addressee", "edge", "incoming:", "custody:"], summary.Select(line => line.Split(' ')[0]));
+        Assert.Matches("^edge +0 .* - +1 +1 +0 +0 +0$", summary[2]);
+
+        Assert.Equal([$"{id} dead"], await RunAsync(1, "cancel", id));
+        Assert.Equal([$"{id} waiting"], await RunAsync(0, "retry", id));
+        Assert.Equal("dead", (string?)Screen.Parse(Assert.Single(await RunAsync(1, "show", id, "--wait", "60", "--json")))["state"]);
+        Assert.Equal(["1 dead letter purged"], await RunAsync(0, "purge", id));
+        Assert.Equal(["no messages"], await RunAsync(0, "list", "--state", "dead"));
+    }
+
+    [Fact]
+    public async Task List_follows_pages_and_says_when_a_limit_cuts_it()
+    {
+        EnqueuedMessage[] sent = await Task.WhenAll(Enumerable.Range(0, QueueFields.DefaultLimit + 1).Select(
+            n => _peers.First.EnqueueAsync(To.Tag("role", "a&b"), "jobs", n, TimeSpan.FromHours(1))));
+        await RunAsync(0, "add", "jobs", "1", "--any-worker");
+
+        string[] lines = await RunAsync(0, "list", "--tag", "role=a&b", "--json");
+        Assert.Equal(sent.Select(message => message.MessageId).Order(), lines.Select(line => (string?)Screen.Parse(line)["messageId"]).Order());
+        Assert.Empty(_error);
+        Assert.Equal(2, (await RunAsync(0, "list", "--limit", "2", "--json")).Length);
+        Assert.Contains("more messages follow", _error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Unclear_selection_is_a_usage_error()
+    {
+        foreach (string line in (string[])["purge", "purge 1 --all", "purge --to edge --all", "add jobs 1", "add jobs 1 --to edge --any-worker",
+            "add jobs 1 --tag role", "list --state gone", "lst", "cancel"])
+        {
+            Assert.Empty(await RunAsync(2, line.Split(' ')));
+            Assert.StartsWith("pigeon queue", _error, StringComparison.Ordinal);
+        }
+
+        await RunAsync(2, "--node", "ftp://127.0.0.1");
+        Assert.Contains("--node", _error, StringComparison.Ordinal);
+    }
+
+    private async Task<string[]> RunAsync(int exit, params string[] arguments)
+    {
+        using Screen output = new(), error = new();
+        int code = await PigeonProgram.RunAsync(
+            ["queue", .. arguments],
+            new() { In = Stream.Null, Out = output, Error = error, Variable = name => name == "PIGEON_NODE" ? _peers.Host.Url : null });
+        _error = string.Join('\n', error.Lines);
+        Assert.True(code == exit, $"exit code {code}: {_error}");
+        return [.. output.Lines];
+    }
+}

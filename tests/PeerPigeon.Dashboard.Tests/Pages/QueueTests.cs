@@ -1,0 +1,57 @@
+using Microsoft.Playwright;
+using PeerPigeon.Actors;
+using PeerPigeon.Dashboard.Tests.Host;
+using PeerPigeon.Interop.Tests.Browser;
+
+namespace PeerPigeon.Dashboard.Tests.Pages;
+
+[Collection(InBrowser.Name)]
+[Trait("Category", "Long")]
+public sealed class QueueTests(Chromium chromium) : IDisposable
+{
+    private const string Reason = "<b>no paper</b>";
+
+    private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-queue");
+
+    public void Dispose() => _state.Delete(recursive: true);
+
+    [BrowserTheory, InlineData(1280, false), InlineData(390, true)]
+    public async Task Messages_are_filtered_cancelled_retried_and_purged(int width, bool dark)
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(statePath: _state.FullName);
+        JoinedPeer worker = await stage.JoinAsync("gaming", name: "edge-1");
+        var runs = 0;
+        await using IAsyncDisposable handler = worker.Mesh.Handle<int, int>(
+            "print", (_, _) => throw new InvalidOperationException($"{Reason} {Interlocked.Increment(ref runs)}"));
+        await stage.Mesh.EnqueueAsync(To.Tag("role", "player"), "print", 1, TimeSpan.FromHours(1), new() { MaxAttempts = 1 });
+        EnqueuedMessage[] waiting = new EnqueuedMessage[50];
+        for (var i = 0; i < waiting.Length; i++)
+            waiting[i] = await stage.Mesh.EnqueueAsync(To.Any, "scan", i, TimeSpan.FromHours(1));
+
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/queue", width, dark)).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("queued"), $"{Reason} 1");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("#outgoing"), "50 waiting");
+        Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
+        Assert.True(await look.Page.EvaluateAsync<bool>("() => document.documentElement.scrollWidth <= innerWidth"));
+
+        await look.UseAsync(look.Button("Later"));
+        await BrowserPage.ContainsTextAsync(look.Test("queued"), waiting[^1].MessageId);
+        await look.UseAsync(look.Button("Cancel"));
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), waiting[^1].MessageId);
+        Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
+        await look.UseAsync(look.Button("Confirm"));
+        await BrowserPage.ContainsTextAsync(look.Test("queued"), "cancelled");
+        await Assertions.Expect(look.Page.Locator("#queue-list")).ToBeFocusedAsync();
+
+        await look.UseAsync(look.Button("role=player"));
+        await look.UseAsync(look.Button("Retry"));
+        await BrowserPage.ContainsTextAsync(look.Test("queued"), $"{Reason} 2");
+        await Assertions.Expect(look.Test("queued").Locator("tr")).ToHaveCountAsync(1);
+        await look.UseAsync(look.Button(dark ? "Purge" : "Purge dead letters"));
+        await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
+        await look.UseAsync(look.Button("Confirm"));
+        await BrowserPage.ContainsTextAsync(look.Test("queue-result"), "Purged");
+        Assert.Empty(await stage.Mesh.Queue.ListAsync(new() { State = QueueState.Dead }));
+        Assert.Empty(look.Errors);
+    }
+}
