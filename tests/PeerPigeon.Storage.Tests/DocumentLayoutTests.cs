@@ -51,6 +51,38 @@ public sealed class DocumentLayoutTests : IDisposable
     }
 
     [Fact]
+    public async Task Queue_rows_keep_their_bodies_across_updates_and_damage_is_found()
+    {
+        await using (SqliteDocumentStorage storage = Open())
+        {
+            IQueueStorage queue = storage;
+            Assert.Empty(await queue.LoadQueueAsync(Work));
+            QueueRow[] rows = [new(1, [1], [11]), new(2, [2], [22]), new(3, [.. "head 100"u8], [.. "body 100"u8]), new(4, [4], [44])];
+            Assert.Null(await queue.WriteQueueAsync(Work, rows, mayUseReserve: false));
+            Assert.Null(await queue.WriteQueueAsync(Work, [new(1, [9]), new(2, [2], []), new(4, Head: null, [])], mayUseReserve: true));
+        }
+
+        string content = Encoding.Latin1.GetString(await File.ReadAllBytesAsync(Path));
+        await File.WriteAllBytesAsync(Path, Encoding.Latin1.GetBytes(content.Replace(" 100", " 900", StringComparison.Ordinal)));
+        await using SqliteDocumentStorage reopened = Open();
+        IQueueStorage again = reopened;
+        Assert.Equal([[9], [2], []], (await again.LoadQueueAsync(Work)).Select(row => row.Head));
+        Assert.Equal([[11], null, null, null], Enumerable.Range(1, 4).Select(number => again.ReadQueueBody(Work, number)));
+    }
+
+    [Fact]
+    public async Task A_full_file_refuses_new_queue_rows_whole_and_accepts_those_that_drain_it()
+    {
+        await using SqliteDocumentStorage storage = Open(maxBytes: 65_536);
+        IQueueStorage queue = storage;
+        QueueRow[] tooLarge = [new(1, [1]), new(2, [2], new byte[100_000])];
+        Assert.Contains("dht.store.file-bytes", await queue.WriteQueueAsync(Work, tooLarge, mayUseReserve: false), StringComparison.Ordinal);
+        Assert.Empty(await queue.LoadQueueAsync(Work));
+        Assert.Null(await queue.WriteQueueAsync(Work, tooLarge, mayUseReserve: true));
+        Assert.Equal(100_000, queue.ReadQueueBody(Work, 2)!.Length);
+    }
+
+    [Fact]
     public async Task A_file_at_its_limit_names_the_setting_and_accepts_deletions()
     {
         await using SqliteDocumentStorage storage = Open(maxBytes: 65_536);

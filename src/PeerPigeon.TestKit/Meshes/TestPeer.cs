@@ -56,6 +56,9 @@ public sealed class TestPeer
     /// <summary>How far the peer's wall clock is ahead, from its next start.</summary>
     internal TimeSpan? ClockOffset { get; set; }
 
+    /// <summary>The released version that the peer imitates, from its next start.</summary>
+    internal StandIn? StandIn { get; set; }
+
     /// <summary>Simulates a crash: the peer sends no goodbye, and its unsent messages are lost.</summary>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
     /// detects after a minute or two.</param>

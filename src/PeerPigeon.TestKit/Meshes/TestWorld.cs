@@ -189,6 +189,7 @@ public sealed class TestWorld : IDisposable
             Cipher = key is null ? null : new([], save: null, _random.Fork()),
             Verifier = _keys,
             NewRandom = _random.Fork,
+            StandIn = peer.StandIn,
             WallClock = peer.ClockOffset is { } offset ? () => Time.GetUtcNow() + offset : null,
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(

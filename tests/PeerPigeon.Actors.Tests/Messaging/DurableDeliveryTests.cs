@@ -32,6 +32,22 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
+    public void Message_of_one_kilobyte_costs_at_most_four_over_a_link_and_then_the_line_is_quiet()
+    {
+        List<TopicMessage<string>> received = Subscribe<string>(Edge, "work");
+        AwaitReceipt(Enqueue("opens the session"));
+        Pass(120);
+        long before = World.Links.Counters.BytesDelivered;
+        AwaitReceipt(Enqueue(new string('x', 1000)));
+        Pass(5);
+        long after = World.Links.Counters.BytesDelivered;
+        Assert.InRange(after - before, 1000, 4000);
+        Assert.Equal((2, 0), (received.Count, World.Peers.Sum(Bodies)));
+        Pass(5);
+        Assert.InRange(World.Links.Counters.BytesDelivered - after, 0, 500);
+    }
+
+    [Fact]
     public void Throwing_handler_is_retried_with_backoff_before_later_messages()
     {
         List<int> calls = [];

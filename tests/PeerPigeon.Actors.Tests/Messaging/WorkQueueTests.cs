@@ -49,6 +49,16 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Fact]
+    public void Topics_take_turns_at_a_busy_worker()
+    {
+        List<TopicMessage<int>> received = Subscribe<int>(Edge, "jobs.*", new() { Group = "jobs" }, secondsEach: 1);
+        Pass(35);
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 30).Select(i => Enqueue(i, i < 20 ? "jobs.bulk" : $"jobs.{i}", to: To.Any))];
+        Array.ForEach(sent, AwaitReceipt);
+        Assert.Equal((30, "jobs.bulk"), (received.Count, received[^1].Topic));
+    }
+
+    [Fact]
     public void Work_that_finishes_while_the_sender_is_away_is_not_repeated()
     {
         List<int> first = Serve(Edge, seconds: 10);

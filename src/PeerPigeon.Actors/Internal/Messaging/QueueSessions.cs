@@ -36,7 +36,8 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             case Learn m: directory.Learn(m.Members); break;
             case Reset m:
                 _servers.Remove(m.Peer);
-                _clients.GetValueOrDefault(m.Peer)?.Session.Close();
+                if (_clients.Remove(m.Peer, out Channel? client))
+                    client.Session.Close();
                 break;
         }
     }
@@ -67,9 +68,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     private void OnClosed(Channel channel)
     {
         Dictionary<PeerIdentity, Channel> channels = channel.Session is ServerSession ? _servers : _clients;
-        if (channels.GetValueOrDefault(channel.Peer) == channel)
-            channels.Remove(channel.Peer);
-        if (!network.IsFallback)
+        if (channels.GetValueOrDefault(channel.Peer) == channel && channels.Remove(channel.Peer))
             view.Storage?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
     }
 

@@ -16,12 +16,17 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
     private readonly Dictionary<PeerIdentity, bool> _isReleased = [];
     private Dictionary<string, (PeerId, bool)> _observed = new(StringComparer.Ordinal);
+    private ImmutableArray<MemberFact> _observedMembers = [];
+    private Dictionary<PeerIdentity, MemberFact>? _present;
     private long _revision;
 
     // By the name as it is stored, which is a keyed hash in a private network.
     private Dictionary<string, Address> Addresses => field ??= Load();
 
     private ImmutableArray<MemberFact> Members => context.Transport.Network.Members;
+
+    private Dictionary<PeerIdentity, MemberFact> Present =>
+        _present ??= Members.DistinctBy(member => (PeerIdentity)member.Id).ToDictionary(member => (PeerIdentity)member.Id);
 
     private MeshContext Mesh => context.Mesh;
 
@@ -30,9 +35,11 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     /// <summary>Records the names of the present members.</summary>
     public void Observe()
     {
-        Dictionary<string, (PeerId, bool)> before = _observed;
-        _observed = new(StringComparer.Ordinal);
         _isReleased.Clear();
+        if (_observedMembers == Members)
+            return;
+        Dictionary<string, (PeerId, bool)> before = _observed;
+        (_observed, _observedMembers, _present) = (new(StringComparer.Ordinal), Members, null);
 
         // A member without a state directory cannot be an addressee, so its claim of a name changes nothing.
         foreach (IGrouping<string, MemberFact> claims in Members
@@ -49,8 +56,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         }
 
         // The same member may also be known by its id, or by a former name.
-        HashSet<PeerIdentity> upgraded = [.. Members.Where(member => !IsReleased(member)).Select(member => (PeerIdentity)member.Id)];
-        foreach ((string item, Address known) in Addresses.Where(entry => entry.Value.IsReleased && upgraded.Contains(entry.Value.Id)).ToArray())
+        foreach ((string item, Address known) in Addresses
+            .Where(entry => entry.Value.IsReleased && Present.TryGetValue(entry.Value.Id, out MemberFact? member) && !IsReleased(member)).ToArray())
             SaveItem(item, known with { IsReleased = false });
     }
 
@@ -60,7 +67,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         if (!_isReleased.TryGetValue(id, out bool isReleased))
         {
             _isReleased[id] = isReleased = !id.SameBytes(Mesh.Self)
-                && (Members.FirstOrDefault(member => member.Id.SameBytes(id)) is { } present
+                && (Present.GetValueOrDefault(id) is { } present
                     ? IsReleased(present)
                     : FindById(id)?.IsReleased ?? context.Transport.Network.HasReleasedHolder);
         }

@@ -28,7 +28,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
 
     public OutgoingMessage? Find(DurableId id) => _byId.GetValueOrDefault(id);
 
-    public OutgoingMessage? FindByKey(UInt128 hash) => _byKey.GetValueOrDefault(hash);
+    public OutgoingMessage? FindByKey(UInt128 hash) => _byKey.GetValueOrDefault(hash) is { } message && HasKey(message) ? message : null;
 
     public IEnumerable<OutgoingMessage> After(DurableId? id)
     {
@@ -42,7 +42,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     {
         _all.Add(message);
         _byId[message.MessageId] = message;
-        if (message.KeyHash != 0)
+        if (HasKey(message) && FindByKey(message.KeyHash) is not { HasBody: true })
             _byKey[message.KeyHash] = message;
         Count(message, 1);
         OnEntered(message);
@@ -66,7 +66,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         _all.Remove(message);
         _byId.Remove(message.MessageId);
         _byId.Remove(message.Id);
-        if (FindByKey(message.KeyHash) == message)
+        if (_byKey.GetValueOrDefault(message.KeyHash) == message)
             _byKey.Remove(message.KeyHash);
         context.Deadlines.Cancel(message.Timer);
         context.Journal.Delete(message.Row, message.HasBody);
@@ -77,6 +77,8 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         context.Deadlines.Cancel(message.Timer);
         message.Timer = at is { } time ? context.Deadlines.Add(time, then) : null;
     }
+
+    private bool HasKey(OutgoingMessage message) => message.KeyHash != 0 && (message.HasBody || context.Now < message.FinishedAt + KeyLifetime);
 
     private void Count(OutgoingMessage message, int sign)
     {

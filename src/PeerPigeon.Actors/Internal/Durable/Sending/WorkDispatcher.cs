@@ -5,6 +5,9 @@ namespace PeerPigeon.Actors;
 /// <summary>Assigns the messages of this peer's work queues to workers, and again when a worker fails, vanishes or is too slow.</summary>
 internal sealed class WorkDispatcher
 {
+    // How many messages a worker that has failed them may pass. A broken worker spoils an attempt of no more than these.
+    private const int Lookahead = 16;
+
     private readonly QueueContext _context;
     private readonly DurableOutbox _outbox;
     private readonly Receivers _receivers;
@@ -53,6 +56,8 @@ internal sealed class WorkDispatcher
             case WorkStatus.Done: _outbox.Finish(message, new(report.State == QueueState.Handled ? report.State : QueueState.Rejected)); break;
         }
     }
+
+    private static bool HasReachedLimit(OutgoingMessage message) => message.MaxAttempts > 0 && message.Outcome.Attempts >= message.MaxAttempts;
 
     private void OnAdded(OutgoingMessage message, bool isOld)
     {
@@ -138,8 +143,11 @@ internal sealed class WorkDispatcher
 
     private void Dispatch(WorkQueue queue)
     {
-        while (queue.Ready.Min is { } message && Choose(queue, message) is { } slots)
-            Assign(queue, message, slots);
+        while (Choose(queue) is var (message, chosen))
+            Assign(queue, message, chosen);
+
+        // This queue may have been woken for a slot that it has not used.
+        Wake([.. queue.Candidates?.SelectMany(slots => slots.TakeWaiting()) ?? []]);
         if (queue.Ready.Count > 0)
         {
             queue.Candidates!.ForEach(slots => slots.Await(queue));
@@ -153,11 +161,18 @@ internal sealed class WorkDispatcher
     }
 
     // The least loaded worker, but not the one that has just failed the message if there is another.
-    private WorkerSlots? Choose(WorkQueue queue, OutgoingMessage message)
+    private (OutgoingMessage, WorkerSlots)? Choose(WorkQueue queue)
     {
+        if (queue.Ready.Count == 0)
+            return null;
         WorkerSlots[] available = [.. (queue.Candidates ??= FindCandidates(queue)).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
-        return available.Where(slots => slots.HasRoom && (available.Length == 1 || slots.Worker.Id != message.Worker))
-            .MinBy(slots => (slots.Load, slots.Worker.AssignedAt));
+        foreach (WorkerSlots slots in available.Where(slots => slots.HasRoom).OrderBy(slots => (slots.Load, slots.Worker.AssignedAt)))
+        {
+            if (queue.Ready.Take(Lookahead).FirstOrDefault(message => available.Length == 1 || message.Worker != slots.Worker.Id) is { } found)
+                return (found, slots);
+        }
+
+        return null;
     }
 
     private List<WorkerSlots> FindCandidates(WorkQueue queue)
@@ -229,8 +244,6 @@ internal sealed class WorkDispatcher
     }
 
     private void FailAll(Worker worker, string reason) => Array.ForEach([.. worker.Assignments], one => Fail(one, reason, TimeSpan.Zero));
-
-    private static bool HasReachedLimit(OutgoingMessage message) => message.MaxAttempts > 0 && message.Outcome.Attempts >= message.MaxAttempts;
 
     private void Fail(Assignment assignment, string reason, TimeSpan delay)
     {

@@ -27,7 +27,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private readonly object _replaceTimer = new();
     private PeerId[]? _chosen;      // at a custodian, null if the others are unknown
     private Transfer? _direct;
-    private bool _isDepositDue, _isReplaceDue, _isReplicating;
+    private bool _isDepositDue, _isReplaceDue, _isReplicating, _isAwaited;
 
     public FlowKey Key => key;
 
@@ -107,8 +107,10 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>Gives the custodians all items now, because the application waits for copies.</summary>
     public void DepositAll()
     {
+        _isAwaited = true;
         Deposit([.. _taken, .. _untaken]);
         ReviewCustodians(isUrgent: true);
+        _isAwaited = false;
     }
 
     public void OnPresence(PeerId member)
@@ -225,7 +227,11 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     {
         if (IsEmpty || !HasDeposits)
             return;
-        bool isReleased = IsOwn && forwarder.IsReleased(key.To);
+
+        // Members that are known early would be sent copies that the right custodians already have.
+        if (IsOwn && _custodians.Count == 0 && !_isAwaited && context.Members.IsJoining && _items.Min is { IsOld: true } or { WasSent: true })
+            return;
+        bool isReleased = IsOwn && !key.IsNotices && forwarder.IsReleased(key.To);
         PeerId[] best = isReleased ? [] : context.Members.ChooseCustodians(key, _avoided);
         if (IsOwn && !key.IsNotices)
             SetUsesDocuments(isReleased || (best.Length == 0 && context.Members.HasReleased));

@@ -8,12 +8,14 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
 {
     public const int Custodians = 3;
 
+    private const int MaxRanked = 4096;
+
     // A member that has sent a packet is there, although its announcement may be late, or unknown to a leaf.
     private static readonly TimeSpan HeardLifetime = TimeSpan.FromMinutes(2);
 
     private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _heard = new(4096);
-    private Dictionary<PeerIdentity, Member> _members = [];
-    private Keeper[] _candidates = [];
+    private readonly Dictionary<PeerIdentity, Keeper[]> _ranked = [];
+    private Dictionary<PeerIdentity, Member>? _members;      // null until it is needed, because most peers never use durable messages
 
     /// <summary>Raised for a member that has arrived, left or restarted. What it has confirmed may no longer hold.</summary>
     public event Action<PeerId>? PresenceChanged;
@@ -21,7 +23,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>Raised after any change of the members or their profiles.</summary>
     public event Action? Changed;
 
-    public IEnumerable<Member> All => _members.Values;
+    public IEnumerable<Member> All => Members.Values;
 
     /// <summary>Whether a member that is not present is known to be absent.</summary>
     public bool IsComplete => memory.Directory?.Directory == DirectoryState.Complete && !IsLeaf;
@@ -31,22 +33,23 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
 
     public bool IsLeaf => context.Mesh.Settings.NodeType == NodeType.Leaf;
 
-    public bool IsPresent(PeerId peer) => peer == context.Self || _members.ContainsKey(peer)
+    /// <summary>Whether the member list is still arriving.</summary>
+    public bool IsJoining => memory.Directory?.Directory is null or DirectoryState.Pending;
+
+    private Dictionary<PeerIdentity, Member> Members => _members ??= FindMembers();
+
+    public bool IsPresent(PeerId peer) => peer == context.Self || Members.ContainsKey(peer)
         || (_heard.TryGetValue(peer, out TimeSpan until) && context.Clock.Monotonic < until);
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
-    public string? NameOf(PeerId peer) => peer == context.Self ? context.View.Status.Name : _members.GetValueOrDefault(peer)?.Profile?.Name;
+    public string? NameOf(PeerId peer) => peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name;
 
     /// <summary>Servers first, and then by rendezvous hashing, so that all holders of items for one member choose the same custodians.</summary>
     /// <param name="flow">Neither of its ends is chosen.</param>
     /// <param name="avoided">Members that are chosen last.</param>
     public PeerId[] ChooseCustodians(FlowKey flow, List<PeerId> avoided) =>
-    [
-        .. _candidates.Where(member => member.Id != flow.From && member.Id != flow.To)
-            .OrderBy(member => (avoided.Contains(member.Id), member.IsSuspected, !member.IsServer, member.WeightFor(DocumentViews.PrefixOf(flow.To))))
-            .Take(Custodians).Select(member => member.Id),
-    ];
+        [.. Rank(flow.To).Select(member => member.Id).Where(id => id != flow.From).OrderBy(avoided.Contains).Take(Custodians)];
 
     /// <summary>Makes a leaf follow some members.</summary>
     public void Follow(MemberSelector members)
@@ -65,16 +68,13 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
 
     public void Update()
     {
-        Dictionary<PeerIdentity, Member> before = _members, now = [];
-        foreach (MemberFact fact in memory.Members.Where(fact => fact.IsProven && fact.Capabilities.Contains(Capabilities.Queue)))
-            now[fact.Id] = new(Keeper.Of(fact.Id.ToLowerCase(), fact.Capabilities) with { IsSuspected = fact.IsSuspected }, fact);
-        foreach (LinkEntry link in memory.Links.Entries.Values.Where(link => link.Capabilities?.Contains(Capabilities.Queue) == true))
-            now.TryAdd(link.Peer, new(Keeper.Of(link.Peer.ToLowerCase(), link.Capabilities!.Value), Fact: null));
+        if (_members is not { } before)
+            return;
+        Dictionary<PeerIdentity, Member> now = FindMembers();
         PeerId[] arrived = [.. now.Keys.Select(peer => peer.Id).Where(peer => !IsPresent(peer))];
         PeerId[] lost = [.. before.Where(known => now.GetValueOrDefault(known.Key)?.IsSameRun(known.Value) != true).Select(known => known.Key.Id)];
         _members = now;
-        _candidates = [.. now.Values.Select(member => member.Keeper).Append(Keeper.Of(context.Self, context.Mesh.Capabilities))
-            .Where(member => member is { HasDisk: true, IsLeaf: false })];
+        _ranked.Clear();
         foreach (PeerId peer in lost)
         {
             _heard.Set(peer, TimeSpan.MinValue);
@@ -84,6 +84,30 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
         foreach (PeerId peer in lost.Concat(arrived))
             PresenceChanged?.Invoke(peer);
         Changed?.Invoke();
+    }
+
+    private Dictionary<PeerIdentity, Member> FindMembers()
+    {
+        Dictionary<PeerIdentity, Member> found = [];
+        foreach (MemberFact fact in memory.Members.Where(fact => fact.IsProven && fact.Capabilities.Contains(Capabilities.Queue)))
+            found[fact.Id] = new(Keeper.Of(fact.Id.ToLowerCase(), fact.Capabilities) with { IsSuspected = fact.IsSuspected }, fact);
+        foreach (LinkEntry link in memory.Links.Entries.Values.Where(link => link.Capabilities?.Contains(Capabilities.Queue) == true))
+            found.TryAdd(link.Peer, new(Keeper.Of(link.Peer.ToLowerCase(), link.Capabilities!.Value), Fact: null));
+        return found;
+    }
+
+    // Enough candidates to leave out the author and as many as may be avoided.
+    private Keeper[] Rank(PeerId addressee)
+    {
+        if (_ranked.Count > MaxRanked)
+            _ranked.Clear();
+        return _ranked.GetValueOrDefault(addressee) ?? (_ranked[addressee] =
+        [
+            .. All.Select(member => member.Keeper).Append(Keeper.Of(context.Self, context.Mesh.Capabilities))
+                .Where(member => member is { HasDisk: true, IsLeaf: false } && member.Id != addressee)
+                .OrderBy(member => (member.IsSuspected, !member.IsServer, member.WeightFor(DocumentViews.PrefixOf(addressee))))
+                .Take((2 * Custodians) + 1),
+        ]);
     }
 
     /// <summary>A present member. A neighbour has no fact until its announcement has arrived.</summary>
