@@ -255,7 +255,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private void OnHello(RemotePeerProtocol.HelloHeard hello)
     {
         RemotePeer remote = _peers.GetOrAdd(hello.Peer);
-        if (!remote.IsNative || remote.Agent != hello.Agent)
+        if (!remote.IsNative || remote.Agent != hello.Agent || !remote.Capabilities.SequenceEqual(hello.Capabilities))
         {
             if (!remote.IsNative)
                 remote.Actor.Tell(new RemotePeerProtocol.TellLinks(_topology.AdvertisedLinks));
