@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

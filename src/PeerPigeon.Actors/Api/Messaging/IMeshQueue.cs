@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -132,7 +131,7 @@ public sealed record QueueUsage(
     IReadOnlyList<QueueDepth> Outgoing, IReadOnlyList<QueueDepth> Incoming, IReadOnlyList<QueueDepth> Custody, long MaxBytes);
 
 /// <summary>The durable messages of one addressee or sender.</summary>
-/// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, beginning with the messages that it listed then.</remarks>
+/// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, including those that it listed then.</remarks>
 /// <param name="Member">As <see cref="QueuedMessage.Addressee"/>.</param>
 /// <param name="Id">The member's id; null for a work queue.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

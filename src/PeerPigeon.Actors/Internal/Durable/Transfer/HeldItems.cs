@@ -41,7 +41,7 @@ internal sealed class HeldItems
         return true;
     }
 
-    /// <summary>Adds a notice of this peer. Without room it is left out; the other end then learns the outcome when it next meets this peer.</summary>
+    /// <summary>Adds a notice of this peer. Without room it is left out, and the other end learns the outcome when they meet.</summary>
     public void AddNotice(ItemKey key, string publicKey, ReadOnlySpan<byte> content, long deadline)
     {
         byte[] body = _context.Cipher.Seal(key, publicKey, content);
