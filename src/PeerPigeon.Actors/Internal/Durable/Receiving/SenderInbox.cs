@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Delivers the messages of one sender to the application, one at a time, and retries those that fail.</summary>
 /// <remarks>An attempt starts when its number and the previous outcome are on the disk, so a crash repeats at most one message.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and the application may keep its token.")]
 internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Receivers receivers, PeerId sender)
 {
     // A brief failure keeps the order across topics.

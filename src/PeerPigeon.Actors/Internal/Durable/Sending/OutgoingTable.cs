@@ -1,5 +1,3 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
 /// <summary>Indexes and counts this peer's messages, and bounds the history of finished ones and the dead letters.</summary>
