@@ -33,6 +33,7 @@ public sealed class QueueTests(Chromium chromium) : IDisposable
         await BrowserPage.ContainsTextAsync(look.Page.Locator("#outgoing"), "50 waiting");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
         Assert.True(await look.Page.EvaluateAsync<bool>("() => document.documentElement.scrollWidth <= innerWidth"));
+        Assert.True(await look.Page.EvaluateAsync<bool>("() => [...document.querySelectorAll('.scroll')].every(e => e.scrollWidth <= e.clientWidth)"));
 
         await look.UseAsync(look.Button("Later"));
         await BrowserPage.ContainsTextAsync(look.Test("queued"), waiting[^1].MessageId);
