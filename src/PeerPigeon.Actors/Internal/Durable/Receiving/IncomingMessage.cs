@@ -30,8 +30,8 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     /// <summary>Includes the attempt that is running, so that a message that crashes the process reaches its limit too.</summary>
     public int Attempts { get; set; }
 
-    /// <summary>The time that the receiver has asked to wait for, on this peer's clock; otherwise 0.</summary>
-    public long NotBefore { get; set; }
+    /// <summary>The delay that the receiver has asked for, if any.</summary>
+    public RetryTime NotBefore { get; set; }
 
     /// <summary>Whether it has come only as a document, so that its sender expects its receipt as one.</summary>
     public bool IsDocument { get; set; }
@@ -56,7 +56,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         new(row, ItemKey.Read(ref fields), fields.ReadText(Topics.MaxBytes), fields.ReadCount())
         {
             IsStrict = fields.ReadFlag(), StoredAt = fields.ReadNumber(), Deadline = fields.ReadNumber(), Attempts = fields.ReadCount(),
-            NotBefore = fields.ReadNumber(), IsDocument = fields.ReadFlag(), IsCancelled = fields.ReadFlag(),
+            NotBefore = RetryTime.Read(ref fields), IsDocument = fields.ReadFlag(), IsCancelled = fields.ReadFlag(),
         };
 
     public void Write(ArrayBufferWriter<byte> output)
@@ -68,7 +68,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         output.WriteNumber(StoredAt);
         output.WriteNumber(Deadline);
         output.WriteNumber(Attempts);
-        output.WriteNumber(NotBefore);
+        NotBefore.Write(output);
         output.WriteFlag(IsDocument);
         output.WriteFlag(IsCancelled);
     }

@@ -30,8 +30,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     public void Add(IncomingMessage message)
     {
         _order.Add(message);
-        if (message.NotBefore > context.Now)
-            Pause(message, TimeSpan.FromMilliseconds(Math.Min(message.NotBefore, message.Deadline) - context.Now));
+        if (message.NotBefore.At > context.Now)
+            Pause(message, message.NotBefore.Left(context.Now));
         Wake();
     }
 
@@ -109,7 +109,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     {
         while (!IsUnconfirmed && _current is null && _order.Next is { } message)
         {
-            if (message is { IsPaused: true, NotBefore: 0, Attempts: < AttemptsInOrder })
+            if (message is { IsPaused: true, NotBefore.At: 0, Attempts: < AttemptsInOrder })
                 return;
             if (message.IsPaused || receivers.Find(message.Topic, isWork: false) is null)
             {
@@ -117,7 +117,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
                 continue;
             }
 
-            (_current, message.NotBefore) = (message, 0);
+            (_current, message.NotBefore) = (message, default);
             message.Attempts++;
             context.Journal.Save(message);
             context.Journal.AfterCommit(() => Deliver(message));
@@ -205,7 +205,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         (_current, message.Reason) = (null, reason);
         if (asked is { } delay)
         {
-            message.NotBefore = context.Now + (long)delay.TotalMilliseconds;
+            message.NotBefore = RetryTime.After(context.Now, delay);
             context.Journal.Save(message);
         }
 

@@ -152,7 +152,7 @@ internal sealed class DurableOutbox
         Table.Update(message, () =>
         {
             (message.Id, message.Outcome, message.MaxAttempts) = (id, new(QueueState.Waiting), content.MaxAttempts);
-            (message.EnqueuedAt, message.FinishedAt, message.NotBefore) = (_context.Now, 0, 0);
+            (message.EnqueuedAt, message.FinishedAt, message.NotBefore) = (_context.Now, 0, default);
         });
         _context.Journal.Add(message, body, onRefused: null);
         SendWhenStored(message, isOld: false);

@@ -55,8 +55,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public TimeSpan WorkTimeout { get; init; }
 
-    /// <summary>For work: the time that a receiver has asked to wait for; otherwise 0.</summary>
-    public long NotBefore { get; set; }
+    /// <summary>For work: the delay after a failed attempt.</summary>
+    public RetryTime NotBefore { get; set; }
 
     public PeerId? Worker { get; set; }
 
@@ -88,7 +88,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             PublicKey = intern(fields.ReadText(MaxTextBytes)), Name = intern(fields.ReadText(MaxTextBytes)),
             KeyHash = fields.ReadFlag() ? new(fields.ReadFixed(), fields.ReadFixed()) : default, Size = fields.ReadCount(),
             EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(), WorkTimeout = fields.ReadTime(),
-            NotBefore = fields.ReadNumber(), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, Outcome = Outcome.Read(ref fields),
+            NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, Outcome = Outcome.Read(ref fields),
         };
         return fields.HasFailed ? null : message;
     }
@@ -120,7 +120,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         output.WriteNumber(FinishedAt);
         output.WriteNumber(MaxAttempts);
         output.WriteTime(WorkTimeout);
-        output.WriteNumber(NotBefore);
+        NotBefore.Write(output);
         output.WriteFlag(Worker is not null);
         if (Worker is { } worker)
             output.WritePeer(worker);

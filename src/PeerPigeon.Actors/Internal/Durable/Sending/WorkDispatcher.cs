@@ -75,7 +75,7 @@ internal sealed class WorkDispatcher
             return;
         _context.WhenSettled(() =>
         {
-            _loaded.ForEach(old => MakeReady(old, TimeSpan.FromMilliseconds(Math.Max(old.NotBefore - _context.Now, 0))));
+            _loaded.ForEach(old => MakeReady(old, old.NotBefore.Left(_context.Now)));
             _loaded.Clear();
         });
     }
@@ -180,7 +180,7 @@ internal sealed class WorkDispatcher
         _context.Members.Follow(queue.To.ToSelector(queue.Topic));
         _context.Members.Follow(queue.To.ToSelector() with { Subscribes = queue.Topic });
         List<WorkerSlots> found = [];
-        foreach (QueueMembers.Member member in _context.Members.All.Where(member => !member.Keeper.IsSuspected))
+        foreach (QueueMembers.Member member in _context.Members.All.Where(member => _context.Members.HasLinks && !member.Keeper.IsSuspected))
         {
             if (member.Profile is { } profile && queue.To.Matches(member.Id, profile.Name, profile.Tags)
                 && profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null))
@@ -213,9 +213,9 @@ internal sealed class WorkDispatcher
         if (message.State != QueueState.Waiting || timeLeft <= 0)
             return;
         byte[] body = _context.Cipher.Seal(message.Key with { To = worker.Id }, worker.PublicKey, content!.Encode().Span);
-        (message.Worker, message.NotBefore) = (worker.Id, 0);
+        (message.Worker, message.NotBefore) = (worker.Id, default);
         _outbox.Note(message, message.Outcome.Attempts + 1, message.Outcome.Reason);
-        worker.Add(_assigned[message] = new(message, queue, slots), Now);
+        worker.Add(_assigned[message] = new(message, queue, slots, Now), Now);
         _context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body));
         if (!_context.Clock.IsRunning(worker))
             Watch(worker);
@@ -232,6 +232,7 @@ internal sealed class WorkDispatcher
             return;
         }
 
+        Array.ForEach(worker.FindLost(Now), Decline);
         if (Now - worker.HeardAt >= Worker.CheckInterval / 2)
             _context.Send(worker.Id, new QueuePacket.Query([]));
         Watch(worker);
@@ -250,7 +251,7 @@ internal sealed class WorkDispatcher
         OutgoingMessage message = assignment.Message;
         Release(assignment);
         assignment.Slots.Window = 1;
-        message.NotBefore = _context.Now + (long)delay.TotalMilliseconds;
+        message.NotBefore = RetryTime.After(_context.Now, delay);
         _outbox.Note(message, message.Outcome.Attempts, reason);
         if (HasReachedLimit(message))
             _outbox.Finish(message, message.Outcome with { State = QueueState.Dead });

@@ -34,6 +34,8 @@ internal sealed class Worker(PeerId id, string publicKey)
     /// <summary>Whether so much is on its way that more would only wait on the line.</summary>
     public bool IsLineFull => _unacceptedBytes >= WindowBytes;
 
+    private TimeSpan AnswerTimeout => SilenceTimeout + TimeSpan.FromSeconds((double)_unacceptedBytes / MinBytesPerSecond);
+
     /// <summary>One second, doubling up to hours.</summary>
     public static TimeSpan Avoidance(int failures) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, failures - 1), MaxAvoidance.TotalSeconds));
 
@@ -44,11 +46,14 @@ internal sealed class Worker(PeerId id, string publicKey)
     /// <summary>Returns whether its assignments are overdue, and then avoids it for a while.</summary>
     public bool HasFallenSilent(TimeSpan now)
     {
-        if (now - HeardAt < SilenceTimeout + TimeSpan.FromSeconds((double)_unacceptedBytes / MinBytesPerSecond))
+        if (now - HeardAt < AnswerTimeout)
             return false;
         AvoidedUntil = now + SilenceTimeout + Avoidance(++_silences);
         return true;
     }
+
+    /// <summary>The assignments that it has not answered although it answers other packets, so that they must have been lost.</summary>
+    public Assignment[] FindLost(TimeSpan now) => [.. _assignments.Where(one => !one.IsAccepted && now - one.SentAt >= AnswerTimeout)];
 
     public void Add(Assignment assignment, TimeSpan now)
     {
@@ -150,7 +155,7 @@ internal sealed class WorkQueue(To to, string topic)
 }
 
 /// <summary>A message that a worker has been given.</summary>
-internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, WorkerSlots slots)
+internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, WorkerSlots slots, TimeSpan sentAt)
 {
     public OutgoingMessage Message => message;
 
@@ -159,6 +164,8 @@ internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, Worke
     public WorkerSlots Slots => slots;
 
     public Worker Worker => slots.Worker;
+
+    public TimeSpan SentAt => sentAt;
 
     public bool IsAccepted { get; set; }
 }

@@ -124,6 +124,10 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             custodian.Stop();
             _custodians.Remove(custodian);
         }
+        else if (!IsOwn && !_isReplicating && _chosen?.Contains(member) == true)
+        {
+            _chosen = null;      // another custodian may come back without its disk, which leaves the choice unchanged
+        }
     }
 
     /// <summary>Starts and stops transfers after a change of the members.</summary>

@@ -31,6 +31,9 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>Whether members of a released version are present. They carry durable messages only as documents.</summary>
     public bool HasReleased => memory.HasReleasedHolder;
 
+    /// <summary>False while this peer is offline, although it may still list members.</summary>
+    public bool HasLinks => memory.Links.Entries.Count > 0;
+
     public bool IsLeaf => context.Mesh.Settings.NodeType == NodeType.Leaf;
 
     /// <summary>Whether the member list is still arriving.</summary>
