@@ -53,7 +53,7 @@ internal static class SimCommand
         "--max-peers", 1, 50, "links", $"Maximum links per peer, 1 to 50 [default: {DefaultMaxPeers}]");
     private static readonly Option<string?> Plan = new("--plan")
     {
-        Description = "Plan to run, for scenarios that have several (attack, slow) [default: all]", HelpName = "PLAN"
+        Description = "Plan to run, for scenarios that have several (attack, durable, lifetime, slow) [default: all]", HelpName = "PLAN"
     };
     private static readonly Option<bool> Trace = new("--trace") { Description = "Also print every peer event, as JSON Lines" };
     private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines; the same arguments give the same bytes" };

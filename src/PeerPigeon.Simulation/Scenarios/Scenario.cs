@@ -136,6 +136,12 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             "services", "services publish, ask and enqueue while members crash, are partitioned and fall back; no request runs twice by mistake", 12,
             ServicesScenario.Run),
         new(
+            "durable", "durable messages go through crashes at every step, restored disks and full stores; none is lost, and storage is freed", 6,
+            DurableScenario.Run)
+        {
+            Plans = DurableScenario.Plans,
+        },
+        new(
             "fleet", "two servers and their leaves on slow lines, with churn and a restart of each server; leaves are served, and stay quiet", 50,
             FleetScenario.Run),
         new(

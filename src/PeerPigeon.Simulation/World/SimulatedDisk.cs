@@ -5,8 +5,11 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Simulation;
 
 /// <summary>The disk of a simulated peer, which checkers observe and scenarios manipulate.</summary>
-internal sealed class SimulatedDisk(SimulatedPeer peer) : VirtualDisk(() => peer.World.Now, (delay, action) => peer.World.After(delay, action))
+internal sealed class SimulatedDisk(SimulatedPeer peer) : VirtualDisk(() => peer.World.Now, (delay, action) => peer.Disk.Schedule(delay, action))
 {
+    /// <summary>With a latency, an operation has two steps: it has begun, and it has taken effect but is not yet acknowledged.</summary>
+    public int Steps { get; private set; }
+
     /// <summary>The stored entries of the home network.</summary>
     public IReadOnlyList<StoredEntry> Entries => Read(peer.Home);
 
@@ -33,5 +36,11 @@ internal sealed class SimulatedDisk(SimulatedPeer peer) : VirtualDisk(() => peer
     {
         foreach (StoredEntry change in changes)
             peer.World.Observers.DocumentStored(peer, network, change);
+    }
+
+    private void Schedule(TimeSpan delay, Action action)
+    {
+        Steps++;
+        peer.World.After(delay, action);
     }
 }
