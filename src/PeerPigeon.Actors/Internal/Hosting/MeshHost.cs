@@ -238,15 +238,26 @@ internal sealed class MeshHost
             await DrainAsync();
             // PostStop cannot await its calls.
             await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
+            await CommitQueueAsync(isFinal: false);
             await Mesh.FlushFinallyAsync(timeout);
             await Mesh.DisconnectAsync(CancellationToken.None).WaitAsync(DisconnectTimeout, TimeProvider.System, CancellationToken.None)
                 .ConfigureAwait(SuppressThrowing);
+            await CommitQueueAsync(isFinal: true);
         }
         finally
         {
             _view.Ending.End();
             await CloseStateAsync();
         }
+    }
+
+    // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
+    private async Task CommitQueueAsync(bool isFinal)
+    {
+        if (_view.Queue is not { Usage: not null, Storage: { } storage })
+            return;
+        Task committed = storage.Ask(new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue(isFinal)), CancellationToken.None);
+        await committed.WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
     }
 
     private async Task FinishCallsAsync()

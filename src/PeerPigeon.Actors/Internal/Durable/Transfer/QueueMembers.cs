@@ -92,10 +92,18 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     private Dictionary<PeerIdentity, Member> FindMembers()
     {
         Dictionary<PeerIdentity, Member> found = [];
-        foreach (MemberFact fact in memory.Members.Where(fact => fact.IsProven && fact.Capabilities.Contains(Capabilities.Queue)))
-            found[fact.Id] = new(Keeper.Of(fact.Id.ToLowerCase(), fact.Capabilities) with { IsSuspected = fact.IsSuspected }, fact);
         foreach (LinkEntry link in memory.Links.Entries.Values.Where(link => link.Capabilities?.Contains(Capabilities.Queue) == true))
-            found.TryAdd(link.Peer, new(Keeper.Of(link.Peer.ToLowerCase(), link.Capabilities!.Value), Fact: null));
+            found[link.Peer] = new(Keeper.Of(link.Peer.ToLowerCase(), link.Capabilities!.Value), Fact: null);
+
+        // An announcement takes precedence, because a link may open with the capabilities of the neighbour's former run.
+        foreach (MemberFact fact in memory.Members)
+        {
+            if (fact.IsProven && fact.Capabilities.Contains(Capabilities.Queue))
+                found[fact.Id] = new(Keeper.Of(fact.Id.ToLowerCase(), fact.Capabilities) with { IsSuspected = fact.IsSuspected }, fact);
+            else
+                found.Remove(fact.Id);
+        }
+
         return found;
     }
 
