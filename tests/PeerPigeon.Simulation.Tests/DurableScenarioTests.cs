@@ -18,9 +18,13 @@ public sealed class DurableScenarioTests
     }
 
     [Fact]
+    public void New_message_does_not_overtake_those_that_a_wiped_addressee_has_lost() =>
+        ScenarioAssert.NoViolations(Play(plan: null, seed: 96), "durable", nodes: 6, seed: 96);
+
+    [Fact]
     public void Same_seed_gives_the_same_trace() => Assert.Equal(Play("kills", 7).Digest, Play("kills", 7).Digest);
 
-    private static ScenarioResult Play(string plan, ulong seed)
+    private static ScenarioResult Play(string? plan, ulong seed)
     {
         using var trace = new SimulationTrace();
         return DurableScenario.Run(new(Nodes: 6, seed, Plan: plan), trace);

@@ -152,6 +152,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     public QueueItem? FirstFor(Transfer transfer) => transfer.IsDirect ? _items.Min : Deposits.FirstOrDefault();
 
+    public QueueItem? Before(QueueItem item) => _items.GetViewBetween(_items.Min, item).Reverse().FirstOrDefault(other => other != item);
+
     public void Resend(Transfer transfer) => transfer.Start(transfer.IsDirect ? _items : Deposits);
 
     public void OnStored(Transfer transfer, QueueItem item)

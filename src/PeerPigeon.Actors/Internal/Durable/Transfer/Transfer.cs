@@ -145,6 +145,9 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         }
 
+        // The addressee may have come back from a backup before membership shows its restart. No message must overtake those that it lost.
+        if (IsDirect && !flow.Key.IsNotices && _missing.Min is { } next && (_checked = flow.Before(next)) is { } confirmed)
+            _unsent.Enqueue((confirmed, NeedsOffer: true));
         foreach (QueueItem item in _missing)
             _unsent.Enqueue((item, item.IsOld || item.WasSent));
         PumpSoon();
