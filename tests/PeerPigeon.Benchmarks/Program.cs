@@ -15,6 +15,11 @@ if (args is ["--client", var product, var url, var role])
     return 0;
 }
 
+if (args is ["--queue-client", var queue, var server, var side, var directory])
+{
+    await QueueClient.RunAsync(queue, server, isReceiver: side == QueueClient.Receiver, directory);
+    return 0;
+}
 if (args is ["--cluster-node", var name, var seed, var address, var state])
 {
     await ClusterNode.RunAsync(name, seed, address, state);

@@ -11,8 +11,8 @@ internal static class BenchmarkPage
 
     public static IReadOnlyList<Section> Sections { get; } =
     [
-        ServicesBenchmark.Services, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip, CommandBenchmarks.Records, CommandBenchmarks.Hub,
-        DataChannelBenchmark.Section, NatBenchmark.Section, SlowLineBenchmark.Section,
+        ServicesBenchmark.Services, DurableBenchmark.Throughput, DurableBenchmark.Backlog, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
+        CommandBenchmarks.Records, CommandBenchmarks.Hub, DataChannelBenchmark.Section, NatBenchmark.Section, SlowLineBenchmark.Section,
     ];
 
     /// <summary>Prints each section as it completes, and then writes the page to <paramref name="path"/> unless that is null.</summary>

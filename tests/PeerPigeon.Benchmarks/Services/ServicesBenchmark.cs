@@ -38,15 +38,13 @@ internal static class ServicesBenchmark
 
     private static async Task RunServicesAsync(SectionRun run)
     {
-        run.Notes.Add($"Compared with {(await Tool.VersionAsync("nats-server", run.Stop)).Replace(": v", " ", StringComparison.Ordinal)}.");
+        await using NatsServer nats = await NatsServer.StartAsync(run);
         await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
-        var natsUrl = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using ChildProcess nats = StartNats(natsUrl);
         await CompareAsync(
             run,
             new("WebRTC", "webrtc", hub.Urls[0]),
             new("WebSocket", "direct", hub.Urls[0]),
-            new("NATS", NatsServiceClient.Product, await natsUrl.Task.WaitAsync(run.Stop)));
+            new("NATS", NatsServiceClient.Product, await nats.Url.WaitAsync(run.Stop)));
     }
 
     private static async Task RunRemotingAsync(SectionRun run)
@@ -111,13 +109,6 @@ internal static class ServicesBenchmark
         started.Add(new(OwnProgram.With(typeof(ServiceClient).Assembly.Location, ["--client", product.Client, product.Url, role])));
         return Tool.ReadLineAsync(started[^1], stop);
     }
-
-    private static ChildProcess StartNats(TaskCompletionSource<string> url) =>
-        new(new("nats-server", ["-a", "127.0.0.1", "-p", "-1"]) { UseShellExecute = false, RedirectStandardError = true }, onError: line =>
-        {
-            if (line.Split("client connections on ") is [_, var address])
-                url.TrySetResult($"nats://{address}");
-        });
 
     private sealed record Product(string Title, string Client, string Url);
 }

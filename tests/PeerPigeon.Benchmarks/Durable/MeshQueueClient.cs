@@ -1,0 +1,55 @@
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using PeerPigeon.Actors;
+using PeerPigeon.Hocon;
+
+namespace PeerPigeon.Benchmarks;
+
+/// <summary>The durable messages of a mesh with a state directory. All settings but the disk's <c>sync</c> are the defaults.</summary>
+internal sealed class MeshQueueClient : QueueClient
+{
+    private const string Topic = "orders";
+
+    private readonly IHost _host;
+    private readonly IPeerPigeonMesh _mesh;
+
+    public MeshQueueClient(string hub, string sync, bool isReceiver, string directory)
+    {
+        string settings = $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}, peerpigeon.dht.store.sync = {sync}";
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddPeerPigeon().AddAkka("bench", akka => akka
+            .AddHocon(HoconConfig.Parse(settings), HoconAddMode.Prepend)
+            .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl, mesh.Name, mesh.StatePath) =
+                (sync, false, new(hub), isReceiver ? Receiver : Sender, directory)));
+        _host = builder.Build();
+        _mesh = _host.Services.GetRequiredService<IPeerPigeonMesh>();
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        await _host.StopAsync();
+        _host.Dispose();
+    }
+
+    protected override async Task StartAsync(bool isReceiver)
+    {
+        await _host.StartAsync();
+        if (!isReceiver)
+        {
+            await _mesh.AskAsync<bool>(To.Name(Receiver), "ping", true, new CallOptions { Timeout = TimeSpan.FromMinutes(1) });
+            return;
+        }
+        _mesh.Handle<bool, bool>("ping", (_, _) => Task.FromResult(true));
+        _mesh.Handle<Sample, bool>(Topic, (_, _) =>
+        {
+            OnHandled();
+            return Task.FromResult(true);
+        });
+    }
+
+    protected override ValueTask EnqueueAsync(Sample message, bool isWork) =>
+        new(_mesh.EnqueueAsync(isWork ? To.Any : To.Name(Receiver), Topic, message, TimeSpan.FromHours(1)));
+
+    protected override Task SetConnectedAsync(bool isConnected) => isConnected ? _mesh.ConnectAsync() : _mesh.DisconnectAsync();
+}
