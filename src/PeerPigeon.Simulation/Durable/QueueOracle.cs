@@ -44,11 +44,13 @@ internal sealed class QueueOracle(Findings findings)
     {
         CheckId(message, id);
         Expect(NothingLost, receiver == (message.Addressee ?? receiver), $"{message} was delivered to {receiver}");
+
+        // A sender whose clock is set back offers a message again that has expired at its addressee, which takes it as a new one.
+        bool mayBeRevived = message.MayExpire && message.Sender.HasSetClock;
         if (message.Addressee is not null)
-        {
-            CheckRepeat(message, run);
+            CheckRepeat(message, run, mayCountAgain: mayBeRevived || message.IsRetried);
+        if (message.Addressee is not null && !mayBeRevived)
             CheckOrder(message, run);
-        }
         message.Runs.Add(run);
     }
 
@@ -115,8 +117,10 @@ internal sealed class QueueOracle(Findings findings)
             if (!message.IsAtSender)
                 continue;
             Expect(OneState, message.Outcome is not null, $"{message} has no outcome");
-            // Workers keep no receipts, so the outcome of work that was cancelled or has expired can get lost.
-            if (message.Addressee is not null && message.Runs.Exists(run => run is { Outcome: QueueState.Handled, MayBeForgotten: false }))
+
+            // Nobody asks again about finished work, or about an expired message whose receipt was on a lost disk.
+            bool mayLackReceipt = message.Addressee is null || (message.Outcome == QueueState.Expired && message.Sender.DisksLost > 0);
+            if (!mayLackReceipt && message.Runs.Exists(run => run is { Outcome: QueueState.Handled, MayBeForgotten: false }))
                 Expect(StateTruthful, message.Outcome == QueueState.Handled, $"{message} was handled, but its sender has not learned that");
         }
     }
@@ -127,12 +131,12 @@ internal sealed class QueueOracle(Findings findings)
         message.Id = id;
     }
 
-    private void CheckRepeat(TrackedMessage message, HandlerRun run)
+    private void CheckRepeat(TrackedMessage message, HandlerRun run, bool mayCountAgain)
     {
         foreach (HandlerRun earlier in message.Runs.Where(earlier => earlier.Disk == run.Disk))
         {
             Expect(RepeatsExplained, earlier.Outcome is null || earlier.MayBeForgotten, $"{message} was delivered again without a fault");
-            Expect(RepeatsExplained, earlier.Attempt < run.Attempt || message.IsRetried, $"{message} repeats attempt {run.Attempt}");
+            Expect(RepeatsExplained, earlier.Attempt < run.Attempt || mayCountAgain, $"{message} repeats attempt {run.Attempt}");
         }
         Expect(RepeatsExplained, !(run.Attempt > message.Options.MaxAttempts), $"{message} exceeds its limit with attempt {run.Attempt}");
     }
@@ -143,10 +147,6 @@ internal sealed class QueueOracle(Findings findings)
         // The sender has forgotten the place of a message that it lost, and a restored addressee has forgotten which old copies have finished.
         if (!message.IsAtSender || message.Runs.Exists(earlier => earlier.Disk != run.Disk)
             || (message.MayBeCancelled && message.LostBy.Contains(message.Addressee!)))
-            return;
-
-        // A sender whose clock is set back offers a message again that has expired at its addressee.
-        if (message.MayExpire && message.Sender.HasSetClock)
             return;
         bool mayStepAside = !message.Options.StrictOrder && (run.Attempt > 1 || message.IsRetried || lane.Any(other =>
             other.Topic == message.Topic && other.Began < message.Accepted && other.Runs.Exists(one => one.Attempt > 1 || one.Outcome is null)));

@@ -25,7 +25,7 @@ internal sealed class QueueWorkload(QueueFleet fleet, QueueOracle oracle, Random
         return Enqueue(new(number, sender, topic == QueueMember.Jobs ? null : addressee, topic)
         {
             Reaction = reaction,
-            Padding = random.Next(10) == 0 ? LargePadding : 0,
+            Padding = random.Next(10) == 0 && reaction != Reaction.Poison ? LargePadding : 0,      // large dead letters would be purged
             Lifetime = random.Next(8) == 0 ? TimeSpan.FromMilliseconds(random.Next(100, 30_000)) : DurableScenario.LongLifetime,
             Options = new()
             {
