@@ -53,7 +53,7 @@ public sealed class TestPeer
     /// <summary>The simulated state directory; null without <see cref="MeshOptions.StatePath"/>.</summary>
     internal TestState? State { get; }
 
-    /// <summary>How far the peer's wall clock is ahead, from its next start.</summary>
+    /// <summary>How far the peer's wall clock is ahead. A peer that has started with an offset follows changes at once.</summary>
     internal TimeSpan? ClockOffset { get; set; }
 
     /// <summary>The released version that the peer imitates, from its next start.</summary>

@@ -190,7 +190,7 @@ public sealed class TestWorld : IDisposable
             Verifier = _keys,
             NewRandom = _random.Fork,
             StandIn = peer.StandIn,
-            WallClock = peer.ClockOffset is { } offset ? () => Time.GetUtcNow() + offset : null,
+            WallClock = peer.ClockOffset is null ? null : () => Time.GetUtcNow() + peer.ClockOffset.GetValueOrDefault(),
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
             options, MeshSettings.Parse(_config, options), peer.Id, peer.Hub.Address, peer.State?.Attach(ports) ?? ports, formerIds: [],

@@ -30,6 +30,21 @@ public sealed class DurableCustodyTests : DurableSpec
     }
 
     [Fact]
+    public void Large_messages_on_a_slow_line_go_only_to_their_addressees()
+    {
+        TestPeer[] addressees = _others[..3];
+        Array.ForEach(addressees, peer => Subscribe<string>(peer, "work"));
+        Pass(5);
+        World.Links.LimitBandwidth(Office.Id, 16_000, 16_000);
+        EnqueuedMessage[] sent = [.. addressees.Select(peer => Enqueue(new string('x', 100_000), to: peer.Id))];
+        long before = World.Links.Counters.BytesDelivered;
+        Assert.InRange(SecondsOf(() => Array.ForEach(sent, AwaitReceipt)), 18, 60);
+
+        // Routing and encoding take up to four times the size, and custodians would take four times that.
+        Assert.InRange(World.Links.Counters.BytesDelivered - before, 300_000, 1_200_000);
+    }
+
+    [Fact]
     public void Servers_are_preferred_and_leaves_are_never_chosen()
     {
         TestPeer server = AddWithDisk("server", mesh => mesh.NodeType = NodeType.Server);

@@ -120,6 +120,20 @@ public sealed class DurableFailureTests : DurableSpec
     }
 
     [Fact]
+    public void Wildcard_subscription_does_not_step_in_while_a_handler_is_replaced()
+    {
+        List<TopicMessage<int>> logged = Subscribe<int>(Edge, ">");
+        IAsyncDisposable former = Edge.Mesh.Handle<int, int>("work", (value, _) => Task.FromResult(value));
+        Pass(60);
+        World.Run(() => former.DisposeAsync().AsTask());
+        EnqueuedMessage sent = Enqueue(1);
+        Pass(10);
+        Serve(Edge);
+        AwaitReceipt(sent);
+        Assert.Empty(logged);
+    }
+
+    [Fact]
     public void Deduplication_key_outlives_a_crash_and_the_history()
     {
         List<int> received = Serve(Edge);

@@ -177,6 +177,8 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     [Fact]
     public void Slow_and_full_disks_neither_reorder_nor_repeat_messages()
     {
+        Enqueue(0, "unserved");
+        Pass(1);
         Office.State!.Disk.Latency = Edge.State!.Disk.Latency = TimeSpan.FromMilliseconds(20);
         Office.State.Disk.IsFull = Edge.State.Disk.IsFull = true;
         List<int> received = Serve(Edge);
@@ -186,6 +188,59 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
             () => Task.WhenAll(Enumerable.Range(0, 20).Select(i => Office.Mesh.EnqueueAsync(Edge.Id, "work", i, TimeSpan.FromHours(1)))));
         AwaitReceipt(sent[^1]);
         Assert.Equal(Enumerable.Range(0, 20), received);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Setting_a_clock_forward_loses_no_stored_message(bool isSenderPresent)
+    {
+        TestPeer holder = isSenderPresent ? Edge : Carrier;
+        holder.ClockOffset = TimeSpan.Zero;
+        Restart(holder);
+        Pass(20);
+        if (!isSenderPresent)
+            Edge.Leave();
+        Enqueue(1);
+        Enqueue(2);
+        AwaitCopies(1);
+        if (!isSenderPresent)
+            Office.Crash();
+        holder.ClockOffset = TimeSpan.FromHours(10);
+        Pass(300);
+        if (!isSenderPresent)
+            Edge.Start();
+        List<int> received = Serve(Edge);
+        Pass(60);
+        Assert.Equal([1, 2], received);
+    }
+
+    [Fact]
+    public void Message_that_a_fast_clock_takes_for_expired_holds_back_no_other()
+    {
+        Edge.Leave();
+        Enqueue(1);
+        Enqueue(2, seconds: 86_400);
+        AwaitCopies(1);
+        Office.Crash();
+        Edge.ClockOffset = TimeSpan.FromHours(2);
+        Edge.Start();
+        List<int> received = Serve(Edge);
+        Pass(60);
+        Assert.Equal([2], received);
+    }
+
+    [Fact]
+    public void Unblocked_sender_sends_its_dropped_messages_again_in_order()
+    {
+        Enqueue(1);
+        Pass(1);
+        World.Run(() => Edge.Mesh.Storage.BlockOwnerAsync(Office.Id));
+        Pass(1000);
+        World.Run(() => Edge.Mesh.Storage.UnblockOwnerAsync(Office.Id));
+        List<int> received = Serve(Edge);
+        Assert.InRange(SecondsOf(() => AwaitReceipt(Enqueue(2))), 0, 5);
+        Assert.Equal([1, 2], received);
     }
 
     [Fact]

@@ -59,6 +59,34 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Fact]
+    public void Work_that_waits_for_a_busy_worker_uses_up_no_attempt()
+    {
+        List<int> started = Serve(Edge, seconds: 100, options: OneAtATime);
+        CallOptions once = new() { MaxAttempts = 1, WorkTimeout = TimeSpan.FromSeconds(20) };
+        EnqueuedMessage[] sent = [Enqueue(1, to: To.Any, options: once), Enqueue(2, to: To.Any, options: once)];
+        Pass(90);
+        Assert.Equal([QueueState.Dead, QueueState.Waiting], sent.Select(one => Describe(one).State));
+        Pass(150);
+        Assert.Equal([1, 2], started);
+        Array.ForEach(sent, AwaitReceipt);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Restart_of_the_sender_repeats_no_running_work(bool isGraceful)
+    {
+        List<int> first = Serve(Edge, seconds: 60), second = Serve(Carrier, seconds: 60);
+        Pass(2);
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 6).Select(i => Enqueue(i, to: To.Any, options: new() { MaxAttempts = 1 }))];
+        Pass(5);
+        (isGraceful ? (Action)Office.Leave : () => Office.Crash())();
+        Office.Start();
+        Array.ForEach(sent, AwaitReceipt);
+        Assert.Equal(Enumerable.Range(0, 6), first.Concat(second).Order());
+    }
+
+    [Fact]
     public void Work_that_finishes_while_the_sender_is_away_is_not_repeated()
     {
         List<int> first = Serve(Edge, seconds: 10);

@@ -80,6 +80,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
             case QueueSessions.Received m: OnQueuePacket(m); break;
+            case QueueSessions.Sending m: IfLoaded(() => Array.ForEach(m.Peers, _home.Queues.OnSending)); break;
             case QueueSessions.Closed m: IfLoaded(() => _home.Queues.OnSessionLost(m.Peer)); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;
             case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.OnMessage(m)); break;

@@ -14,6 +14,8 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 
     public const long Retention = RetentionDays * TimeSpan.MillisecondsPerDay;
 
+    public const long MaxRetention = (365 * TimeSpan.MillisecondsPerDay) + Retention;
+
     private const ulong MaxNumber = 1UL << 47;
 
     public static TimeSpan MaxLifetime { get; } = TimeSpan.FromDays(365);

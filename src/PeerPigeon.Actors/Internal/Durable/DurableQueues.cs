@@ -122,6 +122,12 @@ internal sealed class DurableQueues
         OnPacket(received.Channel.Peer, packet, received.Age, received.Channel);
     }
 
+    public void OnSending(PeerId member)
+    {
+        _context.Members.OnSending(member);
+        _dispatcher.OnHeard(member);
+    }
+
     public void OnSessionLost(PeerId member)
     {
         _forwarder.OnSessionLost(member);
@@ -220,6 +226,7 @@ internal sealed class DurableQueues
             case QueuePacket.Offer m: _intake.OnOffer(member, m, age, channel); break;
             case QueuePacket.Answer m: _forwarder.OnAnswer(member, m); break;
             case QueuePacket.Release m: _held.OnRelease(member, m.Key); break;
+            case QueuePacket.Resend: _forwarder.FindFlow(new(_context.Self, member, IsNotices: false))?.ResendToAddressee(); break;
             case QueuePacket.Progress m: _outbox.OnProgress(member, m); break;
             case QueuePacket.Query m: _context.Send(member, new QueuePacket.Finished([.. m.Ids.Where(_outbox.HasFinished)]), channel); break;
             case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;

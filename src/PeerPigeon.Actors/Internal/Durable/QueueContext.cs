@@ -12,6 +12,7 @@ internal sealed class QueueContext
 
     private readonly StorageContext _storage;
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100);
+    private readonly long _startOffset;
     private int _suppressed;
 
     public QueueContext(StorageContext storage, NetworkName network)
@@ -19,7 +20,8 @@ internal sealed class QueueContext
         (_storage, Network, Self, Clock) = (storage, network, storage.Mesh.Self.ToLowerCase(), new(storage.Clock));
         Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, storage.Self);
         (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, storage.Transport.Network));
-        Ledger = new(Journal, Deadlines);
+        _startOffset = Now - (long)Clock.Monotonic.TotalMilliseconds;
+        (SteadyDeadlines, Ledger) = (new(Clock, () => Steady), new(Journal, Deadlines));
     }
 
     /// <summary>Raised for a packet that this peer has sent to itself.</summary>
@@ -43,20 +45,31 @@ internal sealed class QueueContext
 
     public Deadlines Deadlines { get; }
 
+    public Deadlines SteadyDeadlines { get; }
+
     public ItemCipher Cipher { get; }
 
     public QueueMembers Members { get; }
 
     public OutcomeLedger Ledger { get; }
 
-    /// <summary>The wall clock, in milliseconds since 1970. Deadlines use it, because they outlive the process.</summary>
+    /// <summary>The wall clock, in milliseconds since 1970.</summary>
     public long Now => Math.Max(Mesh.Stamp(Clock.Now), 0);
+
+    /// <summary>The wall clock as it would be had nobody set it in this run. The deadlines that other members report use it.</summary>
+    public long Steady => _startOffset + (long)Clock.Monotonic.TotalMilliseconds;
+
+    /// <summary>How far the wall clock has been set forward in this run, or for how long the machine was suspended.</summary>
+    public long ClockStep => Now - Steady;
 
     /// <summary>Whether other members may still bring news from the time when this peer was not running.</summary>
     public bool IsCatchingUp => _storage.Bucket.State.CatchUp == CatchUpState.Pending;
 
     /// <summary>The delay after a failed attempt: one second, doubling up to a minute.</summary>
     public static TimeSpan Backoff(int attempts) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, attempts - 1), 60));
+
+    /// <summary>A deadline from an earlier run, whose clock may have been behind: then the author's own expiry is later.</summary>
+    public long Reload(long deadline, long expires) => expires <= Now + DurableId.MaxRetention ? Math.Max(deadline, expires) : deadline;
 
     /// <summary>Calls back once the members that are present have had the time to send their cancellations and receipts.</summary>
     public void WhenSettled(Action then) => Clock.Once(then, IsCatchingUp ? CatchUpPoll : SettleTime, IsCatchingUp ? () => WhenSettled(then) : then);

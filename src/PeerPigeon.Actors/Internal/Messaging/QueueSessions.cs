@@ -14,17 +14,25 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     private const long MaxUnreadBytes = 64 << 20;
     private const int MaxQueuedPackets = 1 << 18, PacketOverhead = 128;
 
-    private const int RetriesWithoutMember = 5;
+    private const int RetriesWithoutMember = 5, RetriesOnBusyLine = 3;
+
+    // This much can fill a slow line by itself.
+    private const int BurstBytes = 64 * 1024;
 
     // A client closes an idle session after five minutes, without telling the server.
     private static readonly TimeSpan ServerLifetime = TimeSpan.FromMinutes(4);
 
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<PeerIdentity, Channel> _clients = [], _servers = [];
     private long _unreadBytes;
+    private bool _isWatching;
 
     public bool IsFlushed => _clients.Values.Concat(_servers.Values).All(channel => channel.QueuedBytes == 0 || !directory.IsReachable(channel.Peer));
 
     private NetworkContext Network => network;
+
+    private bool IsLineBusy => network.Sessions.Transport.Queues.IsLineQueued;
 
     public Channel Accept(ServerSession session) => new(this, session.Peer) { Session = session };
 
@@ -32,7 +40,10 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     {
         switch (command)
         {
-            case Send m when !network.IsFallback: Choose(m).Add(m.Packet); break;
+            case Send m when !network.IsFallback:
+                Choose(m).Add(m.Packet);
+                WatchProgress();
+                break;
             case Learn m: directory.Learn(m.Members); break;
             case Reset m:
                 _servers.Remove(m.Peer);
@@ -55,6 +66,23 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         return client;
     }
 
+    // Only the session can tell a slow or shared line from a member that does not answer.
+    private void WatchProgress()
+    {
+        if (_isWatching)
+            return;
+        _isWatching = true;
+        network.Sessions.Transport.Clock.Once(this, ProgressInterval, () =>
+        {
+            _isWatching = false;
+            Channel[] busy = [.. _clients.Values.Concat(_servers.Values).Where(channel => !channel.IsIdle)];
+            if (Array.FindAll(busy, channel => channel.TakeProgress()) is { Length: > 0 } sending)
+                view.Storage?.Tell(new Sending(Array.ConvertAll(sending, channel => channel.Peer)), ActorRefs.NoSender);
+            if (busy.Length > 0)
+                WatchProgress();
+        });
+    }
+
     private void OnPacket(Channel channel, SessionMessage.QueueData data, TimeSpan sentAt)
     {
         if (network.IsFallback || Volatile.Read(ref _unreadBytes) > MaxUnreadBytes)
@@ -72,8 +100,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             view.Storage?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
     }
 
-    private bool IsGone(Channel channel) =>
-        channel.Session is ClientSession { Retries: >= RetriesWithoutMember } && !directory.IsReachable(channel.Peer);
+    private bool IsGone(Channel channel) => channel.Session.Retries >= RetriesWithoutMember && !directory.IsReachable(channel.Peer);
 
     /// <summary>From the storage actor.</summary>
     public interface ICommand : IDeadLetterSuppression
@@ -93,6 +120,9 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     /// <summary>To the storage actor, which must call <see cref="Channel.OnRead"/>. The age is the time since the member queued it.</summary>
     public sealed record Received(NetworkName Network, Channel Channel, ReadOnlyMemory<byte> Packet, TimeSpan Age) : IDeadLetterSuppression;
 
+    /// <summary>To the storage actor: packets for these members are on their way, and nothing suggests that they are lost.</summary>
+    public sealed record Sending(PeerId[] Peers) : IDeadLetterSuppression;
+
     /// <summary>To the storage actor: a session has ended, and packets may have been lost.</summary>
     public sealed record Closed(NetworkName Network, PeerId Peer) : IDeadLetterSuppression;
 
@@ -100,6 +130,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     public sealed class Channel(QueueSessions owner, PeerId peer) : ISessionClient
     {
         private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [];
+        private long _acknowledged, _burstBytes;
 
         public PeerId Peer => peer;
 
@@ -117,9 +148,18 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         {
             if (_packets.Count >= MaxQueuedPackets)
                 return;
+            _burstBytes = (IsIdle ? 0 : _burstBytes) + packet.Length;
             _packets.Enqueue((packet, Session.Now));
             QueuedBytes += packet.Length + PacketOverhead;
             Session.TransmitSoon();
+        }
+
+        /// <summary>Whether data has been acknowledged since the last call, or is no more overdue than a busy line explains.</summary>
+        public bool TakeProgress()
+        {
+            bool hasProgressed = Session.Acknowledged > _acknowledged;
+            _acknowledged = Session.Acknowledged;
+            return hasProgressed || Session.Retries <= (_burstBytes >= BurstBytes || owner.IsLineBusy ? RetriesOnBusyLine : 0);
         }
 
         public void OnRead(Received received) => Interlocked.Add(ref owner._unreadBytes, -received.Packet.Length - PacketOverhead);

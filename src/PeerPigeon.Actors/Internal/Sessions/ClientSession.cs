@@ -23,8 +23,7 @@ internal sealed class ClientSession : Session
         Transport.Random.Value.NextBytes(_secret);
     }
 
-    /// <summary>How often the oldest unanswered packet has been repeated.</summary>
-    public int Retries => Cipher is null ? _hellos - 1 : Channel.Sender.Timeouts;
+    public override int Retries => Cipher is null ? _hellos - 1 : base.Retries;
 
     /// <summary>The <see cref="MemberProfile.Run"/> of the process that accepted the session; null before its welcome.</summary>
     public long? ServerRun { get; private set; }

@@ -18,8 +18,9 @@ internal sealed class DurableInbox
     private readonly Receivers _receivers;
     private readonly Dictionary<ItemKey, IncomingMessage> _messages = [];
     private readonly Dictionary<PeerIdentity, SenderInbox> _senders = [];
-    private readonly TwoGenerationDictionary<PeerIdentity, (PeerId Member, TimeSpan Until)> _sources = new(4096);
+    private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
     private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
+    private long _reserveBytes;
 
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
@@ -46,6 +47,7 @@ internal sealed class DurableInbox
         IncomingMessage message = IncomingMessage.Read(row, ref fields);
         if (fields.HasFailed || message.Key.To != _context.Self || _messages.ContainsKey(message.Key))
             return false;
+        message.Deadline = _context.Reload(message.Deadline, message.Key.Id.Expires);
         Track(message).IsUnconfirmed = true;
         return true;
     }
@@ -60,7 +62,7 @@ internal sealed class DurableInbox
 
     /// <param name="member">The sender, or a custodian.</param>
     /// <param name="offer">The offer.</param>
-    /// <param name="deadline">When it expires on this peer's clock, according to that member.</param>
+    /// <param name="deadline">When it expires in <see cref="QueueContext.Steady"/> time, according to that member.</param>
     public OfferAnswer OnOffer(PeerId member, QueuePacket.Offer offer, long deadline)
     {
         (ItemKey key, bool isDirect) = (offer.Key, member == offer.Key.From);
@@ -70,9 +72,11 @@ internal sealed class DurableInbox
             return OfferAnswer.Stored;
 
         // A custodian could lie about the time that is left, so without the sender, this peer's own clock decides.
-        deadline = isDirect ? deadline : Math.Min(key.Id.Expires, _context.Now + (long)DurableId.MaxLifetime.TotalMilliseconds);
+        deadline = isDirect ? deadline : ExpiryOf(key) - _context.ClockStep;
+        if (deadline <= _context.Steady)
+            return OfferAnswer.Skipped;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
-        if (deadline <= _context.Now || !TryBecomeSource(member, key.From, size))
+        if (!TryBecomeSource(member, key.From, size))
             return OfferAnswer.Later;
         if (!Quota.Allows(key.From, key.To, size))
             return OfferAnswer.Full;
@@ -93,6 +97,7 @@ internal sealed class DurableInbox
         else if (isDirect || !HasGap(key, content.After))
         {
             Add(key, content, offer.Body.ToArray(), deadline, onRefused: null).Custodians = isDirect ? [] : [member];
+            _sources.Set(key.From, new(member, _context.Clock.Monotonic, Bytes: 0));
         }
 
         return Knows(key) ? OfferAnswer.Stored : OfferAnswer.Later;
@@ -113,17 +118,19 @@ internal sealed class DurableInbox
     /// <param name="key">The message.</param>
     /// <param name="content">Its content.</param>
     /// <param name="body">The same, encrypted.</param>
-    /// <param name="deadline">When it expires, on this peer's clock.</param>
+    /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
     /// <param name="onRefused">Called if the disk refuses it.</param>
     public IncomingMessage Add(ItemKey key, MessageContent content, byte[] body, long deadline, Action? onRefused)
     {
         IncomingMessage message = new(_context.Journal.NewRow(), key, content.Payload.Topic, body.Length + QueueQuota.Overhead)
         {
             IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline,
+
+            // It must not be kept while an earlier message could still be refused.
+            UsesReserve = _context.Journal is { IsFull: true, HasNewMessages: false } && _reserveBytes + body.Length <= ReserveBytes,
         };
-        bool mayUseReserve = !_senders.ContainsKey(key.From) && Quota.Bytes + message.Size <= ReserveBytes;
         Track(message);
-        _context.Journal.Add(message, body, mayUseReserve ? null : _ =>
+        _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
         {
             Remove(message);
             onRefused?.Invoke();
@@ -137,7 +144,7 @@ internal sealed class DurableInbox
         if (Find(key) is not { } message)
         {
             if (!Knows(key))
-                Record(key, QueueState.Cancelled, deadline: _context.Now);
+                Record(key, QueueState.Cancelled, deadline: _context.Steady);
         }
         else if (_senders[key.From].IsRunning(message))
         {
@@ -174,11 +181,8 @@ internal sealed class DurableInbox
     }
 
     /// <summary>Remembers an outcome for as long as a copy could be accepted, by either clock.</summary>
-    public void Record(ItemKey key, QueueState state, long deadline)
-    {
-        long expires = Math.Min(key.Id.Expires, _context.Now + (long)DurableId.MaxLifetime.TotalMilliseconds);
-        _context.Ledger.Set(key.From, key.To, key.Id, state, Math.Max(deadline, expires) + DurableId.Retention);
-    }
+    public void Record(ItemKey key, QueueState state, long deadline) =>
+        _context.Ledger.Set(key.From, key.To, key.Id, state, Math.Max(deadline + _context.ClockStep, ExpiryOf(key)) + DurableId.Retention);
 
     public void SendReceipt(ItemKey key, DurableId messageId, string senderKey, Outcome outcome, long deadline)
     {
@@ -196,7 +200,7 @@ internal sealed class DurableInbox
         message.IsRemoved = true;
         _messages.Remove(message.Key);
         Count(message, -1);
-        _context.Deadlines.Cancel(message.Timer);
+        _context.SteadyDeadlines.Cancel(message.Timer);
         _context.Journal.Delete(message.Row, hasBody: true);
         SenderInbox sender = _senders[message.Key.From];
         sender.Remove(message);
@@ -204,11 +208,27 @@ internal sealed class DurableInbox
             _senders.Remove(message.Key.From);
     }
 
-    public void DropFrom(PeerId sender) => Array.ForEach([.. _senders.GetValueOrDefault(sender)?.Messages ?? []], Remove);
+    /// <summary>Drops a message that its sender believes to be stored here, and asks for it again.</summary>
+    public void Discard(IncomingMessage message)
+    {
+        Remove(message);
+        if (_context.Members.IsPresent(message.Key.From))
+            _context.Send(message.Key.From, new QueuePacket.Resend());
+    }
+
+    public void DropFrom(PeerId sender)
+    {
+        if (_senders.GetValueOrDefault(sender)?.Messages.ToArray() is not [var first, .. var others])
+            return;
+        Array.ForEach(others, Remove);
+        Discard(first);
+    }
 
     public void End() => ForEachSender(sender => sender.Abandon());
 
     private static ItemKey ReceiptOf(ItemKey message) => new(message.To, message.From, message.Id, ItemKind.Receipt);
+
+    private long ExpiryOf(ItemKey key) => Math.Min(key.Id.Expires, _context.Now + DurableId.MaxRetention);
 
     private void OnRepeated(IncomingMessage message, PeerId member, long deadline)
     {
@@ -235,11 +255,14 @@ internal sealed class DurableInbox
     private bool TryBecomeSource(PeerId member, PeerId sender, int bytes)
     {
         TimeSpan now = _context.Clock.Monotonic;
-        bool isBusy = _sources.TryGetValue(sender, out (PeerId Member, TimeSpan Until) source) && source.Until > now;
-        if (isBusy && member != source.Member && member != sender && _context.Members.IsPresent(source.Member))
-            return false;
-        TimeSpan until = now + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
-        _sources.Set(sender, (member, isBusy && member == source.Member && source.Until > until ? source.Until : until));
+        if (!_sources.TryGetValue(sender, out Source? source) || source.Member != member)
+        {
+            if (source?.Until > now && member != sender && _context.Members.IsPresent(source.Member))
+                return false;
+            source = new(member, now, Bytes: 0);
+        }
+
+        _sources.Set(sender, source with { Bytes = Math.Max(source.Bytes, bytes) });
         return true;
     }
 
@@ -269,15 +292,22 @@ internal sealed class DurableInbox
 
     private void Schedule(IncomingMessage message)
     {
-        _context.Deadlines.Cancel(message.Timer);
-        message.Timer = _context.Deadlines.Add(message.Deadline, () => Remove(message));
+        _context.SteadyDeadlines.Cancel(message.Timer);
+        message.Timer = _context.SteadyDeadlines.Add(message.Deadline, () => Remove(message));
     }
 
     private void Count(IncomingMessage message, int sign)
     {
+        _reserveBytes += message.UsesReserve ? sign * message.Size : 0;
         Quota.Count(message.Key.From, message.Key.To, sign * message.Size);
         Depths.Count(message.Key.From, message.Row, message.StoredAt, sign * message.Size);
     }
 
     private void ForEachSender(Action<SenderInbox> then) => Array.ForEach([.. _senders.Values], then);
+
+    /// <summary>Who is sending a sender's messages, when it began or last supplied one, and the largest that it has offered since.</summary>
+    private sealed record Source(PeerId Member, TimeSpan Since, int Bytes)
+    {
+        public TimeSpan Until => Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
+    }
 }

@@ -24,7 +24,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
 
     public long StoredAt { get; init; }
 
-    /// <summary>When it expires, on this peer's clock.</summary>
+    /// <summary>When it expires, in <see cref="QueueContext.Steady"/> time.</summary>
     public long Deadline { get; set; }
 
     /// <summary>Includes the attempt that is running, so that a message that crashes the process reaches its limit too.</summary>
@@ -40,6 +40,9 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     public bool IsCancelled { get; set; }
 
     public bool IsPaused { get; set; }
+
+    /// <summary>Whether it was stored in the reserve of a full disk.</summary>
+    public bool UsesReserve { get; init; }
 
     public bool IsRemoved { get; set; }
 

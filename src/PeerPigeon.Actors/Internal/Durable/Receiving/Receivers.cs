@@ -12,7 +12,6 @@ internal sealed class Receivers
     private readonly QueueContext _context;
     private EndpointRegistry.Snapshot? _snapshot;
     private TopicIndex<Endpoint> _index = new([]);
-    private TimeSpan _removedAt = TimeSpan.MinValue;
     private volatile bool _isUsed;
 
     public Receivers(QueueContext context)
@@ -46,7 +45,7 @@ internal sealed class Receivers
         Endpoint[] matching = Array.FindAll(_index.Match(topic), endpoint => !isWork || endpoint.SharesWork);
         if ((Array.Find(matching, endpoint => endpoint is RequestHandler) ?? matching.FirstOrDefault()) is not { } found)
             return null;
-        TimeSpan since = found.StartedAt > _removedAt ? found.StartedAt.Value : _removedAt;
+        TimeSpan since = (_snapshot!.HandlerRemovedAt > found.StartedAt ? _snapshot.HandlerRemovedAt : found.StartedAt) ?? messaging.Now;
         return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
             ? RetryAfter(since + WildcardDelay - messaging.Now)
             : found;
@@ -81,7 +80,6 @@ internal sealed class Receivers
 
         void Raise()
         {
-            Refresh();
             _context.Clock.Cancel(this);
             Changed?.Invoke();
         }
@@ -92,8 +90,6 @@ internal sealed class Receivers
         EndpointRegistry.Snapshot current = Registry.Current;
         if (ReferenceEquals(_snapshot, current))
             return;
-        if (_snapshot?.Endpoints.Except(current.Endpoints).Any(endpoint => endpoint is RequestHandler) == true)
-            _removedAt = Registry.Context?.Now ?? _removedAt;
         _snapshot = current;
         _index = new(current.Endpoints.Where(one => one.Options.AcceptDurable && (one.SharesWork || one.Options.IsMonitor != true))
             .Select(one => (one.Pattern, one)));

@@ -13,11 +13,14 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 
     private const int AttemptsAlwaysReported = 10;
 
+    private const long MaxClockStep = 60_000;
+
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5), ReadRetry = TimeSpan.FromSeconds(10);
 
     private readonly DeliveryOrder _order = new();
     private IncomingMessage? _current;
     private CancellationTokenSource? _cancel;
+    private long _clockStep = context.ClockStep;
     private bool _isScheduled, _isQuerying;
 
     public IReadOnlyCollection<IncomingMessage> Messages => _order.All;
@@ -105,8 +108,22 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         });
     }
 
+    // The clock has been set, or the machine was suspended and the deadlines are too late. Only the sender can tell which.
+    private void OnClockStep()
+    {
+        (_clockStep, IsUnconfirmed) = (context.ClockStep, true);
+        context.WhenSettled(() =>
+        {
+            if (!context.Members.IsPresent(sender))
+                Array.ForEach([.. Messages.Where(message => message.Key.Id.Expires <= context.Now)], inbox.Remove);
+            Confirm();
+        });
+    }
+
     private void Advance()
     {
+        if (Math.Abs(context.ClockStep - _clockStep) > MaxClockStep)
+            OnClockStep();
         while (!IsUnconfirmed && _current is null && _order.Next is { } message)
         {
             if (message is { IsPaused: true, NotBefore.At: 0, Attempts: < AttemptsInOrder })
@@ -142,9 +159,9 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         if (body is null || MessageContent.Read(context.Cipher.Open(message.Key, body)) is not { } content)
         {
             context.Warn(message.Key.Id, "its copy on this disk is damaged; the sender will send it again");
-            inbox.Remove(message);
+            inbox.Discard(message);
         }
-        else if (message.Deadline <= context.Now)
+        else if (message.Deadline <= context.Steady)
         {
             inbox.Remove(message);
         }

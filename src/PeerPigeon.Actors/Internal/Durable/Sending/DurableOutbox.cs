@@ -136,7 +136,7 @@ internal sealed class DurableOutbox
         if (message.State != QueueState.Waiting)
             return;
         if (!message.IsWork && !_forwarder.IsReleased(message.Key.To))
-            _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], message.Id.Expires);
+            _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], message.Id.Expires - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
     }
 

@@ -55,10 +55,13 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public TimeSpan WorkTimeout { get; init; }
 
-    /// <summary>For work: the delay after a failed attempt.</summary>
+    /// <summary>For work: the delay before its next assignment. It is unset during one.</summary>
     public RetryTime NotBefore { get; set; }
 
     public PeerId? Worker { get; set; }
+
+    /// <summary>For work: whether its worker may still be running it, although the assignment has ended.</summary>
+    public bool IsSuspended { get; set; }
 
     /// <summary>Its state. While it waits, this has the attempts so far, and the last failure.</summary>
     public Outcome Outcome { get; set; } = new(QueueState.Waiting);
@@ -88,7 +91,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             PublicKey = intern(fields.ReadText(MaxTextBytes)), Name = intern(fields.ReadText(MaxTextBytes)),
             KeyHash = fields.ReadFlag() ? new(fields.ReadFixed(), fields.ReadFixed()) : default, Size = fields.ReadCount(),
             EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(), WorkTimeout = fields.ReadTime(),
-            NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, Outcome = Outcome.Read(ref fields),
+            NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, IsSuspended = fields.ReadFlag(),
+            Outcome = Outcome.Read(ref fields),
         };
         return fields.HasFailed ? null : message;
     }
@@ -124,6 +128,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         output.WriteFlag(Worker is not null);
         if (Worker is { } worker)
             output.WritePeer(worker);
+        output.WriteFlag(IsSuspended);
         Outcome.Write(output);
     }
 }

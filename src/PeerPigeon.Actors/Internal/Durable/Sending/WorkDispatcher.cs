@@ -24,7 +24,7 @@ internal sealed class WorkDispatcher
         outbox.Finished += OnFinished;
         receivers.Changed += OnWorkersChanged;
         context.Members.Changed += OnWorkersChanged;
-        context.Members.PresenceChanged += member => Retire(member, "the worker has left or restarted");
+        context.Members.PresenceChanged += member => Retire(member);
     }
 
     private TimeSpan Now => _context.Clock.Monotonic;
@@ -33,7 +33,7 @@ internal sealed class WorkDispatcher
 
     public void OnSessionLost(PeerId member)
     {
-        foreach (Assignment assignment in _workers.GetValueOrDefault(member)?.Assignments.Where(one => !one.IsAccepted).ToArray() ?? [])
+        foreach (Assignment assignment in _workers.GetValueOrDefault(member)?.Assignments.Where(one => !one.HasArrived).ToArray() ?? [])
             Decline(assignment);
     }
 
@@ -44,13 +44,17 @@ internal sealed class WorkDispatcher
             return;
         switch (report.Status)
         {
-            case WorkStatus.Accepted when !assignment.IsAccepted:
-                message.MaxAttempts = Receivers.LimitOf(message.MaxAttempts, report.MaxAttempts);
-                assignment.Queue.OnAccepted(member);
-                Wake(assignment.Worker.Accept(assignment, report.Concurrency));
+            case WorkStatus.Queued when !assignment.HasArrived:
+                OnArrived(assignment, report);
+                _context.Clock.Once(message, 2 * WorkRunner.MaxWait, () => TakeBack(assignment));
+                break;
+            case WorkStatus.Accepted when !assignment.HasStarted:
+                OnArrived(assignment, report);
+                (assignment.HasStarted, message.MaxAttempts) = (true, Receivers.LimitOf(message.MaxAttempts, report.MaxAttempts));
                 _context.Clock.Once(message, message.WorkTimeout, () => Fail(
                     assignment, $"the worker did not finish within {message.WorkTimeout.TotalSeconds:0.###} s (WorkTimeout)", TimeSpan.Zero));
                 break;
+            case WorkStatus.Busy: Decline(assignment, WorkRunner.MaxWait / 4); break;
             case WorkStatus.Declined: Decline(assignment); break;
             case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
             case WorkStatus.Done: _outbox.Finish(message, new(report.State == QueueState.Handled ? report.State : QueueState.Rejected)); break;
@@ -58,6 +62,12 @@ internal sealed class WorkDispatcher
     }
 
     private static bool HasReachedLimit(OutgoingMessage message) => message.MaxAttempts > 0 && message.Outcome.Attempts >= message.MaxAttempts;
+
+    private void OnArrived(Assignment assignment, QueuePacket.WorkReport report)
+    {
+        assignment.Queue.OnAccepted(assignment.Worker.Id);
+        Wake(assignment.Worker.OnArrived(assignment, report.Concurrency));
+    }
 
     private void OnAdded(OutgoingMessage message, bool isOld)
     {
@@ -69,7 +79,9 @@ internal sealed class WorkDispatcher
             return;
         }
 
-        // A worker may have finished it while this peer was away.
+        // A worker may still be running it, or have finished it while this peer was away.
+        if (message is { Worker: not null, NotBefore.At: 0, Outcome.Attempts: > 0 })
+            Suspend(message);
         _loaded.Add(message);
         if (_loaded.Count > 1)
             return;
@@ -160,7 +172,7 @@ internal sealed class WorkDispatcher
         }
     }
 
-    // The least loaded worker, but not the one that has just failed the message if there is another.
+    // The least loaded worker, but the one that may still be running a message, and not the one that has just failed it.
     private (OutgoingMessage, WorkerSlots)? Choose(WorkQueue queue)
     {
         if (queue.Ready.Count == 0)
@@ -168,11 +180,14 @@ internal sealed class WorkDispatcher
         WorkerSlots[] available = [.. (queue.Candidates ??= FindCandidates(queue)).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
         foreach (WorkerSlots slots in available.Where(slots => slots.HasRoom).OrderBy(slots => (slots.Load, slots.Worker.AssignedAt)))
         {
-            if (queue.Ready.Take(Lookahead).FirstOrDefault(message => available.Length == 1 || message.Worker != slots.Worker.Id) is { } found)
+            if (queue.Ready.Take(Lookahead).FirstOrDefault(message => Suits(message, slots.Worker)) is { } found)
                 return (found, slots);
         }
 
         return null;
+
+        bool Suits(OutgoingMessage message, Worker worker) => available.Length == 1
+            || (message.Worker == worker.Id) == (message.IsSuspended && Array.Exists(available, slots => slots.Worker.Id == message.Worker));
     }
 
     private List<WorkerSlots> FindCandidates(WorkQueue queue)
@@ -213,7 +228,7 @@ internal sealed class WorkDispatcher
         if (message.State != QueueState.Waiting || timeLeft <= 0)
             return;
         byte[] body = _context.Cipher.Seal(message.Key with { To = worker.Id }, worker.PublicKey, content!.Encode().Span);
-        (message.Worker, message.NotBefore) = (worker.Id, default);
+        (message.Worker, message.NotBefore, message.IsSuspended) = (worker.Id, default, false);
         _outbox.Note(message, message.Outcome.Attempts + 1, message.Outcome.Reason);
         worker.Add(_assigned[message] = new(message, queue, slots, Now), Now);
         _context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body));
@@ -228,23 +243,32 @@ internal sealed class WorkDispatcher
             return;
         if (worker.HasFallenSilent(Now))
         {
-            FailAll(worker, "the worker has stopped answering");
+            Array.ForEach([.. worker.Assignments], one => End(one, "the worker has stopped answering", hasRun: one.HasStarted));
             return;
         }
 
-        Array.ForEach(worker.FindLost(Now), Decline);
+        Array.ForEach(worker.FindLost(Now, _context.Members.SendingAt(worker.Id)), lost => Decline(lost));
         if (Now - worker.HeardAt >= Worker.CheckInterval / 2)
             _context.Send(worker.Id, new QueuePacket.Query([]));
         Watch(worker);
     });
 
-    private void Retire(PeerId member, string reason)
+    // A message can crash its worker before the report of its start has left. If it is this peer that leaves, no worker is to blame.
+    private void Retire(PeerId member)
     {
-        if (_workers.Remove(member, out Worker? worker))
-            FailAll(worker, reason);
+        if (!_workers.Remove(member, out Worker? worker))
+            return;
+        foreach (Assignment one in worker.Assignments.ToArray())
+            End(one, "the worker has left or restarted", hasRun: _context.View.Status.IsActive && (one.HasStarted || !one.HasArrived));
     }
 
-    private void FailAll(Worker worker, string reason) => Array.ForEach([.. worker.Assignments], one => Fail(one, reason, TimeSpan.Zero));
+    private void End(Assignment assignment, string reason, bool hasRun)
+    {
+        if (hasRun)
+            Fail(assignment, reason, TimeSpan.Zero);
+        else
+            TakeBack(assignment);
+    }
 
     private void Fail(Assignment assignment, string reason, TimeSpan delay)
     {
@@ -258,15 +282,25 @@ internal sealed class WorkDispatcher
         MakeReady(message, delay);
     }
 
-    // The message has not run, so the attempt does not count.
-    private void Decline(Assignment assignment)
+    private void Decline(Assignment assignment, TimeSpan? avoidFor = null)
     {
-        OutgoingMessage message = assignment.Message;
+        assignment.Queue.OnDeclined(assignment.Worker, Now, avoidFor);
+        assignment.Message.Worker = null;
+        TakeBack(assignment);
+    }
+
+    private void TakeBack(Assignment assignment)
+    {
         Release(assignment);
-        assignment.Queue.OnDeclined(assignment.Worker, Now);
-        message.Worker = null;
+        Suspend(assignment.Message);
+        MakeReady(assignment.Message);
+    }
+
+    // The attempt has not ended, so it does not count yet. The message goes to the same worker if that is available.
+    private void Suspend(OutgoingMessage message)
+    {
+        (message.IsSuspended, message.NotBefore) = (true, RetryTime.After(_context.Now, TimeSpan.Zero));
         _outbox.Note(message, message.Outcome.Attempts - 1, message.Outcome.Reason);
-        MakeReady(message);
     }
 
     private void Release(Assignment assignment)

@@ -13,7 +13,7 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     private readonly Dictionary<string, WorkerSlots> _slots = new(StringComparer.Ordinal);
     private readonly List<Assignment> _assignments = [];
-    private long _unacceptedBytes;
+    private long _bytesOnLine;
     private int _silences;
 
     public PeerId Id => id;
@@ -32,9 +32,9 @@ internal sealed class Worker(PeerId id, string publicKey)
     public TimeSpan AvoidedUntil { get; private set; }
 
     /// <summary>Whether so much is on its way that more would only wait on the line.</summary>
-    public bool IsLineFull => _unacceptedBytes >= WindowBytes;
+    public bool IsLineFull => _bytesOnLine >= WindowBytes;
 
-    private TimeSpan AnswerTimeout => SilenceTimeout + TimeSpan.FromSeconds((double)_unacceptedBytes / MinBytesPerSecond);
+    private TimeSpan AnswerTimeout => SilenceTimeout + TimeSpan.FromSeconds((double)_bytesOnLine / MinBytesPerSecond);
 
     /// <summary>One second, doubling up to hours.</summary>
     public static TimeSpan Avoidance(int failures) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, failures - 1), MaxAvoidance.TotalSeconds));
@@ -53,7 +53,12 @@ internal sealed class Worker(PeerId id, string publicKey)
     }
 
     /// <summary>The assignments that it has not answered although it answers other packets, so that they must have been lost.</summary>
-    public Assignment[] FindLost(TimeSpan now) => [.. _assignments.Where(one => !one.IsAccepted && now - one.SentAt >= AnswerTimeout)];
+    public Assignment[] FindLost(TimeSpan now, TimeSpan sendingAt)
+    {
+        // While the session is busy, those behind the last answered one may still be on the line.
+        int sent = now - sendingAt < CheckInterval ? _assignments.FindLastIndex(one => one.HasArrived) : _assignments.Count;
+        return [.. _assignments.Take(sent).Where(one => !one.HasArrived && now - one.SentAt >= AnswerTimeout)];
+    }
 
     public void Add(Assignment assignment, TimeSpan now)
     {
@@ -63,15 +68,15 @@ internal sealed class Worker(PeerId id, string publicKey)
     }
 
     /// <returns>The queues that were waiting for room.</returns>
-    public IEnumerable<WorkQueue> Accept(Assignment assignment, int concurrency)
+    public IEnumerable<WorkQueue> OnArrived(Assignment assignment, int concurrency)
     {
-        _unacceptedBytes -= assignment.Message.Size;
-        assignment.IsAccepted = true;
+        _bytesOnLine -= assignment.HasArrived ? 0 : assignment.Message.Size;
+        assignment.HasArrived = true;
         assignment.Slots.Window = concurrency > 0 ? Math.Min(concurrency, MaxWindow) : assignment.Slots.Window;
         return TakeWaiting();
     }
 
-    /// <inheritdoc cref="Accept" />
+    /// <inheritdoc cref="OnArrived" />
     public IEnumerable<WorkQueue> Remove(Assignment assignment)
     {
         _assignments.Remove(assignment);
@@ -83,7 +88,7 @@ internal sealed class Worker(PeerId id, string publicKey)
     {
         assignment.Slots.Load += sign;
         assignment.Queue.Assigned += sign;
-        _unacceptedBytes += assignment.IsAccepted ? 0 : sign * assignment.Message.Size;
+        _bytesOnLine += assignment.HasArrived ? 0 : sign * assignment.Message.Size;
     }
 
     private WorkQueue[] TakeWaiting() => [.. _slots.Values.SelectMany(slots => slots.TakeWaiting())];
@@ -144,10 +149,10 @@ internal sealed class WorkQueue(To to, string topic)
 
     public void OnAccepted(PeerId worker) => _declined.Remove(worker);
 
-    public void OnDeclined(Worker worker, TimeSpan now)
+    public void OnDeclined(Worker worker, TimeSpan now, TimeSpan? avoidFor)
     {
         if (DeclinesOf(worker) is var (_, count, until) && until <= now)
-            _declined[worker.Id] = (worker.Version, count + 1, now + Worker.Avoidance(count + 1));
+            _declined[worker.Id] = (worker.Version, count + 1, now + (avoidFor ?? Worker.Avoidance(count + 1)));
     }
 
     private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker) =>
@@ -167,5 +172,7 @@ internal sealed class Assignment(OutgoingMessage message, WorkQueue queue, Worke
 
     public TimeSpan SentAt => sentAt;
 
-    public bool IsAccepted { get; set; }
+    public bool HasArrived { get; set; }
+
+    public bool HasStarted { get; set; }
 }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Calls back at times of the wall clock, with one timer for any number of deadlines.</summary>
+/// <summary>Calls back at times in milliseconds since 1970, with one timer for any number of deadlines.</summary>
 internal sealed class Deadlines(IActorClock clock, Func<long> now)
 {
     // The timer fires early, because the wall clock may be set meanwhile.

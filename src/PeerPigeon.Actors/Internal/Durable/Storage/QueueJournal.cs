@@ -54,6 +54,12 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <summary>The error, while not even the reserve can be written; otherwise null.</summary>
     public string? Fault { get; private set; }
 
+    /// <summary>Whether the last commit with new messages has failed.</summary>
+    public bool IsFull { get; private set; }
+
+    /// <summary>Whether a message could still be refused.</summary>
+    public bool HasNewMessages => _batches.Exists(batch => batch.HasNewMessages);
+
     private Batch Open
     {
         get
@@ -139,6 +145,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
 
     private void OnCommitted(string? error)
     {
+        IsFull = _batches[0].HasNewMessages ? error is not null : IsFull;
         if (error is not null)
         {
             OnFailed(error);

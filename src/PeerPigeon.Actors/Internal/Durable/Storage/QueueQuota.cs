@@ -27,8 +27,6 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
     /// <summary>Whether it counts the messages of many senders to many addressees.</summary>
     public bool IsShared { get; init; }
 
-    public long Bytes => _bytes;
-
     private long Free => settings.QueueBytes - _bytes;
 
     /// <summary>Counts a message that was added or, with a negative size, removed.</summary>

@@ -36,6 +36,7 @@ internal sealed class HeldItems
         };
         if (fields.HasFailed || Contains(item.Key))
             return false;
+        item.Deadline = _context.Reload(item.Deadline, item.Key.Kind == ItemKind.Receipt ? item.Key.Id.RetainedUntil : item.Key.Id.Expires);
         Track(item);
         _forwarder.Add(item);
         return true;
@@ -106,7 +107,7 @@ internal sealed class HeldItems
         Schedule(item);
     }
 
-    private void Schedule(Held item) => item.Timer = _context.Deadlines.Add(item.Deadline, () =>
+    private void Schedule(Held item) => item.Timer = _context.SteadyDeadlines.Add(item.Deadline, () =>
     {
         if (item.Deadline > item.Timer!.At)
             Schedule(item);
@@ -120,7 +121,7 @@ internal sealed class HeldItems
             return;
         _items.Remove(item.Key);
         Count(item, -1);
-        _context.Deadlines.Cancel(item.Timer);
+        _context.SteadyDeadlines.Cancel(item.Timer);
         _context.Journal.Delete(item.Row, hasBody: !item.Key.IsNotice);
         _forwarder.Remove(item, releases: false);
     }
@@ -139,6 +140,8 @@ internal sealed class HeldItems
         public long StoredAt { get; init; }
 
         public Deadline? Timer { get; set; }
+
+        public override long TimeLeft(QueueContext context) => Deadline - context.Steady;
 
         public void Write(ArrayBufferWriter<byte> output)
         {

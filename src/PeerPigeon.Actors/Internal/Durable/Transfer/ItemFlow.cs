@@ -156,6 +156,12 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     public void Resend(Transfer transfer) => transfer.Start(transfer.IsDirect ? _items : Deposits);
 
+    public void ResendToAddressee()
+    {
+        StopDirect();
+        Review();
+    }
+
     public void OnStored(Transfer transfer, QueueItem item)
     {
         if (transfer.IsDirect && _untaken.Remove(item))
@@ -196,8 +202,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         if (_direct is null)
             return item.AddedAt + (context.Members.IsComplete || forwarder.IsReleased(key.To) ? TimeSpan.Zero : TakeTimeout);
 
-        // An addressee that is still taking earlier items is limited by the line, which custodians would have to share.
-        return (item.AddedAt > _direct.StoredAt ? item.AddedAt : _direct.StoredAt) + TakeTimeout;
+        // An addressee that is still taking items is limited by the line, which custodians would have to share.
+        return (item.AddedAt > _direct.TakingUntil ? item.AddedAt : _direct.TakingUntil) + TakeTimeout;
     }
 
     private void ScheduleDeposit()

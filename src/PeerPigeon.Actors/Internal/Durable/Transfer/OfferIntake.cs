@@ -42,11 +42,11 @@ internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableI
 
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
     {
-        long timeLeft = Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, (long)DurableId.MaxLifetime.TotalMilliseconds + DurableId.Retention);
+        long deadline = context.Steady + Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
         if (offer.Key.To != context.Self)
-            return held.OnOffer(member, offer, context.Now + timeLeft);
+            return held.OnOffer(member, offer, deadline);
         if (offer.Key.Kind == ItemKind.Message)
-            return inbox.OnOffer(member, offer, context.Now + timeLeft);
+            return inbox.OnOffer(member, offer, deadline);
         if (offer.Body.IsEmpty)
             return OfferAnswer.Wanted;
         if (context.Cipher.Open(offer.Key, offer.Body) is not { } content)

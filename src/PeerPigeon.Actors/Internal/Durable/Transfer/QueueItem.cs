@@ -32,4 +32,6 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
 
     /// <summary>When it joined its flow, on the monotonic clock.</summary>
     public TimeSpan AddedAt { get; set; }
+
+    public virtual long TimeLeft(QueueContext context) => Deadline - context.Now;
 }

@@ -13,7 +13,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     // A member that has sent a packet is there, although its announcement may be late, or unknown to a leaf.
     private static readonly TimeSpan HeardLifetime = TimeSpan.FromMinutes(2);
 
-    private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _heard = new(4096);
+    private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _heard = new(4096), _sending = new(4096);
     private readonly Dictionary<PeerIdentity, Keeper[]> _ranked = [];
     private Dictionary<PeerIdentity, Member>? _members;      // null until it is needed, because most peers never use durable messages
 
@@ -60,6 +60,11 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
         if (IsLeaf && memory.Directory?.Coverage?.Covers(members) != true)
             context.Tell(new QueueSessions.Learn(context.Network, members));
     }
+
+    /// <summary>When the session to a member was last seen to be carrying data. An answer is not overdue while it does.</summary>
+    public TimeSpan SendingAt(PeerId peer) => _sending.TryGetValue(peer, out TimeSpan time) ? time : default;
+
+    public void OnSending(PeerId peer) => _sending.Set(peer, context.Clock.Monotonic);
 
     public void OnHeard(PeerId peer)
     {

@@ -10,9 +10,10 @@ namespace PeerPigeon.Actors;
 internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFlow flow, PeerId target)
 {
     private const int MaxPending = 256, WindowBytes = 256 * 1024, MinBytesPerSecond = 2000;
+    private const int LargeBytes = 16 * 1024, UsualBytesPerSecond = 64_000;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10), MinRetry = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan FirstCheck = TimeSpan.FromMinutes(10), MaxDelay = TimeSpan.FromHours(12);
+    private static readonly TimeSpan MaxRetry = TimeSpan.FromHours(1), FirstCheck = TimeSpan.FromMinutes(10), MaxCheck = TimeSpan.FromHours(12);
 
     private readonly SortedSet<QueueItem> _missing = new(QueueItem.InOrder);
     private readonly Queue<(QueueItem Item, bool NeedsOffer)> _unsent = [];
@@ -21,9 +22,10 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private long _round, _sent, _bytes;
     private int _offers;
     private TimeSpan _activeAt = context.Clock.Monotonic, _quietSince = context.Clock.Monotonic, _timerAt = TimeSpan.MaxValue;
+    private TimeSpan _storedAt;
     private TimeSpan? _failingSince, _pausedUntil;
     private QueueItem? _checked;
-    private bool _isPumping, _isStopped;
+    private bool _isPumping, _isStopped, _isOutOfOrder;
 
     public PeerId Target => target;
 
@@ -32,8 +34,10 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     /// <summary>Whether it has been refused or unanswered for a while.</summary>
     public bool IsFailing => Now - _failingSince >= 2 * MinRetry;
 
-    /// <summary>When the member last stored an item.</summary>
-    public TimeSpan StoredAt { get; private set; }
+    /// <summary>Until when the member is known to be taking items: it has stored one, or large ones are crossing a slow line.</summary>
+    public TimeSpan TakingUntil => _bytes < LargeBytes
+        ? _storedAt
+        : Later(_storedAt, Later(_activeAt, context.Members.SendingAt(target)) + TimeSpan.FromSeconds((double)_bytes / UsualBytesPerSecond));
 
     private TimeSpan Now => context.Clock.Monotonic;
 
@@ -55,17 +59,19 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         bool isLast = flow.Key.IsNotices || _missing.Max is not { } last || QueueItem.InOrder.Compare(item, last) > 0;
         _missing.Add(item);
         if (_pausedUntil is not null)
+        {
+            Resume();
             return;
-        if (isLast)
-            _unsent.Enqueue((item, item.IsOld));
-        else
-            Restart(TimeSpan.Zero);
+        }
+
+        _unsent.Enqueue((item, item.IsOld));
+        _isOutOfOrder |= !isLast;
         PumpSoon();
     }
 
     public void Remove(QueueItem item) => _missing.Remove(item);
 
-    /// <summary>The member has made room, so a refused item is worth another try.</summary>
+    /// <summary>Something has changed, so a refused item is worth another try.</summary>
     public void Resume()
     {
         if (_failingSince is not null && _pausedUntil > Now + MinRetry)
@@ -88,7 +94,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
         (_bytes, _offers, _activeAt) = (_bytes - sent.Bytes, _offers - (sent.Bytes == 0 ? 1 : 0), Now);
         PumpSoon();
-        if (sent.Item == _checked && answer.Result != OfferAnswer.Stored)
+        if (sent.Item == _checked && answer.Result is not (OfferAnswer.Stored or OfferAnswer.Skipped))
         {
             flow.Resend(this);
             return;
@@ -96,15 +102,16 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
         switch (answer.Result)
         {
-            case OfferAnswer.Stored when sent.Item == _checked: _checked = null; break;
+            case OfferAnswer.Stored or OfferAnswer.Skipped when sent.Item == _checked: _checked = null; break;
             case OfferAnswer.Wanted when sent.Bytes == 0: _wanted.Enqueue(sent.Item); break;
+            case OfferAnswer.Skipped when IsDirect: _missing.Remove(sent.Item); break;
             case OfferAnswer.Stored:
-                (_failingSince, StoredAt, _quietSince) = (null, Now, Now);
+                (_failingSince, _storedAt, _quietSince) = (null, Now, Now);
                 if (_missing.Remove(sent.Item))
                     flow.OnStored(this, sent.Item);
                 break;
             case OfferAnswer.Done when IsDirect:
-                (_failingSince, StoredAt) = (null, Now);
+                (_failingSince, _storedAt) = (null, Now);
                 _missing.Remove(sent.Item);
                 forwarder.OnDone(sent.Item, answer.State);
                 break;
@@ -121,13 +128,15 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         context.Clock.Cancel(this);
     }
 
-    private static TimeSpan Clamp(TimeSpan delay, TimeSpan min) => TimeSpan.FromTicks(Math.Clamp(delay.Ticks, min.Ticks, MaxDelay.Ticks));
+    private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private static TimeSpan Clamp(TimeSpan delay, TimeSpan min, TimeSpan max) => Later(delay < max ? delay : max, min);
 
     // The delay grows with the length of the trouble, so a short one ends quickly and a long one costs little.
     private void Fail()
     {
         _failingSince ??= _activeAt;
-        Restart(Clamp((Now - _failingSince.Value) / 2, MinRetry));
+        Restart(Clamp((Now - _failingSince.Value) / 2, MinRetry, MaxRetry));
         flow.OnFailed(this);
     }
 
@@ -138,6 +147,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         _pending.Clear();
         _wanted.Clear();
         _unsent.Clear();
+        _isOutOfOrder = false;
         _pausedUntil = delay > TimeSpan.Zero ? Now + delay : null;
         if (_pausedUntil is { } until)
         {
@@ -165,6 +175,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         _isPumping = false;
         if (_isStopped || _pausedUntil is not null)
             return;
+        if (_isOutOfOrder)
+            Restart(TimeSpan.Zero);
         try
         {
             // Until a failing member stores an item again, it is sent one at a time.
@@ -189,7 +201,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     private void Send(QueueItem item, bool withBody)
     {
-        long timeLeft = item.Deadline - context.Now;
+        long timeLeft = item.TimeLeft(context);
         if ((item != _checked && !_missing.Contains(item)) || timeLeft <= 0 || (withBody ? forwarder.BodyOf(item, IsDirect) : []) is not { } body)
             return;
         if (_pending.Count == 0)
@@ -200,8 +212,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     }
 
     private TimeSpan NextDeadline() => _pausedUntil ?? (_pending.Count > 0
-        ? _activeAt + AnswerTimeout + TimeSpan.FromSeconds((double)_bytes / MinBytesPerSecond)
-        : _activeAt + Clamp(_activeAt - _quietSince, FirstCheck));
+        ? Later(_activeAt, context.Members.SendingAt(target)) + AnswerTimeout + TimeSpan.FromSeconds((double)_bytes / MinBytesPerSecond)
+        : _activeAt + Clamp(_activeAt - _quietSince, FirstCheck, MaxCheck));
 
     private void WakeAt(TimeSpan time)
     {

@@ -21,11 +21,15 @@ internal enum OfferAnswer
 
     /// <summary>It is out of order, or is arriving from another member.</summary>
     Later,
+
+    /// <summary>It has expired on the addressee's clock. The holder keeps it, and goes on.</summary>
+    Skipped,
 }
 
 /// <summary>What a worker reports about an assignment. The values are on the wire.</summary>
 internal enum WorkStatus
 {
+    /// <summary>It has started.</summary>
     Accepted,
 
     /// <summary>It has not run, because the worker has no receiver or no room for it.</summary>
@@ -34,6 +38,12 @@ internal enum WorkStatus
 
     /// <summary>The worker has finished it earlier.</summary>
     Done,
+
+    /// <summary>It waits for a receiver that is busy with other work.</summary>
+    Queued,
+
+    /// <summary>It has waited too long, and is handed back.</summary>
+    Busy,
 }
 
 /// <summary>A packet of durable messaging (docs/protocol.md, "Durable messages").</summary>
@@ -53,17 +63,19 @@ internal abstract record QueuePacket
         {
             1 => new Offer(
                 fields.ReadNumber(), fields.ReadNumber(), ItemKey.Read(ref fields), fields.ReadTime(), fields.ReadCount(), fields.ReadBlock()),
-            2 => new Answer(fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Later), ReadState(ref fields)),
+            2 => new Answer(
+                fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Skipped), ReadState(ref fields)),
             3 => new Release(ItemKey.Read(ref fields)),
             4 => new Progress(DurableId.Read(ref fields), fields.ReadCount(), Outcome.ReadReason(ref fields)),
             5 => new Query(ReadIds(ref fields)),
             6 => new Finished(ReadIds(ref fields)),
             7 => new Assign(DurableId.Read(ref fields), fields.ReadCount(), fields.ReadTime(), fields.ReadBlock()),
-            8 => new WorkReport(DurableId.Read(ref fields), fields.ReadCount(), (WorkStatus)fields.ReadNumber((long)WorkStatus.Done))
+            8 => new WorkReport(DurableId.Read(ref fields), fields.ReadCount(), (WorkStatus)fields.ReadNumber((long)WorkStatus.Busy))
             {
                 Concurrency = fields.ReadCount(), MaxAttempts = fields.ReadCount(), RetryAfter = fields.ReadTime(), State = ReadState(ref fields),
                 Reason = Outcome.ReadReason(ref fields),
             },
+            9 => new Resend(),
             _ => null,
         };
         return fields.HasFailed ? null : packet;
@@ -156,6 +168,12 @@ internal abstract record QueuePacket
     public sealed record Finished(ImmutableArray<DurableId> Ids) : QueuePacket
     {
         protected override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids);
+    }
+
+    /// <summary>To the sender: the addressee has lost a message that it had stored.</summary>
+    public sealed record Resend : QueuePacket
+    {
+        protected override void Write(ArrayBufferWriter<byte> output) => output.WriteNumber(9);
     }
 
     /// <summary>Gives a message of a work queue to a worker. The body is sealed for that worker.</summary>

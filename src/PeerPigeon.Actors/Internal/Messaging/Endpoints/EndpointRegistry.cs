@@ -93,7 +93,12 @@ internal sealed class EndpointRegistry
             if (others == _current.Endpoints)
                 return;
             bool hasTwin = others.Exists(other => other.Version == endpoint.Version);
-            _current = _current with { Endpoints = others, Version = _current.Version + (hasTwin ? 0 : 1) };
+            _current = _current with
+            {
+                Endpoints = others,
+                Version = _current.Version + (hasTwin ? 0 : 1),
+                HandlerRemovedAt = endpoint is RequestHandler ? Context?.Now : _current.HandlerRemovedAt,
+            };
         }
 
         Changed?.Invoke();
@@ -148,5 +153,8 @@ internal sealed class EndpointRegistry
     }
 
     /// <summary>The endpoints in the order of their registration, and the version of the profile that announces them.</summary>
-    public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false, bool AwaitsReceipts = false);
+    public sealed record Snapshot(ImmutableList<Endpoint> Endpoints, long Version, bool IsDraining = false, bool AwaitsReceipts = false)
+    {
+        public TimeSpan? HandlerRemovedAt { get; init; }
+    }
 }
