@@ -26,6 +26,9 @@ internal sealed class SegmentSender
     /// <summary>The number of the last acknowledged segment.</summary>
     public long Acknowledged { get; private set; }
 
+    /// <summary>The size of all acknowledged segments.</summary>
+    public long AcknowledgedBytes { get; private set; }
+
     /// <summary>The number that the next new segment gets.</summary>
     public long NextNumber => Acknowledged + _unacknowledged.Count + 1;
 
@@ -86,6 +89,7 @@ internal sealed class SegmentSender
         _unacknowledged.RemoveRange(0, count);
         (_transmitted, _bytesInFlight) = (Math.Max(0, _transmitted - count), Math.Max(0, _bytesInFlight - bytes));
         (Acknowledged, Timeouts, BufferedBytes) = (ack, 0, BufferedBytes - bytes);
+        AcknowledgedBytes += bytes;
         Measure(roundTrip, now);
         _window = Math.Clamp(_window + (IsDelayed ? -bytes / 2 : wasWindowUsed ? bytes : 0), MinWindow, MaxWindow);
         _timerStart = _unacknowledged.Count == 0 ? null : now;

@@ -59,6 +59,18 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Fact]
+    public void Many_workers_behind_one_slow_line_get_each_job_once()
+    {
+        List<TopicMessage<string>>[] received =
+            [.. Enumerable.Range(0, 12).Select(i => Subscribe<string>(Add($"worker-{i}"), "work", new() { Group = "all" }))];
+        Pass(30);
+        World.Links.LimitBandwidth(Office.Id, 16_000, 128_000);
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 12).Select(_ => Enqueue(new string('x', 30_000), to: To.Any))];
+        Array.ForEach(sent, AwaitReceipt);
+        Assert.Equal(Enumerable.Repeat(1, 12), received.SelectMany(all => all).Select(one => one.Attempt));
+    }
+
+    [Fact]
     public void Work_that_waits_for_a_busy_worker_uses_up_no_attempt()
     {
         List<int> started = Serve(Edge, seconds: 100, options: OneAtATime);

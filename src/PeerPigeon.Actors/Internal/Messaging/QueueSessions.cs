@@ -16,8 +16,8 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
     private const int RetriesWithoutMember = 5, RetriesOnBusyLine = 3;
 
-    // This much can fill a slow line by itself.
-    private const int BurstBytes = 64 * 1024;
+    // A session needs a slot for a burst of more than the first size, and passes it on after the second, which can fill a slow line by itself.
+    private const int SmallBurstBytes = 4 * 1024, BurstBytes = 64 * 1024;
 
     // A client closes an idle session after five minutes, without telling the server.
     private static readonly TimeSpan ServerLifetime = TimeSpan.FromMinutes(4);
@@ -25,7 +25,8 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<PeerIdentity, Channel> _clients = [], _servers = [];
-    private long _unreadBytes;
+    private readonly BulkSlots<Channel> _slots = new(static channel => channel.Session.TransmitSoon());
+    private long _unreadBytes, _acknowledgedBytes;
     private bool _isWatching;
 
     public bool IsFlushed => _clients.Values.Concat(_servers.Values).All(channel => channel.QueuedBytes == 0 || !directory.IsReachable(channel.Peer));
@@ -78,7 +79,13 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             Channel[] busy = [.. _clients.Values.Concat(_servers.Values).Where(channel => !channel.IsIdle)];
             if (Array.FindAll(busy, channel => channel.TakeProgress()) is { Length: > 0 } sending)
                 view.Storage?.Tell(new Sending(Array.ConvertAll(sending, channel => channel.Peer)), ActorRefs.NoSender);
-            if (busy.Length > 0)
+
+            // A member that does not answer must not keep the others waiting.
+            foreach (Channel channel in _slots.Active.Where(channel => channel.IsIdle || channel.Session.Retries >= RetriesOnBusyLine).ToArray())
+                _slots.Release(channel);
+            _slots.Measure(_acknowledgedBytes);
+            _acknowledgedBytes = 0;
+            if (busy.Length > 0 || _slots.HasWaiting)
                 WatchProgress();
         });
     }
@@ -95,6 +102,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
     private void OnClosed(Channel channel)
     {
+        _slots.Release(channel);
         Dictionary<PeerIdentity, Channel> channels = channel.Session is ServerSession ? _servers : _clients;
         if (channels.GetValueOrDefault(channel.Peer) == channel && channels.Remove(channel.Peer))
             view.Storage?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
@@ -130,7 +138,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     public sealed class Channel(QueueSessions owner, PeerId peer) : ISessionClient
     {
         private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [];
-        private long _acknowledged, _burstBytes;
+        private long _acknowledged, _countedBytes, _burstBytes, _turnBytes;
 
         public PeerId Peer => peer;
 
@@ -159,6 +167,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         {
             bool hasProgressed = Session.Acknowledged > _acknowledged;
             _acknowledged = Session.Acknowledged;
+            CountAcknowledged();
             return hasProgressed || Session.Retries <= (_burstBytes >= BurstBytes || owner.IsLineBusy ? RetriesOnBusyLine : 0);
         }
 
@@ -166,8 +175,18 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
         public SessionMessage? TakeNext(long segment)
         {
-            if (!_packets.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
+            CountAcknowledged();
+            if (_turnBytes > 0 && (IsIdle || (_turnBytes >= BurstBytes && owner._slots.HasWaiting)))
+            {
+                _turnBytes = 0;
+                owner._slots.Release(this);
+            }
+
+            if (!_packets.TryPeek(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next)
+                || (_burstBytes > SmallBurstBytes && !owner._slots.TryTake(this)))
                 return null;
+            _packets.Dequeue();
+            _turnBytes += next.Packet.Length;
             QueuedBytes -= next.Packet.Length + PacketOverhead;
             return new SessionMessage.QueueData(Session.Now - next.At, next.Packet);
         }
@@ -193,6 +212,12 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         {
             _packets.Clear();
             owner.OnClosed(this);
+        }
+
+        private void CountAcknowledged()
+        {
+            owner._acknowledgedBytes += Session.AcknowledgedBytes - _countedBytes;
+            _countedBytes = Session.AcknowledgedBytes;
         }
     }
 }

@@ -43,6 +43,8 @@ internal abstract class Session
     /// <summary>The number of segments that the other end has acknowledged.</summary>
     public long Acknowledged => Channel.Sender.Acknowledged;
 
+    public long AcknowledgedBytes => Channel.Sender.AcknowledgedBytes;
+
     /// <summary>How often the oldest unanswered packet has been repeated.</summary>
     public virtual int Retries => Channel.Sender.Timeouts;
 
