@@ -101,13 +101,13 @@ internal sealed class DurableScenario
     {
         QueueMember sender = _fleet.Pick(_fleet.All[..2]), member = _fleet.Pick([.. _fleet.All, .. _fleet.All[..3]]);
         foreach (QueueMember stopped in _fleet.All.Where(_ => _world.Chance.Next(5) == 0))
-            _fleet.Start(stopped);
+            QueueFleet.Start(stopped);
         switch (_world.Chance.Next(40))
         {
             case < 2: member.Log("leaves"); member.Peer.Leave(); break;
             case >= 2 and < 5 when Has("restores"): _fleet.BackUp(member); break;
             case >= 5 and < 9 when Has("restores"): _fleet.LoseDisk(member, restore: _world.Chance.Next(4) > 0); break;
-            case >= 9 and < 13 when Has("full"): _fleet.ToggleFullDisk(member); break;
+            case >= 9 and < 13 when Has("full"): QueueFleet.ToggleFullDisk(member); break;
             case >= 13 and < 16 when Has("partitions"): _fleet.TogglePartition(); break;
             case >= 16 and < 19 when Has("clocks"): _fleet.ShiftClock(member); break;
             case 19: _world.Advance(90 * Second); break;
@@ -121,7 +121,7 @@ internal sealed class DurableScenario
     {
         if (!sender.Peer.IsRunning)
         {
-            _fleet.Start(sender);
+            QueueFleet.Start(sender);
             _workload.Repeat(sender);
         }
         switch (_world.Chance.Next(12))
@@ -170,11 +170,11 @@ internal sealed class DurableScenario
         {
             _fleet.LoseDisk(custodian, restore: false);
             _world.Advance(_fleet.Pick([Second, 3 * Minute]));
-            _fleet.Start(custodian);
+            QueueFleet.Start(custodian);
             _world.Advance(3 * Minute);
         }
         CheckTraffic();
-        _fleet.Start(Addressee);
+        QueueFleet.Start(Addressee);
         ExpectHandled("after its custodians were lost one by one", messages[..^1]);
         _world.Advance(Minute);
         _oracle.Expect(QueueOracle.StateTruthful, messages[^1].Runs.Count == 0, $"{messages[^1]} was delivered long after it was cancelled");

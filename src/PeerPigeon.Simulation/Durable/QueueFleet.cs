@@ -59,7 +59,7 @@ internal sealed class QueueFleet : WorldObserver
         Crash(member);
     }
 
-    public void Start(QueueMember member)
+    public static void Start(QueueMember member)
     {
         if (member.Peer.IsUp)
             return;
@@ -83,7 +83,7 @@ internal sealed class QueueFleet : WorldObserver
         _oracle.DiskLost(member, time);
     }
 
-    public void ToggleFullDisk(QueueMember member)
+    public static void ToggleFullDisk(QueueMember member)
     {
         member.WasFull |= member.Peer.Disk.IsFull ^= true;
         member.Log(member.Peer.Disk.IsFull ? "has a full disk" : "has room");

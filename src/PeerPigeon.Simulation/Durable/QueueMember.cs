@@ -62,7 +62,7 @@ internal sealed class QueueMember
         catch (MeshException error) when (process.IsAlive && (error.Code == MeshErrors.StoreFull || MayNotKnowAddressee(error)))
         {
             Log($"is refused #{message.Number}: {error.Code}");
-            _oracle.Refused(message);
+            QueueOracle.Refused(message);
         }
     });
 

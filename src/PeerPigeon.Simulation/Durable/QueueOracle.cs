@@ -38,7 +38,7 @@ internal sealed class QueueOracle(Findings findings)
     }
 
     // With a key, an earlier call that a crash interrupted may have stored the message.
-    public void Refused(TrackedMessage message) => message.IsRefused = message.Options.DeduplicationKey is null;
+    public static void Refused(TrackedMessage message) => message.IsRefused = message.Options.DeduplicationKey is null;
 
     public void Delivered(TrackedMessage message, QueueMember receiver, HandlerRun run, string? id)
     {

@@ -189,7 +189,7 @@ internal sealed class DurableInbox
         var content = new ArrayBufferWriter<byte>();
         messageId.Write(content);
         outcome.Write(content);
-        _held.AddNotice(ReceiptOf(key), senderKey, content.WrittenSpan, deadline + DurableId.Retention);
+        _held.AddNotice(ReceiptOf(key), senderKey, content.WrittenSpan, deadline + DurableId.Retention, expectsMore: _senders.ContainsKey(key.From));
     }
 
     /// <summary>Drops a message without an outcome, so that another copy would be accepted.</summary>

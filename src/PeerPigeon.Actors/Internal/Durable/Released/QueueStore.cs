@@ -21,10 +21,11 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
     /// <summary>Whether entries of other members may have been refused for lack of room.</summary>
     public bool IsFull => table.Entries.QueueBytes >= context.Mesh.Settings.Documents.QueueBytes;
 
-    public bool IsEmpty => table.Entries.QueueBytes == 0;
+    /// <summary>Whether this peer has been the sender or the addressee of such a document in this run.</summary>
+    public bool IsUsed { get; set; }
 
     /// <summary>The messages and receipts that are here.</summary>
-    public IEnumerable<QueueKey> Keys => IsEmpty ? [] : [.. table.Entries.All.Select(QueueKey.Of).OfType<QueueKey>()];
+    public IEnumerable<QueueKey> Keys => table.Entries.QueueBytes == 0 ? [] : [.. table.Entries.All.Select(QueueKey.Of).OfType<QueueKey>()];
 
     /// <summary>The size up to which the queues accept an entry. Full queues must still accept the entries that drain them.</summary>
     public static long LimitFor(EntryHead head, MeshContext mesh)

@@ -19,7 +19,7 @@ internal sealed class ReleasedInbox
         sync.Compared += member => _senders.GetValueOrDefault(member)?.OnCompared();
         inbox.Finished += key =>
         {
-            if (!store.IsEmpty)
+            if (store.IsUsed)
                 Settle(new(key.From, key.To, key.Id));
         };
     }
@@ -51,6 +51,7 @@ internal sealed class ReleasedInbox
 
     private void Settle(QueueKey key)
     {
+        _store.IsUsed = true;
         ItemKey item = ItemOf(key);
         (EntryHead? head, bool isDeleted) = (_store.Find(key), _store.IsDeleted(key));
         string? receipt;

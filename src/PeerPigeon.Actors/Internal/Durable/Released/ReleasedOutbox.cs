@@ -28,7 +28,7 @@ internal sealed class ReleasedOutbox
         };
         outbox.Finished += message =>
         {
-            if (!message.IsWork && !store.IsEmpty)
+            if (!message.IsWork && store.IsUsed)
                 OnChanged(KeyOf(message));
         };
     }
@@ -54,6 +54,7 @@ internal sealed class ReleasedOutbox
 
     private void Settle(QueueKey key)
     {
+        _store.IsUsed = true;
         try
         {
             EntryHead? head = _store.Find(key);

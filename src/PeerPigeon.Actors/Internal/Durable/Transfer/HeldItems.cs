@@ -8,9 +8,12 @@ internal sealed class HeldItems
 {
     private const int MaxNoticeBytes = 8 * 1024;
 
+    private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(10);
+
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
     private readonly Dictionary<ItemKey, Held> _items = [];
+    private readonly List<Held> _stored = [];      // on the disk, but not forwarded yet
     private readonly QueueQuota _notices;
 
     public HeldItems(QueueContext context, Forwarder forwarder, Func<To, string> describe)
@@ -43,11 +46,16 @@ internal sealed class HeldItems
     }
 
     /// <summary>Adds a notice of this peer. Without room it is left out, and the other end learns the outcome when they meet.</summary>
-    public void AddNotice(ItemKey key, string publicKey, ReadOnlySpan<byte> content, long deadline)
+    /// <param name="key">Its key.</param>
+    /// <param name="publicKey">The key of its addressee.</param>
+    /// <param name="content">Its content.</param>
+    /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
+    /// <param name="expectsMore">Whether others will follow at once, so that it waits a moment to share their packet.</param>
+    public void AddNotice(ItemKey key, string publicKey, ReadOnlySpan<byte> content, long deadline, bool expectsMore = false)
     {
         byte[] body = _context.Cipher.Seal(key, publicKey, content);
         if (!Contains(key) && _notices.Allows(key.From, key.To, body.Length + QueueQuota.Overhead))
-            Add(key, body, deadline, mayBeRefused: false);
+            Add(key, body, deadline, mayBeRefused: false, expectsMore);
     }
 
     /// <summary>Answers an offer to keep an item for another member.</summary>
@@ -85,7 +93,7 @@ internal sealed class HeldItems
 
     private QueueQuota QuotaOf(ItemKey key) => key.IsNotice ? _notices : Quota;
 
-    private void Add(ItemKey key, byte[] body, long deadline, bool mayBeRefused)
+    private void Add(ItemKey key, byte[] body, long deadline, bool mayBeRefused, bool expectsMore = false)
     {
         Held item = new(key, _context.Journal.NewRow(), deadline, body.Length + QueueQuota.Overhead)
         {
@@ -95,9 +103,19 @@ internal sealed class HeldItems
         _context.Journal.Add(item, key.IsNotice ? null : body, mayBeRefused ? _ => Remove(item) : null);
         _context.Journal.AfterCommit(() =>
         {
-            if (_items.GetValueOrDefault(key) == item)
-                _forwarder.Add(item);
+            _stored.Add(item);
+            if (!expectsMore)
+                ForwardStored();
+            else if (_stored.Count == 1)
+                _context.Clock.Once(this, BatchDelay, ForwardStored);
         });
+    }
+
+    private void ForwardStored()
+    {
+        foreach (Held item in _stored.Where(item => _items.GetValueOrDefault(item.Key) == item))
+            _forwarder.Add(item);
+        _stored.Clear();
     }
 
     private void Track(Held item)

@@ -208,10 +208,14 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     private void ScheduleDeposit()
     {
-        if (_untaken.Min is not { } first || key.To == context.Self)
+        if (key.To == context.Self)
             return;
-        if (DepositTime(first) <= Now)
+        if (_untaken.Min is { } first && DepositTime(first) <= Now)
             Deposit([.. _untaken.TakeWhile(item => DepositTime(item) <= Now)]);
+
+        // An absent addressee may return from a backup, and must not get later messages without the ones that it has lost.
+        if (_direct is null && _taken.Count > 0 && HasDeposits)
+            Deposit([.. _taken]);
         if (_isDepositDue || _untaken.Min is not { } next)
             return;
         _isDepositDue = true;
