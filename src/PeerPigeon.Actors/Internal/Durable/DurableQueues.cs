@@ -95,14 +95,10 @@ internal sealed class DurableQueues
                 : new(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id");
         }
 
-        switch (command)
-        {
-            case GetReceipt m: reply(_reports.GetReceipt(m.MessageId)); break;
-            case ListQueue m: reply(_reports.List(m.Query)); break;
-            case GetMessage m: reply(_reports.Get(m.MessageId)); break;
-            case GetQueueUsage: reply(_monitor.Measure()); break;
-            default: Change(command, reply); break;
-        }
+        if (command is GetReceipt or ListQueue or GetMessage or GetQueueUsage)
+            ReplyWhenStored(Read(command), reply);
+        else
+            Change(command, reply);
     }
 
     /// <summary>Calls back with null once other members have the waiting messages, or with the error.</summary>
@@ -168,6 +164,35 @@ internal sealed class DurableQueues
         };
     }
 
+    private object Read(IQueueCommand command)
+    {
+        try
+        {
+            return command switch
+            {
+                GetReceipt m => _reports.GetReceipt(m.MessageId),
+                ListQueue m => _reports.List(m.Query),
+                GetMessage m => _reports.Get(m.MessageId),
+                _ => _monitor.Measure(),
+            };
+        }
+        catch (MeshException error)
+        {
+            return new MeshProtocol.Refused(error.Code, error.Message);
+        }
+    }
+
+    // A state that a crash could still undo is not reported, unless the disk fails.
+    private void ReplyWhenStored(object answer, Action<object> reply)
+    {
+        long call = ++_lastCall;
+        _calls[call] = _ => reply(answer);
+        if (_context.Journal.Fault is null)
+            _context.Journal.AfterCommit(() => Answer(call, answer));
+        else
+            Answer(call, answer);
+    }
+
     // The answer follows the commit. Calls are tracked until then, so that none is left waiting for a disk that fails.
     private void Change(IQueueCommand command, Action<object> reply)
     {
@@ -176,20 +201,20 @@ internal sealed class DurableQueues
         {
             _calls[call] = reply;
             if (command is Enqueue enqueue)
-                _outbox.Enqueue(enqueue, Answer);
-            else if (Apply(command) is var answer)
-                _context.Journal.AfterCommit(() => Answer(answer));
+                _outbox.Enqueue(enqueue, answer => Answer(call, answer));
+            else if (Apply(command) is var result)
+                _context.Journal.AfterCommit(() => Answer(call, result));
         }
         catch (Exception error) when (error is MeshException or IOException)
         {
-            Answer(new MeshProtocol.Refused((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message));
+            Answer(call, new MeshProtocol.Refused((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message));
         }
+    }
 
-        void Answer(object answer)
-        {
-            if (_calls.Remove(call))
-                reply(answer);
-        }
+    private void Answer(long call, object answer)
+    {
+        if (_calls.Remove(call, out Action<object>? reply))
+            reply(answer);
     }
 
     private object Apply(IQueueCommand command)

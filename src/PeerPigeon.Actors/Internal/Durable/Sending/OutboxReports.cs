@@ -125,7 +125,7 @@ internal sealed class OutboxReports
         MeshException? error = message.State == QueueState.Handled ? null : Explain(message, message.Outcome);
         if (error is { Code: not MeshErrors.Cancelled })
             _context.Warn(message.MessageId, error.Message);
-        _context.View.Queue.OnFinished(message.MessageId, error);
+        _context.Journal.AfterCommit(() => _context.View.Queue.OnFinished(message.MessageId, error));
     }
 
     private MeshException Explain(OutgoingMessage? message, Outcome outcome)
