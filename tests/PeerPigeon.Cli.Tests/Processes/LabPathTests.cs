@@ -30,6 +30,7 @@ public sealed class LabPathTests
                 lab.steps = [
                   { start = [hub, everybody], within = 120 s }
                   { linked = everybody, within = 60 s }
+                  { wait = 20 s }      # new members still hand over links and compare documents, which bystanders forward too
                   { ask = price, from = [shop, truck, kiosk], to = office, count = 30, within = 60 s }
                   { path = direct, between = office, and = shop, within = 60 s }
                   { path = relay, between = office, and = [truck, kiosk], within = 60 s }
