@@ -97,6 +97,8 @@ internal static class DoctorCommand
         string[] servers = CliOptions.IceServersOf("doctor", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile));
         foreach (Finding finding in await MachineChecks.WebRtcAsync(parsed.GetValue(Udp) ?? new(IPAddress.IPv6Any, 0)))
             yield return finding;
+        if (MachineChecks.Interfaces(WebRtc.LocalNetwork.List()) is { } interfaces)
+            yield return interfaces;
         yield return MachineChecks.IPv6();
         if (parsed.GetValue(Http) is { } http)
             yield return MachineChecks.Http(http);

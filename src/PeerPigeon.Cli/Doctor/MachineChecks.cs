@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
@@ -38,18 +37,13 @@ internal static class MachineChecks
         ? Finding.Ok("ipv6", $"this machine has the IPv6 address {address}")
         : Finding.Ok("ipv6", "this machine has no public IPv6 address; links to peers that have only IPv6 need a relay");
 
-    /// <summary>The addresses of this machine; none if the system cannot list them.</summary>
-    public static IReadOnlyList<IPAddress> OwnAddresses()
-    {
-        try
-        {
-            return [.. HostCandidates.ListAddresses()];
-        }
-        catch (Exception e) when (e is NetworkInformationException or IOException or SocketException)
-        {
-            return [];
-        }
-    }
+    /// <summary>A warning if the system does not list the network interfaces.</summary>
+    public static Finding? Interfaces(LocalNetwork network) => network.Failure is not { } failure ? null : Finding.Warning(
+        "address", $"this machine's addresses cannot be listed: {failure}; links use the address of the default route, STUN or a relay",
+        "allow netlink sockets: in a systemd unit, add AF_NETLINK to RestrictAddressFamilies");
+
+    /// <summary>The addresses of this machine, best first.</summary>
+    public static IReadOnlyList<IPAddress> OwnAddresses() => [.. LocalNetwork.List().Addresses(_ => true)];
 
     /// <summary>Whether a TCP port can be listened on.</summary>
     public static Finding Tcp(string check, IPEndPoint address)

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.NetworkInformation;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Lab.Machines;
 
@@ -11,8 +11,8 @@ internal static class LabSubnet
 {
     /// <summary>Returns the first three octets of the subnet.</summary>
     public static string Choose() => Choose(
-        [.. NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(card => card.GetIPProperties().UnicastAddresses)
+        [.. LocalNetwork.List().Interfaces
+            .SelectMany(card => card.Addresses)
             .Where(address => address.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork)
             .Select(address => (address.Address, address.PrefixLength))]);
 

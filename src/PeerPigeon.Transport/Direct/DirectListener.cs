@@ -153,12 +153,12 @@ internal sealed class DirectListener : IAsyncDisposable
     {
         if (!IPAddress.TryParse(bound.DnsSafeHost, out IPAddress? ip) || !(ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
             return [bound];
-        return WebRtc.HostCandidates.ListAddresses()
-            .Where(own => !IPAddress.IsLoopback(own) && !WebRtc.HostCandidates.IsLinkLocal(own))
+        return WebRtc.LocalNetwork.List()
+            .Addresses(own => !IPAddress.IsLoopback(own) && !WebRtc.LocalNetwork.IsLinkLocal(own))
             .Where(own => own.AddressFamily == AddressFamily.InterNetwork || ip.AddressFamily == AddressFamily.InterNetworkV6)
+            .Take(DirectLinkOptionsValidator.MaxAdvertised)
             .OrderBy(own => own.AddressFamily == AddressFamily.InterNetworkV6)
             .DefaultIfEmpty(IPAddress.Loopback)
-            .Take(DirectLinkOptionsValidator.MaxAdvertised)
             .Select(own => new Uri($"ws://{new IPEndPoint(own, bound.Port)}"));
     }
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
@@ -13,7 +12,7 @@ internal sealed class NetworkMonitor : IDisposable
 
     private readonly Lock _gate = new();
     private readonly ITimer _timer;
-    private HashSet<IPAddress>? _addresses = ListAddresses();
+    private HashSet<IPAddress> _addresses = ListAddresses();
 
     public NetworkMonitor(TimeProvider time)
     {
@@ -22,7 +21,7 @@ internal sealed class NetworkMonitor : IDisposable
         {
             NetworkChange.NetworkAddressChanged += OnNotified;
         }
-        catch (Exception e) when (IsUnavailable(e))
+        catch (Exception e) when (LocalNetwork.IsUnavailable(e))
         {
             // Some sandboxes forbid it. Links then notice a change by the silence of their path, a few seconds later.
         }
@@ -37,21 +36,8 @@ internal sealed class NetworkMonitor : IDisposable
         _timer.Dispose();
     }
 
-    private static bool IsUnavailable(Exception e) =>
-        e is NetworkInformationException or PlatformNotSupportedException or SocketException or IOException or UnauthorizedAccessException;
-
     // Link-local addresses come and go with every container that starts, and carry no link.
-    private static HashSet<IPAddress>? ListAddresses()
-    {
-        try
-        {
-            return [.. HostCandidates.ListAddresses().Where(address => !HostCandidates.IsLinkLocal(address))];
-        }
-        catch (Exception e) when (IsUnavailable(e))
-        {
-            return null;
-        }
-    }
+    private static HashSet<IPAddress> ListAddresses() => [.. LocalNetwork.List().Addresses(address => !LocalNetwork.IsLinkLocal(address))];
 
     private void OnNotified(object? sender, EventArgs args) => _timer.Change(SettleTime, Timeout.InfiniteTimeSpan);
 
@@ -59,9 +45,9 @@ internal sealed class NetworkMonitor : IDisposable
     {
         lock (_gate)
         {
-            HashSet<IPAddress>? before = _addresses;
+            HashSet<IPAddress> before = _addresses;
             _addresses = ListAddresses();
-            if (before is not null && _addresses is not null && before.SetEquals(_addresses))
+            if (before.SetEquals(_addresses))
                 return;
         }
 

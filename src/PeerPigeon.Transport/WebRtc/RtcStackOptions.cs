@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
@@ -17,7 +15,7 @@ public sealed record RtcStackOptions
     public int Port { get; init; }
 
     /// <summary>Whether loopback addresses are offered. Default: only where this machine has no other.</summary>
-    public bool Loopback { get; init; } = !HasOtherAddress();
+    public bool Loopback { get; init; } = !LocalNetwork.List().HasExternalAddress;
 
     /// <summary>STUN and TURN servers. Default none: a mesh then uses those that its hub names.</summary>
     public ImmutableArray<RtcIceServer> IceServers { get; init; } = [];
@@ -32,9 +30,4 @@ public sealed record RtcStackOptions
 
     /// <summary>Whether no address of this machine is offered, so that every link is relayed.</summary>
     internal bool RelayOnly { get; init; }
-
-    private static bool HasOtherAddress() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(one => one.OperationalStatus == OperationalStatus.Up && one.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-        .SelectMany(one => one.GetIPProperties().UnicastAddresses)
-        .Any(one => one.Address.AddressFamily == AddressFamily.InterNetwork || !one.Address.IsIPv6LinkLocal);
 }

@@ -51,8 +51,8 @@ public sealed record RtcOptions
     /// <summary>Wraps the endpoint's socket, for fault injection in tests.</summary>
     internal Func<IDatagramSocket, IDatagramSocket> WrapSocket { get; init; } = static socket => socket;
 
-    /// <summary>Lists the addresses of this machine, for tests in which that fails.</summary>
-    internal Func<IEnumerable<IPAddress>> MachineAddresses { get; init; } = HostCandidates.ListAddresses;
+    /// <summary>Lists the interfaces of this machine, for tests in which that fails.</summary>
+    internal Func<LocalNetwork> ListInterfaces { get; init; } = LocalNetwork.List;
 
     /// <summary>The send buffer limit of one connection: unsent and unacknowledged bytes, plus 64 per message. Default 1 MiB.</summary>
     /// <remarks>A higher limit gives more throughput on high-latency paths; a lower one gives less queuing delay.</remarks>

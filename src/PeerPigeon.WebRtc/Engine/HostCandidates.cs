@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
@@ -17,7 +16,7 @@ internal sealed class HostCandidates
 
     private readonly UdpAddress _local;
     private readonly bool _includeLoopback;
-    private readonly Func<IEnumerable<IPAddress>> _list;
+    private readonly Func<LocalNetwork> _list;
     private readonly Action<string> _warn;
     private ImmutableArray<IceCandidate> _candidates = [];
     private long _cachedUntil = long.MinValue;
@@ -28,7 +27,7 @@ internal sealed class HostCandidates
     /// <param name="warn">Receives a warning if the addresses cannot be listed.</param>
     public HostCandidates(RtcOptions options, UdpAddress local, Action<string> warn)
     {
-        (_local, _list, _warn) = (local, options.MachineAddresses, warn);
+        (_local, _list, _warn) = (local, options.ListInterfaces, warn);
         _includeLoopback = options.IncludeLoopback || local.IsLoopback;
     }
 
@@ -39,47 +38,30 @@ internal sealed class HostCandidates
     public bool AllowLoopback => _includeLoopback;
 
     /// <summary>
-    /// The candidates, best first. If the system cannot list its addresses, the previous list is returned, because it may still work.
+    /// The candidates, best first. If the system reveals no address, the previous list is returned, because it may still work.
     /// </summary>
     public ImmutableArray<IceCandidate> Current(long now)
     {
         if (now < _cachedUntil)
             return _candidates;
-        try
+        IPAddress bound = _local.ToIP();
+        LocalNetwork? network = bound.Equals(IPAddress.Any) || bound.Equals(IPAddress.IPv6Any) ? _list() : null;
+        if (network?.Failure is { } failure)
         {
-            _candidates = [.. Addresses().Take(MaxAddresses).Select(Candidate)];
-            _isIPv6Only = _candidates.Where(host => !host.Address.IsLoopback).Select(host => host.Address.IsIPv4).Distinct().ToArray() is [false];
-            _cachedUntil = now + CacheMicros;
-        }
-        catch (Exception e) when (e is NetworkInformationException or IOException or SocketException)
-        {
-            _warn($"this machine's addresses cannot be listed: {e.Message}");
+            _warn($"this machine's addresses cannot be listed: {failure}. Links use the address of the default route, STUN or a relay; "
+                + "in a systemd unit, add AF_NETLINK to RestrictAddressFamilies");
+            if (!network.HasExternalAddress && !_candidates.IsEmpty)
+                return _candidates;
         }
 
+        _candidates = [.. (network?.Addresses(IsOffered) ?? [bound]).Take(MaxAddresses).Select(Candidate)];
+        _isIPv6Only = _candidates.Where(host => !host.Address.IsLoopback).Select(host => host.Address.IsIPv4).Distinct().ToArray() is [false];
+        _cachedUntil = now + CacheMicros;
         return _candidates;
     }
 
     /// <summary>Makes the next <see cref="Current"/> list the addresses again.</summary>
     public void Invalidate() => _cachedUntil = long.MinValue;
-
-    /// <summary>Every address of every interface that is up.</summary>
-    public static IEnumerable<IPAddress> ListAddresses() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(networkInterface => networkInterface.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown)
-        .SelectMany(networkInterface => networkInterface.GetIPProperties().UnicastAddresses)
-        .Select(unicast => unicast.Address);
-
-    private IEnumerable<IPAddress> Addresses()
-    {
-        IPAddress bound = _local.ToIP();
-        if (!bound.Equals(IPAddress.Any) && !bound.Equals(IPAddress.IPv6Any))
-            return [bound];
-        return _list()
-            .Where(IsOffered)
-            .Distinct()
-            .OrderBy(IPAddress.IsLoopback)
-            .ThenByDescending(address => address.AddressFamily == AddressFamily.InterNetworkV6)
-            .ThenBy(address => address.ToString(), StringComparer.Ordinal);
-    }
 
     private bool IsOffered(IPAddress address)
     {
@@ -88,16 +70,9 @@ internal sealed class HostCandidates
                 && (_local.ToIP().AddressFamily == AddressFamily.InterNetworkV6 || address.AddressFamily == AddressFamily.InterNetwork);
         // Link-local IPv6 needs a scope that the other side cannot know; site-local and Teredo are gone from the internet.
         return address.AddressFamily == AddressFamily.InterNetwork
-            ? !IsLinkLocal(address)
+            ? !LocalNetwork.IsLinkLocal(address)
             : _local.ToIP().AddressFamily == AddressFamily.InterNetworkV6
                 && address is { IsIPv6LinkLocal: false, IsIPv6SiteLocal: false, IsIPv6Teredo: false };
-    }
-
-    /// <summary>Whether this is 169.254/16 or fe80::/10.</summary>
-    public static bool IsLinkLocal(IPAddress address)
-    {
-        Span<byte> bytes = stackalloc byte[4];
-        return address.IsIPv6LinkLocal || (address.TryWriteBytes(bytes, out _) && bytes is [169, 254, ..]);
     }
 
     private IceCandidate Candidate(IPAddress address, int index) => new(

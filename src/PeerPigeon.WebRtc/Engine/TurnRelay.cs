@@ -214,7 +214,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         IPAddress ip = alternate.ToIP();
         return alternate.IsIPv4 == server.IsIPv4
             && (!alternate.IsLoopback || server.IsLoopback)
-            && !HostCandidates.IsLinkLocal(ip)
+            && !LocalNetwork.IsLinkLocal(ip)
             && !IsUnspecifiedOrMulticast(ip);
     }
 

@@ -40,7 +40,7 @@ public sealed class FaultySystemTests
             Bind = IPAddress.Any,
             ConnectTimeout = TimeSpan.FromMilliseconds(100),
             Trouble = troubles.Add,
-            MachineAddresses = static () => throw new NetworkInformationException(24),
+            ListInterfaces = static () => LocalNetwork.List(static () => throw new NetworkInformationException(24), []),
         });
         await using var other = new RtcEndpoint(Loopback);
         (Side offering, Side answering) = (new(other), new(blind));
@@ -60,7 +60,9 @@ public sealed class FaultySystemTests
         var isBroken = false;
         var options = new RtcOptions
         {
-            MachineAddresses = () => isBroken ? throw new NetworkInformationException(24) : [IPAddress.Parse("192.0.2.7")],
+            ListInterfaces = () => isBroken
+                ? LocalNetwork.List(static () => throw new NetworkInformationException(24), [])
+                : new([new("eth0", InterfaceRank.Other, [new(IPAddress.Parse("192.0.2.7"), 24)])]),
         };
         var troubles = new List<string>();
         var hosts = new HostCandidates(options, UdpAddress.From(IPAddress.Any, 5_000), troubles.Add);
@@ -76,7 +78,7 @@ public sealed class FaultySystemTests
     {
         await using var endpoint = new RtcEndpoint(new()
         {
-            Bind = IPAddress.Any, MachineAddresses = static () => throw new InvalidOperationException("no fault that one expects")
+            Bind = IPAddress.Any, ListInterfaces = static () => throw new InvalidOperationException("no fault that one expects")
         });
         var side = new Side(endpoint) { IsAlone = true };
 
