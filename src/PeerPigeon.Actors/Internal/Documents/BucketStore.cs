@@ -116,6 +116,8 @@ internal sealed class BucketStore
 
     public int PendingCount => _pending.Count;
 
+    public bool IsCommitting => _commits.IsBusy;
+
     public BlockedOwners Blocked { get; }
 
     public Pruning Pruning { get; }

@@ -41,6 +41,9 @@ internal sealed class DocumentCommits(
     /// <summary>Whether the backlog is so large that no more entries should be accepted from other members.</summary>
     public bool IsBehind => _backlog.Bytes > 4 * BytesPerCommit;
 
+    /// <summary>Whether a commit is running or about to start. A retry after a failure does not count.</summary>
+    public bool IsBusy => _inFlight is not null || (_backlog.Count > 0 && !_isPaused);
+
     /// <summary>Handles a version that was added to the table.</summary>
     public void OnAdded(EntryHead head)
     {

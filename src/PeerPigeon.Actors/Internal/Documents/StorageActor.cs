@@ -20,6 +20,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private bool _isLoaded;
     private bool _isListed;
     private string? _fault;
+    private IActorRef? _awaitingCommits;
     private HomeDocuments _home;
 
     private StorageActor(MeshContext mesh, MeshView view, StorageMemory memory)
@@ -64,6 +65,15 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <inheritdoc />
     protected override void OnReceive(object message)
     {
+        // From here on, loads and commits fail only because the storage is closed, which is no fault to report.
+        if (_context.Mesh.Ports.DocumentsClosing.IsCancellationRequested)
+        {
+            MeshException ended = MeshCalls.HasEnded();
+            RefuseStashed(new(ended.Code, ended.Message));
+            Calls.Refuse(message, Sender, ended.Code, ended.Message);
+            return;
+        }
+
         switch (message)
         {
             case Loaded m: OnLoaded(m); break;
@@ -73,6 +83,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MeshProtocol.UseStorage m: OnCall(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
+            case CommitDocuments: _awaitingCommits = Sender; break;
             case Connecting: IfLoaded(_home.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
@@ -94,6 +105,11 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         }
 
         _home.PublishCounts();
+        if (_awaitingCommits is not null && !(_isLoaded && _home.Buckets.All.Any(store => store.IsCommitting)))
+        {
+            _awaitingCommits.Tell(new Done());
+            _awaitingCommits = null;
+        }
     }
 
     // Messages that arrive before loading completes are ignored; a later comparison recovers their entries.

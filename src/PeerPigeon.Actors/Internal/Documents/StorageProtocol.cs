@@ -127,8 +127,11 @@ internal static class StorageProtocol
     /// <summary>Deletes one dead letter or, without an id, those of a selection. Answered with <see cref="Total"/>.</summary>
     public sealed record PurgeMessages(string? MessageId, To? To) : IQueueCommand;
 
-    /// <summary>Answered with <see cref="Done"/> when all changes are on the disk. After the final one, the storage may be closed.</summary>
-    public sealed record CommitQueue(bool IsFinal) : IQueueCommand;
+    /// <summary>Answered with <see cref="Done"/> when all changes are on the disk.</summary>
+    public sealed record CommitQueue : IQueueCommand;
+
+    /// <summary>Sent to the storage actor itself. Answered with <see cref="Done"/> when no document waits for a commit.</summary>
+    public sealed record CommitDocuments;
 
     /// <summary>Answered with <see cref="ReceiptState"/>, or refused if the message has failed.</summary>
     public sealed record GetReceipt(string MessageId) : IQueueCommand;

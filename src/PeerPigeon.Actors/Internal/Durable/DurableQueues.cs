@@ -234,9 +234,7 @@ internal sealed class DurableQueues
                     : [.. _outbox.Table.Dead.Where(one => _reports.Matches(one, m.To))];
                 Array.ForEach(dead, _outbox.Table.Delete);
                 return new Total(dead.Length);
-            case CommitQueue m:
-                if (m.IsFinal)
-                    _context.Journal.AfterCommit(_context.Journal.Close);
+            case CommitQueue:
                 return new Done();
             default:
                 throw new InvalidOperationException($"{command.GetType().Name} is not a queue command");

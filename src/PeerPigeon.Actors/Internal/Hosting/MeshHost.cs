@@ -12,7 +12,7 @@ using static System.Threading.Tasks.ConfigureAwaitOptions;
 namespace PeerPigeon.Actors;
 
 /// <summary>Owns the resources of one mesh (key, state directory and stores), starts its actor and shuts it down gracefully.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The cancellation source has no timer.")]
+[SuppressMessage("Design", "CA1001", Justification = "The cancellation sources have no timers.")]
 internal sealed class MeshHost
 {
     private const string SerializationCheckUnsupported = "akka.actor.serialize-messages is on, but the actors of a mesh exchange sockets and "
@@ -20,7 +20,7 @@ internal sealed class MeshHost
 
     private static readonly TimeSpan LastCallsTimeout = TimeSpan.FromSeconds(2), DisconnectTimeout = TimeSpan.FromSeconds(6);
 
-    private readonly CancellationTokenSource _leaving = new();
+    private readonly CancellationTokenSource _leaving = new(), _closing = new();
     private readonly Lazy<Task> _drained;
     private readonly MeshOptions _options;
     private readonly PeerState? _state;
@@ -194,6 +194,7 @@ internal sealed class MeshHost
                 Verifier = sockets.Verifier,
                 Records = _records ?? (IRecordStorage)new MemoryRecordStorage(),
                 Documents = _documents ?? (IDocumentStorage)new MemoryDocumentStorage(),
+                DocumentsClosing = _closing.Token,
                 NewRandom = static () => new SecureRandom(),
             };
             var context = new MeshContext(Mesh.PeerId, ports, settings, new())
@@ -238,11 +239,13 @@ internal sealed class MeshHost
             await DrainAsync();
             // PostStop cannot await its calls.
             await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
-            await CommitQueueAsync(isFinal: false);
+            await CommitQueueAsync();
             await Mesh.FlushFinallyAsync(timeout);
             await Mesh.DisconnectAsync(CancellationToken.None).WaitAsync(DisconnectTimeout, TimeProvider.System, CancellationToken.None)
                 .ConfigureAwait(SuppressThrowing);
-            await CommitQueueAsync(isFinal: true);
+            await CommitQueueAsync();
+            // Other members may already count this peer's copies of their documents.
+            await AskStorageAsync(new StorageProtocol.CommitDocuments());
         }
         finally
         {
@@ -252,12 +255,15 @@ internal sealed class MeshHost
     }
 
     // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
-    private async Task CommitQueueAsync(bool isFinal)
+    private Task CommitQueueAsync() =>
+        _view.Queue.Usage is null ? Task.CompletedTask : AskStorageAsync(new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue()));
+
+    private async Task AskStorageAsync(object message)
     {
-        if (_view.Queue is not { Usage: not null, Storage: { } storage })
+        if (_view.Queue.Storage is not { } storage)
             return;
-        Task committed = storage.Ask(new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue(isFinal)), CancellationToken.None);
-        await committed.WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
+        Task answered = storage.Ask(message, CancellationToken.None);
+        await answered.WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
     }
 
     private async Task FinishCallsAsync()
@@ -291,7 +297,12 @@ internal sealed class MeshHost
         if (_records is not null)
             await _records.DisposeAsync();
         if (_documents is not null)
+        {
+            await _closing.CancelAsync();
+            await AskStorageAsync(new Identify(null));      // waits for the message in progress, which may still read the file
             await _documents.DisposeAsync();
+        }
+
         _keyExpiry?.Dispose();
         _cipher?.Dispose();
         _state?.Dispose();

@@ -35,6 +35,9 @@ public sealed record MeshPorts
     /// <summary>Where documents are kept; in memory unless the mesh has a state directory.</summary>
     public IDocumentStorage Documents { get; init; } = new MemoryDocumentStorage();
 
+    /// <summary>Cancelled before the host closes <see cref="Documents"/>, which happens while the mesh's actors still run.</summary>
+    internal CancellationToken DocumentsClosing { get; init; }
+
     /// <summary>Where the keys of other peers are kept.</summary>
     internal PeerKeyStore PeerKeys { get; } = new();
 

@@ -40,7 +40,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     private readonly Queue<(long Row, int Bytes)> _cached = [];
     private readonly ArrayBufferWriter<byte> _head = new();
     private long _lastRow, _cachedBytes;
-    private bool _isBusy, _isClosed;
+    private bool _isBusy;
 
     /// <summary>Raised with the error of each failed commit.</summary>
     public event Action<string>? Failed;
@@ -107,9 +107,6 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public byte[]? ReadBody(long row) => _bodies.GetValueOrDefault(row) ?? storage.ReadQueueBody(network, row);
 
-    /// <summary>Starts no further commit. Later changes are lost, as in a crash.</summary>
-    public void Close() => _isClosed = true;
-
     private void Replace(long row, IJournaled? head, bool hasBody)
     {
         _bodies.Remove(row);
@@ -119,8 +116,6 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
 
     private void Commit()
     {
-        if (_isClosed)
-            return;
         Batch batch = _batches[0];
         batch.IsStarted = true;
         QueueRow[] rows = [.. batch.Changes.Select(change => new QueueRow(change.Key, Encode(change.Value.Head), change.Value.Body))];
