@@ -28,21 +28,25 @@ internal sealed class DiskQuota(string directory, long quotaBytes, Func<long>? f
 
     /// <summary>Starts accounting for another file.</summary>
     /// <param name="announced">The size that the sender announced, or null. It is checked, but not reserved.</param>
-    /// <param name="continued">The partial file being resumed, which is no longer counted separately.</param>
+    /// <param name="continued">The partial file being resumed, whose bytes become part of the reservation.</param>
     /// <exception cref="IOException">There is no room. The message gives the reason and a fix.</exception>
     public Reservation Begin(long? announced, string? continued = null)
     {
         lock (_gate)
         {
+            // The part counts until the checks have passed, because it stays on the disk if they fail.
+            long written = continued is null ? 0 : PartialFiles.LengthOf(continued);
+            bool isCounted = continued is not null && _kept.ContainsKey(continued);
+            if (!isCounted && _kept.Count + _inProgress >= MaxFiles)
+                ForgetRemovedFiles();
+            if (!isCounted && _kept.Count + _inProgress >= MaxFiles)
+                throw new IOException($"{MaxFiles:#,0} received files are in {directory}, which is the limit; move some elsewhere");
+            Check(Math.Max(0, (announced ?? 0) - written));
             if (continued is not null && _kept.Remove(continued, out long counted))
                 _bytes -= counted;
-            if (_kept.Count + _inProgress >= MaxFiles)
-                ForgetRemovedFiles();
-            if (_kept.Count + _inProgress >= MaxFiles)
-                throw new IOException($"{MaxFiles:#,0} received files are in {directory}, which is the limit; move some elsewhere");
-            Check(Math.Max(0, announced ?? 0));
+            _bytes += written;
             _inProgress++;
-            return new(this);
+            return new(this) { Bytes = written };
         }
     }
 
@@ -110,8 +114,8 @@ internal sealed class DiskQuota(string directory, long quotaBytes, Func<long>? f
         /// <exception cref="IOException">There is no room.</exception>
         public void Add(int bytes) => quota.Add(this, bytes, isWritten: false);
 
-        /// <summary>Counts what is on the disk already.</summary>
-        public void AddWritten(long bytes) => quota.Add(this, bytes, isWritten: true);
+        /// <summary>Corrects the count to what is on the disk, after the partial file was accepted or truncated.</summary>
+        public void SetWritten(long bytes) => quota.Add(this, bytes - Bytes, isWritten: true);
 
         public void Dispose() => quota.End(this);
     }

@@ -80,7 +80,7 @@ internal sealed partial class FileReceiver : IDisposable
 
     /// <summary>Saves one file. Errors are displayed and do not affect other transfers.</summary>
     /// <param name="file">The incoming file.</param>
-    /// <param name="resumable">The partial file to resume, which is kept if the stream breaks. Null if the transfer is not resumable.</param>
+    /// <param name="resumable">The partial file to resume, which is kept after a failure. Null if the transfer is not resumable.</param>
     /// <returns>Whether the file was saved.</returns>
     internal async Task<bool> TakeAsync(IncomingFile file, string? resumable = null)
     {
@@ -91,9 +91,11 @@ internal sealed partial class FileReceiver : IDisposable
             _show($"{Label(file.Sender)} → you  {Path.GetFileName(kept)}, {ProgressText.Bytes(bytes)}, in {_directory}");
             return true;
         }
-        catch (Exception fault) when (fault is MeshException or IOException or UnauthorizedAccessException)
+        // .NET reports the file system's or the process's limit on file size (EFBIG) as an argument that is out of range.
+        catch (Exception fault) when (fault is MeshException or IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
         {
-            bool stays = fault is MeshException && resumable is not null && new FileInfo(part) is { Exists: true, Length: > 0 };
+            // The user can repair every fault but the file's size. The part stays in the quota, and is swept after a day.
+            bool stays = fault is not FileTooLongException && resumable is not null && PartialFiles.LengthOf(part) > 0;
             if (!stays)
                 PartialFiles.TryDelete(part);
             string rest = stays ? "; the transfer resumes if it is sent again within a day" : "";
@@ -107,8 +109,6 @@ internal sealed partial class FileReceiver : IDisposable
         @"^(CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(COM|LPT)[0-9¹²³]) *(\.|$)",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex DeviceName();
-
-    private static IOException TooLong() => new($"it exceeds {ProgressText.Bytes(MaxFileBytes)}, the limit for one file; split it");
 
     private void OnStream(object? sender, MeshStream stream) => _ = TakeAsync(stream);
 
@@ -157,8 +157,8 @@ internal sealed partial class FileReceiver : IDisposable
     {
         using Transfers.Transfer transfer = _transfers.Start($"from {incoming.Sender.ToShortString()}  {incoming.Name}", incoming.Size);
         if (incoming.Size > MaxFileBytes)
-            throw TooLong();
-        using DiskQuota.Reservation reservation = _quota.Begin(incoming.Size - (File.Exists(part) ? new FileInfo(part).Length : 0), continued: part);
+            throw new FileTooLongException();
+        using DiskQuota.Reservation reservation = _quota.Begin(incoming.Size, continued: part);
         reservation.KeptAs = part;
         long length;
         await using (var file = new FileStream(part, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None))
@@ -166,12 +166,12 @@ internal sealed partial class FileReceiver : IDisposable
             length = await incoming.ResumeAsync(file);
             if (length > 0)
                 _show($"{Label(incoming.Sender)}  {incoming.Name} resumes at {ProgressText.Bytes(length)}");
-            reservation.AddWritten(length);
+            reservation.SetWritten(length);
             transfer.Add(length);
             await foreach (ReadOnlyMemory<byte> chunk in incoming.Chunks)
             {
                 if ((length += chunk.Length) > MaxFileBytes)
-                    throw TooLong();
+                    throw new FileTooLongException();
                 reservation.Add(chunk.Length);
                 await file.WriteAsync(chunk);
                 transfer.Add(chunk.Length);
@@ -226,6 +226,8 @@ internal sealed partial class FileReceiver : IDisposable
             }
         }
     }
+
+    private sealed class FileTooLongException() : IOException($"it exceeds {ProgressText.Bytes(MaxFileBytes)}, the limit for one file; split it");
 
     private sealed record Claim(MeshStream Stream, IncomingFile File, Task Done);
 }

@@ -38,6 +38,9 @@ internal sealed partial class PartialFiles(string directory, TimeProvider time)
         return found;
     }
 
+    /// <summary>The size of a partial file; 0 if it does not exist or cannot be examined.</summary>
+    public static long LengthOf(string path) => new FileInfo(path) is { Exists: true } part ? part.Length : 0;
+
     public static bool TryDelete(string path)
     {
         try

@@ -48,6 +48,48 @@ public sealed class FileReceiverTests : IDisposable
         Assert.Contains("free space there, or choose another directory with --save", _shown[0], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Partial_file_survives_a_short_disk_and_resumes()
+    {
+        using FileReceiver files = Receiver(quota: 5 * Chunk);
+        string part = PartOf("a.txt");
+        _disk = DiskQuota.MinFreeBytes + (2 * Chunk);
+
+        Assert.False(await files.TakeAsync(new(Sender, "a.txt", Size: null, Chunks(5)), part));
+        Assert.False(await files.TakeAsync(Rest("a.txt", size: 5, chunks: 3), part));
+        Assert.Equal(2 * Chunk, new FileInfo(part).Length);
+        Assert.All(_shown, line => Assert.EndsWith("resumes if it is sent again within a day", line, StringComparison.Ordinal));
+
+        _disk = long.MaxValue;
+        Assert.True(await files.TakeAsync(Rest("a.txt", size: 5, chunks: 3), part));
+        Assert.Equal(5 * Chunk, new FileInfo(Path.Combine(_directory, Assert.Single(Kept()))).Length);
+    }
+
+    [Fact]
+    public async Task Partial_file_stays_in_the_quota_after_refused_and_failed_retries()
+    {
+        using FileReceiver files = Receiver(quota: 3 * Chunk);
+        string part = PartOf("a.txt");
+
+        Assert.False(await files.TakeAsync(new(Sender, "a.txt", Size: null, Chunks(5)), part));
+        Assert.False(await files.TakeAsync(Rest("a.txt", size: 5, chunks: 2), part));
+        Assert.False(await files.TakeAsync(Rest("a.txt", size: 3, chunks: 0) with { ResumeAsync = _ => throw new UnauthorizedAccessException() }, part));
+
+        Assert.False(await TakeAsync(files, "b.txt", chunks: 1));
+        Assert.Equal(3 * Chunk, new FileInfo(part).Length);
+    }
+
+    [Fact]
+    public async Task Partial_file_is_deleted_when_the_file_can_never_fit()
+    {
+        using FileReceiver files = Receiver(quota: long.MaxValue);
+        await File.WriteAllTextAsync(PartOf("a.txt"), "begun");
+
+        Assert.False(await files.TakeAsync(new(Sender, "a.txt", FileReceiver.MaxFileBytes + 1, Chunks(1)), PartOf("a.txt")));
+
+        Assert.Empty(Kept());
+    }
+
     [Theory]
     [InlineData(11 * Chunk, "quota in")]
     [InlineData(FileReceiver.MaxFileBytes + 1, "the limit for one file")]
@@ -108,6 +150,11 @@ public sealed class FileReceiverTests : IDisposable
         new(
             new FakeMesh(), _directory, quota, new Transfers(TimeProvider.System), _shown.Add, AnsiColors.None,
             () => _disk - new DirectoryInfo(_directory).EnumerateFiles().Sum(file => file.Length));
+
+    private static IncomingFile Rest(string name, int size, int chunks) =>
+        new(Sender, name, size * Chunk, Chunks(chunks)) { ResumeAsync = part => Task.FromResult(part.Seek(0, SeekOrigin.End)) };
+
+    private string PartOf(string name) => new PartialFiles(_directory, TimeProvider.System).PathOf(Sender, name, 5 * Chunk);
 
     private string[] Kept() => [.. Directory.EnumerateFiles(_directory).Select(file => Path.GetFileName(file)!).Order(StringComparer.Ordinal)];
 
