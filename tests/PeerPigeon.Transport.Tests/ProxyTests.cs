@@ -55,10 +55,33 @@ public sealed class ProxyTests
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(
             () => connector.ConnectAsync(new("ws://hub.invalid:3000"), Self, default).InTime());
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
-        Assert.Contains("403", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("403; ask the proxy's operator to allow tunnels to hub.invalid:3000", refused.Message, StringComparison.Ordinal);
+        Assert.Null(HttpFault.StatusOf(refused));
         refused = await Assert.ThrowsAsync<SignalingException>(() => connector.ListNetworksAsync(new("ws://hub.invalid:3000"), default).InTime());
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
         Assert.Contains("403", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData("Basic realm=\"office\""), InlineData("Negotiate"), InlineData("NTLM")]
+    public async Task Proxy_that_demands_a_login_is_reported_with_a_remedy(string challenge)
+    {
+        await using Proxy proxy = new(target: null) { Refusal = $"407 Login\r\nProxy-Authenticate: {challenge}" };
+        using var connector = new WebSocketSignalingConnector(new() { Proxy = proxy.Address });
+
+        SignalingException refused = await Assert.ThrowsAsync<SignalingException>(
+            () => connector.ConnectAsync(new("ws://hub.invalid:3000"), Self, default).InTime());
+
+        Assert.Contains("407; the proxy requires a valid user and password", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.ProxyAuthenticationRequired, HttpFault.StatusOf(refused));
+    }
+
+    [Fact]
+    public void Logged_on_user_is_offered_unless_the_proxy_has_credentials()
+    {
+        NetworkCredential given = new("user", "word");
+
+        Assert.Same(CredentialCache.DefaultCredentials, new OutboundProxy(new WebProxy("http://proxy.invalid")).Credentials);
+        Assert.Same(given, new OutboundProxy(new WebProxy("http://proxy.invalid") { Credentials = given }).Credentials);
     }
 
     private static async Task<WebApplication> StartHubAsync()
@@ -92,6 +115,8 @@ public sealed class ProxyTests
         }
 
         public WebProxy Address => new($"http://{_listener.LocalEndpoint}");
+
+        public string Refusal { get; init; } = "403 Forbidden";
 
         /// <summary>The first line of each request.</summary>
         public ConcurrentQueue<string> Asked { get; } = [];
@@ -131,7 +156,8 @@ public sealed class ProxyTests
                 Asked.Enqueue(head.ToString().Split("\r\n")[0]);
                 if (_target is not { } port)
                 {
-                    await stream.WriteAsync("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray(), _stop.Token);
+                    await stream.WriteAsync(
+                        Encoding.ASCII.GetBytes($"HTTP/1.1 {Refusal}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"), _stop.Token);
                     return;
                 }
 

@@ -34,7 +34,8 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     /// <summary>The hub's NAT traversal services; null before <see cref="RunAsync"/>, or if no session opened.</summary>
     public HubTraversalInfo? Offer { get; private set; }
 
-    public async Task<IReadOnlyList<Finding>> RunAsync(CancellationToken stop) => [.. await HttpAsync(stop), await SocketAsync(stop)];
+    public async Task<IReadOnlyList<Finding>> RunAsync(CancellationToken stop) =>
+        [.. await HttpAsync(stop), .. await AddressCheck.RunAsync(hub, time, stop), await SocketAsync(stop)];
 
     private async Task<IReadOnlyList<Finding>> HttpAsync(CancellationToken stop)
     {
@@ -145,6 +146,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         HttpStatusCode.Unauthorized when token is null => "get the hub's token from its operator, and give it with --hub-token-file FILE",
         HttpStatusCode.Unauthorized => "ask the hub's operator for the current token, and put it into the last line of --hub-token-file",
         HttpStatusCode.Forbidden => "ask the operator of the hub, or of a proxy in front of it, for access; give a token with --hub-token-file FILE",
+        HttpStatusCode.ProxyAuthenticationRequired => "ask the proxy's operator for credentials, and percent-encode them in the proxy's URL",
         HttpStatusCode.TooManyRequests => "try again later, or have the hub's operator raise the limit that the error names",
         HttpStatusCode.ServiceUnavailable => "try again later; if the error persists, ask the hub's operator to check the hub and proxy logs",
         _ => _tlsRemedy ?? "check that the hub is running (pigeon hub), that the URL is correct, and that proxies forward WebSockets",

@@ -65,13 +65,13 @@ internal static class NatProbe
         return new(type, seen[0]);
     }
 
-    // One address of each family.
+    // Several addresses of each family, because some may be dead.
     private static async Task<IPEndPoint[]> ResolveAsync(RtcIceServer server, CancellationToken stop)
     {
         try
         {
             IPAddress[] all = await Dns.GetHostAddressesAsync(server.Host, stop);
-            return [.. all.DistinctBy(ip => ip.AddressFamily).Select(ip => new IPEndPoint(ip, server.Port))];
+            return [.. all.GroupBy(ip => ip.AddressFamily).SelectMany(family => family.Take(3)).Select(ip => new IPEndPoint(ip, server.Port))];
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {

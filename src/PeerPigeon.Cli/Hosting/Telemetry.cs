@@ -2,12 +2,14 @@ using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
+using OpenTelemetry.Exporter;
 using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using PeerPigeon.Actors;
 using PeerPigeon.Hub;
+using PeerPigeon.Transport;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace PeerPigeon.Cli.Hosting;
@@ -17,6 +19,8 @@ internal sealed class Telemetry : IDisposable
 {
     // The rest of the five-second shutdown budget is for leaving the network.
     private const int LastExportMilliseconds = 500;
+
+    private static readonly string[] CertificateVariables = ["OTEL_EXPORTER_OTLP_CERTIFICATE", "OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE"];
 
     // Static, because Akka.NET creates its loggers by type name and cannot pass them dependencies.
     private static volatile ServiceProvider? _logs;
@@ -44,14 +48,14 @@ internal sealed class Telemetry : IDisposable
             ? Sdk.CreateMeterProviderBuilder()
                 .SetResourceBuilder(Resource())
                 .AddMeter($"{MeshMeters.Prefix}*", "System.Runtime")
-                .AddOtlpExporter()
+                .AddOtlpExporter(Connect)
                 .Build()
             : null;
         TracerProvider? traces = IsEnabled("TRACES", variable)
             ? Sdk.CreateTracerProviderBuilder()
                 .SetResourceBuilder(Resource())
                 .AddSource(MeshActivities.SourceName, "Microsoft.AspNetCore")
-                .AddOtlpExporter()
+                .AddOtlpExporter(Connect)
                 .Build()
             : null;
         if (IsEnabled("LOGS", variable))
@@ -96,9 +100,22 @@ internal sealed class Telemetry : IDisposable
         {
             options.SetResourceBuilder(Resource());
             options.IncludeFormattedMessage = true;
-            options.AddOtlpExporter();
+            options.AddOtlpExporter(Connect);
         }))
         .BuildServiceProvider();
+
+    private static void Connect(OtlpExporterOptions exporter)
+    {
+        // Only the exporter's own client loads the certificates that these variables name.
+        if (CertificateVariables.Any(static name => Environment.GetEnvironmentVariable(name) is { Length: > 0 }))
+            return;
+        exporter.HttpClientFactory = () =>
+        {
+            SocketsHttpHandler handler = OutboundHttp.CreateHandler(new());
+            handler.AllowAutoRedirect = true;
+            return new(handler) { Timeout = TimeSpan.FromMilliseconds(exporter.TimeoutMilliseconds) };
+        };
+    }
 
     private static bool IsEnabled(string signal, Func<string, string?> variable) => variable($"OTEL_{signal}_EXPORTER") switch
     {

@@ -30,7 +30,9 @@ internal sealed class NodeClient : IDisposable
 
     public NodeClient(string verb, Uri node, string? token, CancellationToken stop)
     {
-        _http = new(new SocketsHttpHandler { Proxy = _proxy, AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(5) })
+        SocketsHttpHandler handler = OutboundHttp.CreateHandler(_proxy);
+        handler.ConnectTimeout = TimeSpan.FromSeconds(5);
+        _http = new(handler)
         {
             BaseAddress = node,
             Timeout = RequestTimeout,

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Akka.Configuration;
 using Akka.Discovery;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Cluster;
 
@@ -99,7 +100,7 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
 
     private SocketsHttpHandler Handler()
     {
-        SocketsHttpHandler handler = new() { AllowAutoRedirect = false, UseProxy = false };
+        SocketsHttpHandler handler = OutboundHttp.CreateHandler(proxy: null);
         if (_access.Server.Scheme != Uri.UriSchemeHttps)
             return handler;
         X509Certificate2Collection authorities = [];

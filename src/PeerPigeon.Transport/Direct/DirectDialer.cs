@@ -8,16 +8,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
 {
     private const int MaxDials = 4;
 
-    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
-    {
-        ConnectCallback = LinkSockets.ConnectAsync,
-        UseProxy = false,
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        ConnectTimeout = options.CallTimeout,
-        MaxResponseHeadersLength = 8,
-        PooledConnectionIdleTimeout = TimeSpan.Zero,
-    });
+    private readonly HttpMessageInvoker _http = new(CreateHandler(options));
 
     /// <returns>A link, or the failure reason; <c>IsFinal</c> is true if the listener failed authentication.</returns>
     public async Task<(DirectLink? Link, string Reason, bool IsFinal)> DialAsync(
@@ -53,6 +44,14 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static SocketsHttpHandler CreateHandler(DirectLinkOptions options)
+    {
+        SocketsHttpHandler handler = OutboundHttp.CreateHandler(proxy: null, LinkSockets.LimitUnsent).WithoutPooling();
+        handler.ConnectTimeout = options.CallTimeout;
+        handler.MaxResponseHeadersLength = 8;
+        return handler;
+    }
 
     private List<Uri> Allowed(IEnumerable<Uri> urls)
     {

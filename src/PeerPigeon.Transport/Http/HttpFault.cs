@@ -15,6 +15,9 @@ internal static class HttpFault
     // A hub's problem details are short.
     private const int MaxProblemBytes = 1_024;
 
+    private const string ProxyLoginHint =
+        "; the proxy requires a valid user and password, as in http_proxy=http://USER:PASSWORD@HOST:PORT, and likewise in https_proxy";
+
     // Only OpenSSL reads that variable, and .NET does not use OpenSSL on Windows and macOS.
     private static string TrustRemedy =>
         OperatingSystem.IsWindows() ? "add the certificate of its authority to the Trusted Root Certification Authorities of Windows"
@@ -34,13 +37,22 @@ internal static class HttpFault
         AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it does not use TLS, use ws:// or http://",
         HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } when asked.Scheme is "ws" or "http" =>
             "it closed the connection without a response; if it requires TLS, use wss:// or https://",
+        HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: { } status } =>
+            $"CONNECT was answered with {(int)status}{TunnelHint(status, asked)}",
+
         // The outer message of a socket error also includes the address.
         System.Net.Sockets.SocketException when fault is HttpRequestException => fault.Message,
         Exception inner => inner.Message,
     };
 
-    /// <summary>The status with which a server refused a WebSocket; null if the fault has another cause.</summary>
-    public static HttpStatusCode? StatusOf(Exception fault) => (Innermost(fault) as HttpRequestException)?.StatusCode;
+    /// <summary>The status with which a server refused a WebSocket, or a proxy's 407; null if the fault has another cause.</summary>
+    public static HttpStatusCode? StatusOf(Exception fault) => Innermost(fault) switch
+    {
+        HttpRequestException { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: not HttpStatusCode.ProxyAuthenticationRequired } =>
+            null,      // it must not be mistaken for the hub's
+        HttpRequestException refusal => refusal.StatusCode,
+        _ => null,
+    };
 
     /// <summary>Like <see cref="Hint"/>, but prefers the reason that a hub gives for refusing a client.</summary>
     public static async Task<string> HintAsync(HttpResponseMessage answer, CancellationToken stop)
@@ -73,8 +85,15 @@ internal static class HttpFault
             && answer.Content.Headers.ContentType?.MediaType == "text/html" => "; if it requires TLS, use wss:// or https://",
         (HttpStatusCode.NotFound, _) => "; check the path in the URL",
         (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, _) => "; a proxy or gateway may be restricting access",
-        (HttpStatusCode.ProxyAuthenticationRequired, _) => "; the proxy requires a user and a password, as in http_proxy=http://USER:PASSWORD@HOST:PORT",
+        (HttpStatusCode.ProxyAuthenticationRequired, _) => ProxyLoginHint,
         (HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, _) => "; the server behind a proxy may be down",
+        _ => "",
+    };
+
+    private static string TunnelHint(HttpStatusCode status, Uri asked) => status switch
+    {
+        HttpStatusCode.ProxyAuthenticationRequired => ProxyLoginHint,
+        HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed => $"; ask the proxy's operator to allow tunnels to {asked.Host}:{asked.Port}",
         _ => "",
     };
 

@@ -6,10 +6,10 @@ namespace PeerPigeon.Transport;
 /// <param name="given">Used instead of <see cref="HttpClient.DefaultProxy"/>.</param>
 internal sealed class OutboundProxy(IWebProxy? given = null) : IWebProxy
 {
-    /// <inheritdoc />
+    /// <summary>The configured credentials, or else those of the logged-on user, which .NET uses only for Negotiate and NTLM.</summary>
     public ICredentials? Credentials
     {
-        get => Inner.Credentials;
+        get => Inner.Credentials ?? CredentialCache.DefaultCredentials;
         set => Inner.Credentials = value;
     }
 

@@ -16,13 +16,7 @@ internal sealed class HubHttpClient : IDisposable
     {
         _proxy = new(proxy);
         _time = time;
-        _http = new(new SocketsHttpHandler
-        {
-            Proxy = _proxy,
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            PooledConnectionIdleTimeout = TimeSpan.Zero,
-        })
+        _http = new(OutboundHttp.CreateHandler(_proxy).WithoutPooling())
         {
             Timeout = Timeout.InfiniteTimeSpan,      // timeouts use `_time`
             MaxResponseContentBufferSize = maxBytes,

@@ -68,10 +68,7 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
         _options = options ?? new();
         _time = time ?? TimeProvider.System;
         _proxy = new(_options.Proxy);
-        _http = new(new SocketsHttpHandler
-        {
-            Proxy = _proxy, AllowAutoRedirect = false, UseCookies = false, PooledConnectionIdleTimeout = TimeSpan.Zero
-        });
+        _http = new(OutboundHttp.CreateHandler(_proxy).WithoutPooling());
         _lists = new(_options, _time);
     }
 

@@ -8,10 +8,10 @@ namespace PeerPigeon.WebRtc;
 internal interface ITurnTransport : IDisposable
 {
     /// <summary>Moves messages until either side ends it. Never faults.</summary>
-    /// <param name="server">The server.</param>
+    /// <param name="server">The server's addresses, the preferred one first.</param>
     /// <param name="onMessage">Receives a copy of each message, and must call <see cref="OnProcessed"/> for it.</param>
     /// <param name="ended">Called once, with the reason why the transport closed.</param>
-    Task RunAsync(IPEndPoint server, Action<byte[]> onMessage, Action<string> ended);
+    Task RunAsync(IPEndPoint[] server, Action<byte[]> onMessage, Action<string> ended);
 
     /// <summary>Sends a message, or drops it.</summary>
     void Send(ReadOnlySpan<byte> message);

@@ -218,26 +218,26 @@ internal sealed class IceServers : IDisposable
     private void Begin(TurnRelay relay)
     {
         if (relay.Next is { } next)
-            _resolver.Deliver(relay, next, Allocate);
+            _resolver.Deliver(relay, [next], Allocate);
         else
             _ = _resolver.ResolveAsync(relay, relay.Client?.Server, Allocate);
 
-        void Allocate(long now, IPEndPoint where)
+        void Allocate(long now, IPEndPoint[] where)
         {
             relay.Begin(now, where, _host, (then, message) => OnTransportMessage(then, relay, message), Update);
             Update(now);
         }
     }
 
-    private void Probe(long now, StunServer stun, IPEndPoint where)
+    private void Probe(long now, StunServer stun, IPEndPoint[] where)
     {
         if (stun.Probe is null)
         {
-            stun.Probe = new(UdpAddress.From(where), _random);
+            stun.Probe = new(UdpAddress.From(where[0]), _random);
             stun.Probe.Start(now);
         }
 
-        stun.Probe.ChangeServer(now, UdpAddress.From(where));
+        stun.Probe.ChangeServer(now, [.. where.Select(UdpAddress.From)]);
         Update(now);
     }
 

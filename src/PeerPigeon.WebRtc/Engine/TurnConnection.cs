@@ -17,7 +17,6 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
     /// <summary>Messages that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the server has to wait.</summary>
     public const int MaxUnprocessed = 256;
 
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Channel<byte[]> _outgoing = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true });
     private readonly SemaphoreSlim _receiveSlots = new(MaxUnprocessed);
     private readonly CancellationTokenSource _stop = new();
@@ -34,14 +33,15 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
     public long Dropped { get; private set; }
 
     /// <inheritdoc />
-    public async Task RunAsync(IPEndPoint server, Action<byte[]> onMessage, Action<string> ended)
+    public async Task RunAsync(IPEndPoint[] server, Action<byte[]> onMessage, Action<string> ended)
     {
         Task reading = Task.CompletedTask, writing = Task.CompletedTask;
+        Socket? socket = null;
         Stream? stream = null;
         try
         {
-            await _socket.ConnectAsync(server, _stop.Token);
-            stream = new NetworkStream(_socket);
+            socket = await TcpDialer.ConnectAsync(server, _stop.Token);
+            stream = new NetworkStream(socket);
             if (tlsHost is not null)
             {
                 var tls = new SslStream(stream);
@@ -51,7 +51,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
 
             _isConnected = true;
             reading = ReadAsync(stream, onMessage);
-            writing = WriteAsync(stream);
+            writing = WriteAsync(stream, socket);
             await await Task.WhenAny(reading, writing);
             // The writer ends when everything is written. Closing with unread data would reset the connection and could discard the final messages.
             if (_isEnding && !reading.IsCompleted)
@@ -71,7 +71,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
         {
             _outgoing.Writer.TryComplete();
             await _stop.CancelAsync();
-            _socket.Dispose();
+            socket?.Dispose();
             await Task.WhenAll(reading, writing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stream is not null)
                 await stream.DisposeAsync();
@@ -127,12 +127,12 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
         return message is not null;
     }
 
-    private async Task WriteAsync(Stream connection)
+    private async Task WriteAsync(Stream connection, Socket socket)
     {
         await foreach (byte[] message in _outgoing.Reader.ReadAllAsync(_stop.Token))
             await connection.WriteAsync(message, _stop.Token);
         if (connection is SslStream tls)
             await tls.ShutdownAsync();
-        _socket.Shutdown(SocketShutdown.Send);
+        socket.Shutdown(SocketShutdown.Send);
     }
 }

@@ -31,13 +31,18 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     /// <summary>The maximum number of consecutive ALTERNATE-SERVER redirects.</summary>
     private const int MaxRedirections = 5;
 
+    /// <summary>How long a UDP address may stay silent before the name's next one is tried: three transmissions of a request.</summary>
+    private const long AddressTimeout = 3 * Second / 2;
+
     private readonly List<UdpAddress> _redirectedBy = [];
+    private Queue<IPEndPoint> _untried = [];
     private IceServer _server = server;
     private ITurnTransport? _transport;
     private long _ownPortUntil;
     private long _backoff = InitialBackoff;
     private long _allocatedAt = Deadline.None;
     private bool _isFailureHandled;
+    private bool _isTryingAddresses;
     private volatile bool _isRemoved;
 
     public int Number { get; } = number;
@@ -75,19 +80,25 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
 
     /// <summary>Asks the server for an allocation, the first or another one.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="where">The server's resolved address.</param>
+    /// <param name="where">The server's resolved addresses, the preferred one first.</param>
     /// <param name="host">Posts the dedicated transport's events to the endpoint's thread.</param>
     /// <param name="onMessage">Receives the messages of a dedicated transport.</param>
     /// <param name="changed">Called when the dedicated transport has failed.</param>
-    public void Begin(long now, IPEndPoint where, IIceServerHost host, Action<long, byte[]> onMessage, Action<long> changed)
+    public void Begin(long now, IPEndPoint[] where, IIceServerHost host, Action<long, byte[]> onMessage, Action<long> changed)
     {
         _transport?.Dispose();
         _transport = Address.IsTcp ? new TurnConnection(Address.IsTls ? Address.Host : null)
             : now < _ownPortUntil ? new TurnUdpTransport(local.ToIP())
             : null;
-        Client = new(UdpAddress.From(where), _server.Username!, _server.Credential!, Address.IsTcp, random);
-        (Next, RetryAt, _allocatedAt, _isFailureHandled) = (null, Deadline.None, Deadline.None, false);
+        Client = new(UdpAddress.From(where[0]), _server.Username!, _server.Credential!, Address.IsTcp, random);
+        (Next, RetryAt, _allocatedAt, _isFailureHandled, _isTryingAddresses) = (null, Deadline.None, Deadline.None, false, false);
         Client.Start(now);
+
+        // TCP races the addresses itself. Over UDP the first one is also tried last, with the full timeout, because it may only be slow.
+        if (where.Length > 1 && !Address.IsTcp)
+            _untried = new([.. where[1..], where[0]]);
+        if (_untried.TryDequeue(out IPEndPoint? next))
+            (Next, RetryAt, _isTryingAddresses) = (next, now + AddressTimeout, true);
         if (_transport is not { } link)
             return;
         TurnClient client = Client;
@@ -140,6 +151,14 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     /// <returns>Whether it has just failed and no alternative is tried immediately.</returns>
     public bool UpdateState(long now)
     {
+        if (_isTryingAddresses)
+        {
+            if (!Client!.HasResponded)
+                return false;
+            (Next, RetryAt, _isTryingAddresses) = (null, Deadline.None, false);
+            _untried.Clear();
+        }
+
         if (Client?.State == TurnState.Allocated && _allocatedAt == Deadline.None)
         {
             (_allocatedAt, Fault) = (now, null);

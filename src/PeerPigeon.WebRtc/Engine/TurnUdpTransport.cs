@@ -17,15 +17,15 @@ internal sealed class TurnUdpTransport(IPAddress local) : ITurnTransport
     private Socket? _socket;
 
     /// <inheritdoc />
-    public async Task RunAsync(IPEndPoint server, Action<byte[]> onMessage, Action<string> ended)
+    public async Task RunAsync(IPEndPoint[] server, Action<byte[]> onMessage, Action<string> ended)
     {
         try
         {
-            _socket = new(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
+            _socket = new(server[0].AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
             DatagramSockets.IgnoreUnreachable(_socket);
-            if (local.AddressFamily == server.AddressFamily)
+            if (local.AddressFamily == server[0].AddressFamily)
                 _socket.Bind(new IPEndPoint(local, 0));
-            _socket.Connect(server);
+            _socket.Connect(server[0]);
             await ReadAsync(_socket, onMessage);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)

@@ -15,6 +15,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     private const long MaxRetryDelay = 3_600_000_000;
 
     private readonly byte[] _id = new byte[Stun.TransactionBytes];
+    private UdpAddress[] _addresses = [server];
     private long _retransmit;
     private long _retryDelay = FirstRetryDelay;
     private long _freshUntil;
@@ -22,6 +23,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     private string? _reportedFailure;
     private bool _shouldResolve;
 
+    /// <summary>The address of the latest request or response.</summary>
     public UdpAddress Server { get; private set; } = server;
 
     /// <summary>Our address as the server sees it; null before it answered. May change while running.</summary>
@@ -50,13 +52,13 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         return was;
     }
 
-    /// <summary>Switches to another server address. If the address is unchanged, the current backoff stays.</summary>
-    public void ChangeServer(long now, UdpAddress server)
+    /// <summary>Sets the server's addresses, which retransmissions try in turn. Unless one is new, the current backoff stays.</summary>
+    public void ChangeServer(long now, UdpAddress[] addresses)
     {
-        if (server == Server)
-            return;
-        Server = server;
-        Start(now);
+        bool hasNew = addresses.Except(_addresses).Any();
+        _addresses = addresses;
+        if (hasNew)
+            Start(now);
     }
 
     public void Start(long now)
@@ -76,9 +78,14 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     /// <returns>Whether it was the answer.</returns>
     public bool Receive(long now, UdpAddress from, ReadOnlySpan<byte> datagram)
     {
-        if (from != Server || _attempts == 0 || !StunReader.TryParse(datagram, out var message) || message.Method != StunMethod.Binding
+        if (!_addresses.Contains(from) || _attempts == 0 || !StunReader.TryParse(datagram, out var message) || message.Method != StunMethod.Binding
             || !message.Transaction.SequenceEqual(_id))
             return false;
+        Server = from;
+
+        // The next request starts here. The other family stays a fallback, or one lost request would cost the preferred family's candidate.
+        if (from.IsIPv4 == _addresses[0].IsIPv4 && from != _addresses[0])
+            _addresses = [from, .. _addresses.Where(address => address != from)];
         if (message.Class == StunClass.Success && message.TryGetXorAddress(StunAttribute.XorMappedAddress, out var mapped))
             (Mapped, Failure) = (mapped, null);
         else if (message.Class == StunClass.Error)
@@ -104,6 +111,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
             return 0;
         }
 
+        Server = _addresses[Math.Max(0, _attempts - 1) % _addresses.Length];      // the first address gets two tries
         _attempts++;
         Deadline = now + _retransmit;
         _retransmit = Math.Min(_retransmit * 2, MaxRetransmit);

@@ -56,6 +56,9 @@ internal sealed class TurnClient
 
     public UdpAddress Server { get; }
 
+    /// <summary>Whether the server has responded to any request.</summary>
+    public bool HasResponded { get; private set; }
+
     public TurnState State { get; private set; }
 
     /// <summary>The reason why <see cref="State"/> is failed.</summary>
@@ -180,6 +183,7 @@ internal sealed class TurnClient
         if (!StunReader.TryParse(datagram, out var message) || message.Class is StunClass.Request or StunClass.Indication
             || !_requests.TryEnd(now, message, out var request))
             return false;
+        HasResponded = true;
         if (request is null)
             return true;
         if (TurnRequests.IsChallenge(message))

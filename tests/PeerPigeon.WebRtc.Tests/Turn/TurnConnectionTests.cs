@@ -23,7 +23,7 @@ public sealed class TurnConnectionTests : IDisposable
         for (var round = 0; round < 100; round++)
         {
             var connection = new TurnConnection { CloseTimeout = Timeout.InfiniteTimeSpan };
-            Task running = connection.RunAsync((IPEndPoint)_listener.LocalEndPoint!, static _ => { }, static _ => { });
+            Task running = connection.RunAsync([(IPEndPoint)_listener.LocalEndPoint!], static _ => { }, static _ => { });
             using Socket server = await _listener.AcceptAsync().WaitAsync(Side.WaitLimit);
             connection.Send(message);
             Assert.Equal(message.Length, await ReadAsync(server, message.Length));
@@ -45,7 +45,7 @@ public sealed class TurnConnectionTests : IDisposable
         using var connection = new TurnConnection();
         int taken = 0, released = 0, most = 0;
         Task running = connection.RunAsync(
-            (IPEndPoint)_listener.LocalEndPoint!,
+            [(IPEndPoint)_listener.LocalEndPoint!],
             _ => most = Math.Max(most, Interlocked.Increment(ref taken) - Volatile.Read(ref released)),
             static _ => { });
         using Socket server = await _listener.AcceptAsync().WaitAsync(Side.WaitLimit);

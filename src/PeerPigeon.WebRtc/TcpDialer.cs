@@ -1,0 +1,106 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace PeerPigeon.WebRtc;
+
+/// <summary>Opens outgoing TCP connections. It races the addresses of a name (Happy Eyeballs, RFC 8305), so a dead one costs little.</summary>
+internal static class TcpDialer
+{
+    /// <summary>The most addresses that one connection tries.</summary>
+    public const int MaxAddresses = 16;
+
+    /// <summary>The head start of each attempt (RFC 8305 §5).</summary>
+    public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <exception cref="SocketException">The name does not resolve, or every address failed.</exception>
+    public static async Task<Socket> ConnectAsync(string host, int port, CancellationToken stop) =>
+        await ConnectAsync(await ResolveAsync(host, port, stop), stop);
+
+    /// <exception cref="SocketException">Every address failed.</exception>
+    public static Task<Socket> ConnectAsync(IEnumerable<IPEndPoint> addresses, CancellationToken stop) =>
+        RaceAsync(addresses, AttemptAsync, TimeProvider.System, stop);
+
+    /// <summary>The addresses of a name or an IP literal, in the system's order of preference.</summary>
+    /// <exception cref="SocketException">The name does not resolve.</exception>
+    public static async Task<IPEndPoint[]> ResolveAsync(string host, int port, CancellationToken stop)
+    {
+        // Some resolvers cannot be cancelled, so the wait is.
+        IPAddress[] all = IPAddress.TryParse(host, out IPAddress? literal) ? [literal] : await Dns.GetHostAddressesAsync(host, stop).WaitAsync(stop);
+        return [.. all.Select(ip => new IPEndPoint(ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip, port))];
+    }
+
+    /// <summary>Alternates between the address families, starting with that of the first address (RFC 8305 §4).</summary>
+    public static IEnumerable<IPEndPoint> Interleave(IEnumerable<IPEndPoint> addresses) => addresses
+        .Distinct()
+        .GroupBy(address => address.AddressFamily)
+        .SelectMany(family => family.Index())
+        .OrderBy(entry => entry.Index)
+        .Select(entry => entry.Item)
+        .Take(MaxAddresses);
+
+    /// <summary>Whether an attempt failed because this machine has no route or no support for the address family.</summary>
+    public static bool IsUnroutable(SocketException fault) => fault.SocketErrorCode
+        is SocketError.NetworkUnreachable or SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported;
+
+    /// <summary>
+    /// Starts the next attempt after <see cref="AttemptDelay"/>, or as soon as one fails. Returns the first connection, and closes all others.
+    /// </summary>
+    internal static async Task<T> RaceAsync<T>(
+        IEnumerable<IPEndPoint> addresses, Func<IPEndPoint, CancellationToken, Task<T>> attempt, TimeProvider time, CancellationToken stop)
+        where T : IDisposable
+    {
+        Queue<IPEndPoint> untried = new(Interleave(addresses));
+        List<Task<T>> running = [];
+        SocketException? fault = null;
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        try
+        {
+            while (untried.Count + running.Count > 0)
+            {
+                stop.ThrowIfCancellationRequested();
+                Task headStart = Task.Delay(untried.Count > 1 ? AttemptDelay : Timeout.InfiniteTimeSpan, time, race.Token);
+                if (untried.TryDequeue(out IPEndPoint? address))
+                    running.Add(attempt(address, race.Token));
+                if (await Task.WhenAny([.. running, headStart]) is not Task<T> ended || !running.Remove(ended))
+                    continue;
+                try
+                {
+                    return await ended;
+                }
+                catch (SocketException e)
+                {
+                    // A refusal says more about the server than this machine's lack of IPv6 does.
+                    fault = fault is null || IsUnroutable(fault) ? e : fault;
+                }
+            }
+
+            throw fault ?? new SocketException((int)SocketError.HostNotFound);
+        }
+        finally
+        {
+            await race.CancelAsync();
+            foreach (Task<T> loser in running)
+            {
+                await ((Task)loser).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (loser.IsCompletedSuccessfully)
+                    (await loser).Dispose();
+            }
+        }
+    }
+
+    private static async Task<Socket> AttemptAsync(IPEndPoint address, CancellationToken stop)
+    {
+        var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.NoDelay = true;
+            await socket.ConnectAsync(address, stop);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}
