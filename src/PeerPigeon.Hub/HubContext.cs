@@ -12,7 +12,9 @@ namespace PeerPigeon.Hub;
 /// <param name="Counters">The hub's counters.</param>
 /// <param name="Epoch">Identifies this run of the hub.</param>
 /// <param name="Verifier">Verifies the key proof of a session that takes over an id.</param>
-internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, HubCounters Counters, string Epoch, ISignatureVerifier Verifier)
+/// <param name="Memory">Bounds the buffers of all connections together.</param>
+internal sealed record HubContext(
+    HubSettings Settings, ProtocolLimits Limits, HubCounters Counters, string Epoch, ISignatureVerifier Verifier, HubMemory Memory)
 {
     /// <summary>The hub's name, version, epoch and capabilities, as sent in <c>connected</c>.</summary>
     public HubDescription Description { get; } =
@@ -42,7 +44,8 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
     public HubStun? Stun { get; } = Settings.Stun is { } stun ? new(stun, Counters.Traversal) : null;
 
     /// <summary>Null: the hub does not relay.</summary>
-    public RelayServer? Relay { get; } = Settings.Relay is { } relay ? new(relay, Settings.Limits.OwnMachine, Counters, TimeProvider.System) : null;
+    public RelayServer? Relay { get; } =
+        Settings.Relay is { } relay ? new(relay, Settings.Limits.OwnMachine, Counters, Memory, TimeProvider.System) : null;
 
     /// <summary>Sessions that the hub actor has not processed yet.</summary>
     public PendingSessions PendingSessions { get; } = new();

@@ -50,6 +50,8 @@ public sealed partial class HubGate
     /// <summary>The hub's activity and refusal counters since it started.</summary>
     public HubCounters Counters => _context.Counters;
 
+    internal HubMemory Memory => _context.Memory;
+
     /// <summary>Identifies this run of the hub. It is sent in <c>connected</c>, and is an input of a <see cref="HubProof"/>.</summary>
     public string Epoch => _context.Epoch;
 
@@ -83,7 +85,8 @@ public sealed partial class HubGate
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(random);
         string epoch = random.NextInt64().ToString("x16", CultureInfo.InvariantCulture);
-        HubContext context = new(settings, settings.Limits.Protocol, new HubCounters(), epoch, verifier ?? new EcdsaSignatureVerifier(ProofKeys))
+        HubContext context = new(
+            settings, settings.Limits.Protocol, new HubCounters(), epoch, verifier ?? new EcdsaSignatureVerifier(ProofKeys), new(settings.Limits))
         {
             Cluster = cluster,
             Seeds = cluster is null ? Random.Shared : new Random(random.Next()),

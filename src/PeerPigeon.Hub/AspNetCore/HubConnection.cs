@@ -14,13 +14,19 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
     // Caps a batch even if limits.inbound-messages is higher, because batched messages are not yet charged to the session's rate limit.
     private const int MaxBatch = 32;
 
+    // Bounds the size of the unhandled messages, as limits.inbound-messages bounds their number.
+    private const int MaxUnhandledBytes = 2 * HubMemory.SmallBytes;
+
     // Timers support at most 49.7 days, but the configured limit may be longer.
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(49);
 
     private readonly TimeSpan _messageTime = gate.Settings.Limits.MessageTime < LongestTimer ? gate.Settings.Limits.MessageTime : LongestTimer;
 
+    private HttpContext _http = null!;
     private HubSession _session = null!;
     private List<byte[]>? _batch;
+    private HubMemory.LargeBuffer? _large;
+    private int _unhandledBytes;
     private int? _closeCode;
     private string _closeReason = "disconnected";
     private bool _discarding;
@@ -28,6 +34,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
 
     public async Task RunAsync(HttpContext http, WatchedUpgrade upgrade)
     {
+        _http = http;
         try
         {
             await ServeAsync(http, upgrade);
@@ -36,6 +43,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
         {
             // On every path: a close timer that outlived the request would throw on the disposed context, and that ends the process.
             socket.Release();
+            ReleaseLargeBuffer();
         }
     }
 
@@ -47,7 +55,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
         socket.Start(upgrade.Inner!);
         try
         {
-            await ReadMessagesAsync(web);
+            await ReadMessagesAsync(web, upgrade.Stream);
             _session.OnClientClosed();
             socket.Close(_closeCode ?? (int)WebSocketCloseStatus.NormalClosure, "");
         }
@@ -90,24 +98,35 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
     }
 
     // Until the client closes.
-    private async Task ReadMessagesAsync(WebSocket web)
+    private async Task ReadMessagesAsync(WebSocket web, UpgradedStream stream)
     {
         while (true)
         {
             ValueWebSocketReceiveResult first = await Receive(web, Memory<byte>.Empty);
             if (first.MessageType == WebSocketMessageType.Close)
                 break;
-            if (await ReadMessageAsync(web, first) is not { } message)
-                continue;
-            (_batch ??= []).Add(message);
-            if (_batch.Count < Math.Min(_session.RemainingCapacity, MaxBatch))
-                continue;
-            FlushBatch();
-            await _session.MayReadAsync();
+            if (await ReadMessageAsync(web, first) is { } message)
+                await PassOnAsync(message, stream);
+            ReleaseLargeBuffer();
         }
 
         _closeCode = web.CloseStatus is null or WebSocketCloseStatus.Empty ? null : (int)web.CloseStatus;
         _closeReason = string.IsNullOrEmpty(web.CloseStatusDescription) ? "disconnected" : web.CloseStatusDescription;
+    }
+
+    // Completes when the next message may be read.
+    private ValueTask PassOnAsync(byte[] message, UpgradedStream stream)
+    {
+        _unhandledBytes = message.Length + (_batch is null && _session.IsDrained ? 0 : _unhandledBytes);
+        (_batch ??= []).Add(message);
+        bool mustDrain = _large is not null || _unhandledBytes > MaxUnhandledBytes;
+        if (!mustDrain && _batch.Count < Math.Min(_session.RemainingCapacity, MaxBatch))
+            return ValueTask.CompletedTask;
+        FlushBatch();
+        if (!mustDrain && _session.RemainingCapacity > 0)
+            return ValueTask.CompletedTask;
+        Func<ValueTask> wait = mustDrain ? _session.DrainAsync : _session.MayReadAsync;
+        return stream.IsBacklogged || _session.IsPaused ? ThrottleAsync(wait) : wait();
     }
 
     // Returns null if the message is discarded.
@@ -120,12 +139,19 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
             var length = 0;
             while (!read.EndOfMessage)
             {
+                if (length >= HubMemory.SmallBytes && (_large ??= gate.Memory.TryReserve(lease.Address)) is null)
+                {
+                    late ??= StartMessageTimer();
+                    FlushBatch();
+                    await ThrottleAsync(ReserveAsync);
+                    length = Take(length);
+                }
+
                 if (length == buffer.Length)
                     buffer = Grow(buffer, length);
                 ValueTask<ValueWebSocketReceiveResult> reading = Receive(web, buffer.AsMemory(length));
                 if (!reading.IsCompleted)
-                    late ??= time.CreateTimer(
-                        static session => ((IHubSession)session!).OnTooSlow(), _session, _messageTime, Timeout.InfiniteTimeSpan);
+                    late ??= StartMessageTimer();
                 read = await reading;
                 length = Take(length + read.Count);
             }
@@ -136,6 +162,38 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
         {
             late?.Dispose();
             ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private ITimer StartMessageTimer() =>
+        time.CreateTimer(static session => ((IHubSession)session!).OnTooSlow(), _session, _messageTime, Timeout.InfiniteTimeSpan);
+
+    private async ValueTask ReserveAsync() => _large = await gate.Memory.ReserveAsync(lease.Address, _http.RequestAborted);
+
+    private void ReleaseLargeBuffer()
+    {
+        _large?.Dispose();
+        _large = null;
+    }
+
+    // The client can fill the connection's buffers during the wait. If the hub has no room for that, it closes the connection instead.
+    private async ValueTask ThrottleAsync(Func<ValueTask> wait)
+    {
+        if (!gate.Memory.TryBeginThrottle())
+        {
+            _discarding = true;
+            gate.Counters.Refuse(Refusal.Memory);
+            socket.Close(HubMemory.OverloadedCode, HubMemory.OverloadedReason);
+            return;
+        }
+
+        try
+        {
+            await wait();
+        }
+        finally
+        {
+            gate.Memory.EndThrottle();
         }
     }
 

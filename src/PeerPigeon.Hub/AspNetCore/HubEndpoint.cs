@@ -10,8 +10,6 @@ namespace PeerPigeon.Hub;
 internal sealed class HubEndpoint(Func<HubGate> gate, AdmissionFilter filter, TimeProvider time)
 {
     private const string Text = "PeerPigeon WebSocket Signaling Server";
-    private PendingBytes? _total;
-
     /// <summary>
     /// Builds the endpoint's pipeline. The upgrade feature is wrapped first, so that the WebSocket is created on the wrapped stream.
     /// </summary>
@@ -31,9 +29,7 @@ internal sealed class HubEndpoint(Func<HubGate> gate, AdmissionFilter filter, Ti
     private RequestDelegate Watch(RequestDelegate next) => http =>
     {
         HubGate hub = gate();
-        HubLimits limits = hub.Settings.Limits;
-        PendingBytes total = _total ?? Interlocked.CompareExchange(ref _total, new PendingBytes(limits.PendingBytesTotal), null) ?? _total;
-        WebSocketHubSocket socket = new(http, limits, total, time, PipeScheduler.ThreadPool);
+        WebSocketHubSocket socket = new(http, hub.Settings.Limits, hub.Memory.Pending, time, PipeScheduler.ThreadPool);
         WatchedUpgrade upgrade = new(http.Features.Get<IHttpUpgradeFeature>(), http.Features.Get<IHttpExtendedConnectFeature>(), socket);
         http.Features.Set<IHttpUpgradeFeature>(upgrade);
         http.Features.Set<IHttpExtendedConnectFeature>(upgrade);

@@ -37,6 +37,7 @@ public static class HubEndpointExtensions
     /// <see cref="WebApplication"/>, which goes to the hub even if the host has a page there. A registered <see cref="IHubPage"/> is mapped at
     /// <see cref="PagePath"/>.
     /// </summary>
+    /// <remarks>Lowers Kestrel's <c>SocketTransportOptions.MaxReadBufferSize</c> to 64 KiB, unless the host has changed it.</remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="pattern">The route that clients connect to; <see cref="AnyPath"/> matches every path that no other endpoint matches.</param>
     public static IEndpointConventionBuilder MapPeerPigeonHub(this IEndpointRouteBuilder endpoints, string pattern = "/")
@@ -77,6 +78,7 @@ public static class HubEndpointExtensions
     internal static IEndpointConventionBuilder MapSockets(IEndpointRouteBuilder endpoints, string pattern, HubEndpoint endpoint)
     {
         QueryTokenFilter.Install(endpoints.ServiceProvider);
+        ReadAhead.Limit(endpoints.ServiceProvider);
         RequestDelegate sockets = endpoint.Build(endpoints);
         if (endpoints is IApplicationBuilder app && pattern is "/" or AnyPath)
             app.Use(next => request => IsSocketAtRoot(request) ? sockets(request) : next(request));

@@ -12,6 +12,10 @@ namespace PeerPigeon.Hub;
 /// <summary>The hub's HTTP handlers: those of 1.1.3 (docs/wire-protocol.md, "The hub over HTTP"), health probes, networks and metrics.</summary>
 internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
 {
+    private const int LargeResponseBytes = 64 << 10;
+
+    private static readonly TimeSpan LargeResponseTime = TimeSpan.FromMinutes(1);
+
     public static Task WriteTextAsync(HttpContext http, string type, string text)
     {
         AllowAnyOrigin(http);
@@ -177,9 +181,29 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
             }
         }
 
+        // A slow reader keeps the body in memory, so large ones are limited in number and time.
+        bool isLarge = body.WrittenCount > LargeResponseBytes;
+        using HubMemory.LargeBuffer? room = isLarge ? hub.Memory.TryReserve(AddressKey.Of(http.Connection.RemoteIpAddress?.ToString())) : null;
+        if (isLarge && room is null)
+        {
+            hub.Counters.Refuse(Refusal.Memory);
+            await HubProblem.WriteAsync(
+                http, StatusCodes.Status503ServiceUnavailable, Refusal.Memory, "too many large responses are being sent (limits.memory); try again",
+                TimeSpan.FromSeconds(1));
+            return;
+        }
+
+        using CancellationTokenSource? timeout = isLarge ? new(LargeResponseTime, time) : null;
         http.Response.ContentType = http.Response.StatusCode == StatusCodes.Status404NotFound ? "application/problem+json" : "application/json";
         http.Response.ContentLength = body.WrittenCount;
-        await http.Response.Body.WriteAsync(body.WrittenMemory);
+        try
+        {
+            await http.Response.Body.WriteAsync(body.WrittenMemory, timeout?.Token ?? default);
+        }
+        catch (OperationCanceledException)
+        {
+            http.Abort();
+        }
     }
 
     // An unlisted network gets the same response as one that does not exist.

@@ -128,6 +128,10 @@ public sealed class HubServer : IAsyncDisposable
             kestrel.Limits.RequestHeadersTimeout = limits.HalfOpen;
             kestrel.Limits.KeepAliveTimeout = limits.HalfOpen;
             kestrel.Limits.MaxRequestBodySize = 0;
+
+            // Over HTTP/2, the flow-control windows decide how much a throttled client can make the server buffer.
+            kestrel.Limits.Http2.InitialStreamWindowSize = ReadAhead.Bytes;
+            kestrel.Limits.Http2.InitialConnectionWindowSize = 2 * ReadAhead.Bytes;
         });
 
         WebApplication web = builder.Build();

@@ -32,6 +32,9 @@ internal sealed class UpgradedStream(Stream inner, WebSocketHubSocket socket) : 
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
+    /// <summary>Whether the last read filled the buffer, so that more data is probably waiting.</summary>
+    public bool IsBacklogged => _end == ReadAhead;
+
     /// <summary>Sets the session that is notified of incoming bytes.</summary>
     public void Observe(IHubSession session) => _session = session;
 

@@ -130,4 +130,7 @@ public enum Refusal
 
     /// <summary>The process is close to its limit of open files (<c>ulimit -n</c>).</summary>
     OpenFiles,
+
+    /// <summary>Limit <c>memory</c>: too many clients are being throttled, or are reading large responses.</summary>
+    Memory,
 }

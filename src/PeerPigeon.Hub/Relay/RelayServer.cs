@@ -9,9 +9,6 @@ namespace PeerPigeon.Hub;
 /// </summary>
 internal sealed class RelayServer : IDisposable
 {
-    /// <summary>Bytes that may wait for all receivers together. Beyond it, only receivers that keep up get frames.</summary>
-    private const long MaxQueuedTotal = 128 << 20;
-
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<RelayEnd, RelaySession> _ends = new();
@@ -22,9 +19,9 @@ internal sealed class RelayServer : IDisposable
     private bool _isSweeping;
     private bool _isDisposed;
 
-    public RelayServer(RelaySettings settings, bool limitsOwnMachine, HubCounters counters, TimeProvider time)
+    public RelayServer(RelaySettings settings, bool limitsOwnMachine, HubCounters counters, HubMemory memory, TimeProvider time)
     {
-        (Counters, Time) = (counters, time);
+        (Counters, Memory, Time) = (counters, memory, time);
         Clock = new(time);
         Limiter = new(settings, limitsOwnMachine);
         _sweepTimer = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -33,6 +30,8 @@ internal sealed class RelayServer : IDisposable
     public RelayLimiter Limiter { get; }
 
     public HubCounters Counters { get; }
+
+    public HubMemory Memory { get; }
 
     public TimeProvider Time { get; }
 
@@ -131,7 +130,7 @@ internal sealed class RelayServer : IDisposable
             sessions = [.. _sessions];
         foreach (RelaySession session in sessions)
             session.CloseIfExpired();
-        _isCongested = sessions.Sum(session => session.QueuedBytes) > MaxQueuedTotal;
+        _isCongested = sessions.Sum(session => session.QueuedBytes) > Memory.RelayQueueBytes;
         bool remembersAddresses = Limiter.Sweep(Clock.Now);
         lock (_gate)
         {

@@ -77,16 +77,14 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
         if (Volatile.Read(ref _isClosed) == 0)
         {
             await ThrottleAsync(type == RelayFrameType.Bind ? BindCost : Math.Max(frame.Length, MinCost));
-            if (_isAdmitted)
-                await HandleAdmittedAsync(type, frame);
-            else
-                await GreetAsync(type, frame);
+            if (Volatile.Read(ref _isClosed) == 0)
+                await (_isAdmitted ? HandleAdmittedAsync(type, frame) : GreetAsync(type, frame));
         }
 
         socket.Release(frame.Length);
     }
 
-    private async Task GreetAsync(RelayFrameType type, ReadOnlyMemory<byte> frame)
+    private async ValueTask GreetAsync(RelayFrameType type, ReadOnlyMemory<byte> frame)
     {
         if (type != RelayFrameType.Hello || !RelayFrame.TryReadNetwork(frame.Span, out _network))
             Refuse(Refusal.RelayProtocol, "the first frame must name a network");
@@ -156,13 +154,21 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
         await WaitAsync(server.Limiter.ChargeShared(lease, cost, server.Clock.Now));
     }
 
-    private Task WaitAsync(TimeSpan wait)
+    private async ValueTask WaitAsync(TimeSpan wait)
     {
         // Timers count whole milliseconds. A shorter debt stays in its bucket and lengthens a later wait.
-        if (wait < TimeSpan.FromMilliseconds(1))
-            return Task.CompletedTask;
+        if (wait < TimeSpan.FromMilliseconds(1) || Volatile.Read(ref _isClosed) != 0)
+            return;
+        if (!server.Memory.TryBeginThrottle())
+        {
+            if (Close(HubMemory.OverloadedCode, HubMemory.OverloadedReason))
+                server.Counters.Refuse(Refusal.Memory);
+            return;
+        }
+
         server.Counters.Traversal.AddRelayThrottled();
-        return Task.WhenAny(Task.Delay(wait, server.Time), socket.Completion);
+        await Task.WhenAny(Task.Delay(wait, server.Time), socket.Completion);
+        server.Memory.EndThrottle();
     }
 
     private RelayEnd EndOf(ReadOnlyMemory<byte> frame) => new(_network, RelayFrame.KeyOf(frame.Span));

@@ -16,6 +16,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     private IActorRef? _probeObserver;
     private TaskCompletionSource? _reader;
     private int _unhandled;
+    private int _wakeBelow;
     private bool _paused;
     private bool _finished;
     private bool _active;
@@ -52,6 +53,12 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     /// <summary>How many more messages the reader may batch before it must pass them on.</summary>
     public int RemainingCapacity => Volatile.Read(ref _paused) ? 0 : unhandledLimit - Volatile.Read(ref _unhandled);
 
+    /// <summary>Whether every message is handled, and the next one may be read.</summary>
+    public bool IsDrained => HasFewer(1);
+
+    /// <summary>Whether a rate limit holds the reader back.</summary>
+    public bool IsPaused => Volatile.Read(ref _paused);
+
     public ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary)
     {
         OnMessages([utf8.ToArray()]);
@@ -66,7 +73,10 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     }
 
     /// <summary>Completes when the next message may be read.</summary>
-    public ValueTask MayReadAsync() => HasFewer(unhandledLimit) ? ValueTask.CompletedTask : new ValueTask(WaitAsync());
+    public ValueTask MayReadAsync() => HasFewer(unhandledLimit) ? ValueTask.CompletedTask : new(WaitAsync(unhandledLimit - (unhandledLimit / 2)));
+
+    /// <summary>Like <see cref="MayReadAsync"/>, but also waits until every message is handled.</summary>
+    public ValueTask DrainAsync() => IsDrained ? ValueTask.CompletedTask : new(WaitAsync(1));
 
     public void OnActivity()
     {
@@ -159,8 +169,9 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         Volatile.Read(ref _finished) || (!Volatile.Read(ref _paused) && Volatile.Read(ref _unhandled) < messages);
 
     // The waiter is stored before the condition is checked again, so that no wake-up is lost. WakeReader enforces that order.
-    private Task WaitAsync()
+    private Task WaitAsync(int wakeBelow)
     {
+        Volatile.Write(ref _wakeBelow, wakeBelow);
         TaskCompletionSource reader = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Volatile.Write(ref _reader, reader);
         WakeReader();
@@ -173,8 +184,9 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     private void WakeReader()
     {
         Interlocked.MemoryBarrier();
-        if (Volatile.Read(ref _reader) is not null && HasFewer(unhandledLimit - (unhandledLimit / 2)))
-            Interlocked.Exchange(ref _reader, null)?.TrySetResult();
+        if (Volatile.Read(ref _reader) is { } reader && HasFewer(Volatile.Read(ref _wakeBelow))
+            && Interlocked.CompareExchange(ref _reader, null, reader) == reader)
+            reader.TrySetResult();
     }
 
     // Before the hub has made the actor, messages wait here, at most `unhandledLimit` of them.

@@ -73,6 +73,9 @@ public sealed record HubLimits
     /// <summary>Nesting of JSON.</summary>
     public required int JsonDepth { get; init; }
 
+    /// <summary>The memory that the buffers of all connections are sized for; null for all that the process may use.</summary>
+    public long? MemoryBytes { get; init; }
+
     /// <summary>The limits for the codec.</summary>
     public ProtocolLimits Protocol => ProtocolLimits.Default with { MaxMessageBytes = MessageBytes, MaxDepth = JsonDepth };
 
@@ -93,6 +96,7 @@ public sealed record HubLimits
         InboundMessages = Read.Count(limits, "inbound-messages", 1),
         PendingBytes = Read.Bytes(limits, "pending-bytes", 1_024, int.MaxValue),
         PendingBytesTotal = Read.Bytes(limits, "pending-bytes-total", 1_024, long.MaxValue),
+        MemoryBytes = limits.GetString("memory") == "auto" ? null : Read.Bytes(limits, "memory", 1 << 20, long.MaxValue),
         NetworksPerSession = Read.Count(limits, "networks-per-session", 1),
         Networks = Read.Count(limits, "networks", 1),
         UnlistedNames = Read.Count(limits, "unlisted-names", 1),
