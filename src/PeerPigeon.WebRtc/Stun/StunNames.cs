@@ -49,6 +49,9 @@ internal enum StunAttribute : ushort
     Fingerprint = 0x8028,
     IceControlled = 0x8029,
     IceControlling = 0x802A,
+
+    /// <summary>Zeros that ask a hub for a response as long as the request. Not registered; other servers ignore it.</summary>
+    PathPadding = 0xE750,
 }
 
 /// <summary>Error codes that are sent or acted upon.</summary>

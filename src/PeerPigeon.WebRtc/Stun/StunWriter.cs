@@ -23,6 +23,8 @@ internal ref struct StunWriter
 
     public void Flag(StunAttribute attribute) => Reserve(attribute, 0);
 
+    public void Zeros(StunAttribute attribute, int length) => Reserve(attribute, length).Clear();
+
     public void Bytes(StunAttribute attribute, scoped ReadOnlySpan<byte> value) => value.CopyTo(Reserve(attribute, value.Length));
 
     public void Text(StunAttribute attribute, string value) => Encoding.UTF8.GetBytes(value, Reserve(attribute, Encoding.UTF8.GetByteCount(value)));
