@@ -18,6 +18,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     private PeerSession? _session;
     private volatile PathStatus? _path;
     private bool _hasOpened;
+    private string? _warnedRemedy;
     private string _mid = "";
     private int _mLineIndex;
     private int _released;
@@ -40,6 +41,9 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     public GuardedObserver Observer { get; }
 
     public bool IsOver => _isOver;
+
+    /// <summary>Names the other side in warnings; null for its address. Set it before the first description.</summary>
+    public string? RemoteName { get; set; }
 
     /// <summary>Whether it is queued for the engine to poll its outgoing datagrams.</summary>
     public bool IsDirty { get; set; }
@@ -202,12 +206,12 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     {
         if (_session is not { Ice: { Selected: not null } ice } || _isOver)
             return;
-        if (ice.IsRecovering && _path is not { IsRecovering: true })
+        if (_session.IsRecovering && _path is not { IsRecovering: true })
             Relay?.Prepare();
-        UpdatePathStatus(ice);
+        UpdatePathStatus(_session);
         if (ice.TakePathSilent())
             _engine.OnPathSilent(now);
-        if (!_hasOpened || !ice.TakeAnnouncement())
+        if ((!_hasOpened && ice.Fault is null) || !ice.TakeAnnouncement())
             return;
         _engine.RefreshCandidates();
         _roaming!.Announce(ice.Local.Ufrag, [.. ice.LocalCandidates.Select(candidate => candidate.ToString())]);
@@ -253,7 +257,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     void IPeerSessionObserver.OnChannelOpen(DataChannel channel)
     {
         _hasOpened = true;
-        UpdatePathStatus(_session!.Ice);
+        UpdatePathStatus(_session!);
         Observer.Notify(observer => observer.OnChannelOpen(channel));
     }
 
@@ -269,12 +273,18 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         _engine.MarkDirty(this);
     }
 
-    private void UpdatePathStatus(IceAgent ice)
+    private void UpdatePathStatus(PeerSession session)
     {
+        (IceAgent ice, PathFault? fault) = (session.Ice, session.PathFault);
         var roundTrip = TimeSpan.FromMicroseconds(ice.RoundTrip);
-        if (_path is not { } path
-            || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes) != (ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges))
-            _path = new(ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges);
+        if (_path is not { } path || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes, path.Fault)
+            != (ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault))
+            _path = new(ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault);
+        if (!_hasOpened || fault?.Remedy == _warnedRemedy)
+            return;
+        _warnedRemedy = fault?.Remedy;
+        if (fault is not null)
+            _engine.Warnings.ReportAgain($"link to {RemoteName ?? ice.Selected.ToString()}: {fault.Cause}; {fault.Remedy}");
     }
 
     private void ApplyRelease(long now)

@@ -15,6 +15,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private readonly IPeerSessionObserver _observer;
     private readonly byte[] _plain;
     private readonly List<byte[]> _early = [];
+    private readonly PathMonitor _monitor;
     private IRecordLayer? _records;
     private SessionChannels? _channels;
     private long _packets;
@@ -40,11 +41,18 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _newRecords = newRecords;
         _random = random;
         _observer = observer;
+        _monitor = new(ice, options.MaxPacketBytes);
         _plain = new byte[new SctpOptions { MaxPacketBytes = options.MaxPacketBytes }.BufferBytes];
     }
 
     /// <summary>The ICE agent.</summary>
     public IceAgent Ice { get; }
+
+    /// <inheritdoc cref="PathMonitor.Fault" />
+    public PathFault? PathFault => _monitor.Fault;
+
+    /// <inheritdoc cref="PathStatus.IsRecovering" />
+    public bool IsRecovering => Ice.IsRecovering || (Ice.IsRoaming && _monitor.IsSuspect);
 
     /// <summary>Bytes of payload queued or not yet acknowledged.</summary>
     public long BufferedBytes => _channels?.Association.BufferedBytes ?? 0;
@@ -60,7 +68,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
     /// <summary>When <see cref="OnDeadline"/> is due.</summary>
     public long Deadline => Math.Min(
-        Math.Min(Ice.Deadline, _records?.Deadline ?? WebRtc.Deadline.None),
+        Math.Min(Math.Min(Ice.Deadline, _isOver ? WebRtc.Deadline.None : _monitor.Deadline), _records?.Deadline ?? WebRtc.Deadline.None),
         Math.Min(_channels?.Association.Deadline ?? WebRtc.Deadline.None, Math.Min(_connectDeadline, _closeDeadline)));
 
     /// <summary>Applies the remote description, which starts the connection or completes an ICE restart.</summary>
@@ -142,7 +150,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
         if (_connectDeadline <= now)
         {
-            Abort($"no connection within {_options.ConnectTimeout.TotalSeconds:0.#} s ({DescribeProgress()})");
+            Abort(WithPathFault($"no connection within {_options.ConnectTimeout.TotalSeconds:0.#} s ({DescribeProgress()})"));
             return;
         }
 
@@ -164,9 +172,14 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         length = _records.Poll(datagram);
         if (length > 0 || _records.State != RecordState.Established || _channels is null)
             return length;
+        length = _monitor.Poll(now, _channels.Association, _plain, out to);
+        if (length > 0)
+            return _records.Seal(_plain.AsSpan(0, length), datagram);
+        to = path;
         length = _channels.Association.Poll(now, _plain);
         if (length > 0)
         {
+            _monitor.OnSent(now);
             Ice.OnSent(now);
             return _records.Seal(_plain.AsSpan(0, length), datagram);
         }
@@ -230,7 +243,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
         RecordState before = _records!.State;
         long packets = _packets;
-        _now = now;
+        (_now, _monitor.Source) = (now, path);
         _records.Receive(now, datagram, this);
         bool taken = before == RecordState.Handshaking || _packets != packets || _records.State != before;
         if (taken)
@@ -247,6 +260,8 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         if (_records?.State == RecordState.Established && _channels is null)
             StartSctp(now);
 
+        if (_isStarted && _options.MonitorsPaths)
+            _monitor.Update(now);
         if (_pathChanges != Ice.PathChanges && Ice.IsRoaming)
         {
             _pathChanges = Ice.PathChanges;
@@ -257,6 +272,8 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             Abort(Ice.Failure ?? "no path to the remote peer");
         else if (_records?.State == RecordState.Closed)
             Abort(_records.Failure ?? "closed by the other side");
+        else if (_monitor.IsStuck)
+            Abort(WithPathFault("sent data no longer fits the only path"));
         else if (_closeDeadline != WebRtc.Deadline.None && BufferedBytes == 0)
             Abort("closed");
     }
@@ -274,10 +291,23 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
     private void StartSctp(long now)
     {
-        _channels = new(_options, _remote!, _random, _observer, connected: () => _connectDeadline = WebRtc.Deadline.None, ended: Abort);
+        _channels = new(_options, _remote!, _random, _observer, connected: OnConnected, ended: reason => Abort(WithPathFault(reason)));
+        _channels.Association.ProbeSink = _options.MonitorsPaths ? _monitor : null;
+        _now = now;
         _channels.Start(now);
         _observer.OnReady(now);
     }
+
+    private void OnConnected()
+    {
+        _connectDeadline = WebRtc.Deadline.None;
+        if (!_options.MonitorsPaths)
+            return;
+        _monitor.Begin(_now, _channels!.Association);
+        _monitor.Update(_now);
+    }
+
+    private string WithPathFault(string reason) => Ice.InUse?.Fault is { } fault ? $"{reason}: {fault.Cause}" : reason;
 
     private string DescribeProgress() => _records is null ? $"ICE {Ice.State}" : $"DTLS {_records.State}";
 }

@@ -51,6 +51,9 @@ public sealed record RtcOptions
     /// <summary>Wraps the endpoint's socket, for fault injection in tests.</summary>
     internal Func<IDatagramSocket, IDatagramSocket> WrapSocket { get; init; } = static socket => socket;
 
+    /// <summary>Whether connections judge their paths by data. Tests turn it off to stand in for browsers and version 0.3.0.</summary>
+    internal bool MonitorsPaths { get; init; } = true;
+
     /// <summary>Lists the interfaces of this machine, for tests in which that fails.</summary>
     internal Func<LocalNetwork> ListInterfaces { get; init; } = LocalNetwork.List;
 

@@ -19,6 +19,12 @@ internal sealed class RtcWarningLog(Action<string>? host, RtcCounters counters)
                 return;
         }
 
+        ReportAgain(warning);
+    }
+
+    /// <summary>Reports a warning whose repetition the caller limits.</summary>
+    public void ReportAgain(string warning)
+    {
         try
         {
             host?.Invoke(warning);

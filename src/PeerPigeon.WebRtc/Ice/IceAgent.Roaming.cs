@@ -28,7 +28,8 @@ internal sealed partial class IceAgent
 
     public IReadOnlyList<IceCandidate> LocalCandidates => _locals.All;
 
-    private bool HasKeepAlive => _consent.KeepAlive is not null;
+    /// <summary>Whether both sides agreed on <see cref="IceKeepAlive"/>. Such a peer also tests paths, and echoes probes on their own path.</summary>
+    public bool HasKeepAlive => _consent.KeepAlive is not null;
 
     private long SearchDue => IsRoaming ? _searches.Due(State, _selection.InUse) : WebRtc.Deadline.None;
 
@@ -62,7 +63,13 @@ internal sealed partial class IceAgent
         if (onlyPortsChanged && State == IceState.Connected && !IsRecovering && now >= _searchingUntil)
             return;
         if (!onlyPortsChanged)
+        {
             _searches.Restart(now);
+            // The same remote address may now be reached over another network.
+            foreach (IcePair pair in _pairs.All)
+                pair.Probes = null;
+        }
+
         Search(now);
         _mustAnnounce = true;
     }

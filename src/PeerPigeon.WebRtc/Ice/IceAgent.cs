@@ -239,9 +239,11 @@ internal sealed partial class IceAgent
     public int Poll(long now, Span<byte> datagram, out IcePath to)
     {
         to = default;
-        if (_responder.TryTakeAnswer(out var answer))
+        while (_responder.TryTakeAnswer(out var answer))
         {
             _isDeadlineStale = true;
+            if (IsRefused(answer.Path))
+                continue;
             to = answer.Path;
             return IceMessages.WriteResponse(datagram, answer);
         }
@@ -259,7 +261,7 @@ internal sealed partial class IceAgent
         _checks.Clear();
         _pairs.Clear();
         _remotes.Clear();
-        _selection.IsRoaming = _consent.IsRoaming = false;
+        _selection.IsRoaming = _consent.IsRoaming = _selection.RequiresProof = false;
         _consent.EndKeepAlive();
         _isDeadlineStale = true;
     }
@@ -311,7 +313,7 @@ internal sealed partial class IceAgent
             return;
         }
 
-        if (PairOf(check) is not { } pair)
+        if (PairOf(check) is not { } pair || !AdmitCheck(now, pair))
             return;
         _liveness.OnAsked(now, pair);
         bool isNominated = check.UseCandidate && !IsControlling && !IsRoaming;
@@ -347,7 +349,9 @@ internal sealed partial class IceAgent
         }
 
         pair.Measure(now - check.SentAt);
+        pair.LatestAnswered = Math.Max(pair.LatestAnswered, check.SentAt);
         _liveness.OnAnswer(now, pair);
+        OnReachable(pair);
         if (pair != _selection.Previous)
             OnCheckSucceeded(now, pair, isNominated: check.UseCandidate && check.IsControlling && IsControlling);
         return true;
@@ -400,8 +404,12 @@ internal sealed partial class IceAgent
 
     private void UpdateSelection(long now)
     {
-        if (State != IceState.Failed && _selection.Update(now, isSilent: State == IceState.Disconnected))
-            _liveness.OnPairSelected(now);
+        IcePair? before = InUse;
+        if (State == IceState.Failed || !_selection.Update(now, isSilent: State == IceState.Disconnected))
+            return;
+        _liveness.OnPairSelected(now);
+        // An announcement makes the other side check the faulty path at once, and find it refused.
+        _mustAnnounce |= IsRoaming && before is { Fault: not null } && before != InUse;
     }
 
     private void FailChecking(long now)

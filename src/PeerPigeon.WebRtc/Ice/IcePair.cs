@@ -17,7 +17,8 @@ internal sealed record IceSession(IceCredentials Local, IceCredentials Remote);
 /// <summary>An ICE candidate pair: a remote candidate and the local base. All host interfaces are one base, because there is one socket.</summary>
 internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession session)
 {
-    private const int MaxTransactions = 8;
+    // Unanswered consent checks repeat every 500 ms, so this matches answers that a slow line has queued for up to 12 s.
+    private const int MaxTransactions = 24;
 
     private readonly IceTransaction[] _transactions = new IceTransaction[MaxTransactions];
     private int _next;
@@ -51,6 +52,18 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     public long NextSendAt { get; set; }
 
     public long LastReceived { get; set; }
+
+    /// <summary>When the latest check that was answered had been sent; negative before the first answer.</summary>
+    public long LatestAnswered { get; set; } = -1;
+
+    /// <summary>Why it does not carry data; null if it has not failed, or has passed a probe since.</summary>
+    public PathFault? Fault { get; set; }
+
+    /// <summary>Whether it has passed a full-size probe since the last fault of any pair.</summary>
+    public bool IsProven { get; set; }
+
+    /// <summary>The probes sent while it is avoided; null before the first.</summary>
+    public ProbeBackoff? Probes { get; set; }
 
     /// <summary>Smoothed, microseconds; 0 before the first answer.</summary>
     public long RoundTrip { get; private set; }

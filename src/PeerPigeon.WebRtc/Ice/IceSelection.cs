@@ -1,5 +1,16 @@
 namespace PeerPigeon.WebRtc;
 
+/// <summary>What is known about a pair's ability to carry data, worst first. It counts before the pair's priority.</summary>
+internal enum PairStanding
+{
+    DropsData,
+    DropsLargePackets,
+
+    /// <summary>It may share the fault of another pair.</summary>
+    Unproven,
+    Trusted,
+}
+
 /// <summary>Selects the pair to use: first the best valid one, then the one that the controlling agent nominates (RFC 8445 §8).</summary>
 internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pairs, IceCheckList checks)
 {
@@ -10,6 +21,12 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
 
     /// <summary>Whether no pair is ever nominated: each side uses the best pair that works, and may change it at any time.</summary>
     public bool IsRoaming { get; set; }
+
+    /// <summary>Whether a pair has failed to carry data, so that the others must pass a probe. Paths usually share their first hops.</summary>
+    public bool RequiresProof { get; set; }
+
+    /// <summary>Whether any pair was ever demoted.</summary>
+    public bool HasDemoted { get; private set; }
 
     /// <summary>The selected pair of this session; null before one works.</summary>
     public IcePair? Selected { get; private set; }
@@ -25,9 +42,26 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
         ? NominationAt
         : Deadline.None;
 
-    private bool MayNominate => role.IsControlling && !IsRoaming && checks.Nominating is null;
+    private bool MayNominate => role.IsControlling && !IsRoaming && checks.Nominating is null && Selected is not { Fault: not null };
 
     private long NominationAt => _workingSince == Deadline.None ? Deadline.None : _workingSince + Deadline.Micros(options.NominationDelay);
+
+    public PairStanding StandingOf(IcePair pair) => pair.Fault switch
+    {
+        { PacketBytes: 0 } => PairStanding.DropsData,
+        not null => PairStanding.DropsLargePackets,
+        _ => RequiresProof && !pair.IsProven && !pair.Path.IsPacketRelay ? PairStanding.Unproven : PairStanding.Trusted,
+    };
+
+    /// <summary>The pair in use does not carry data. Its nomination ends, and earlier probes of other pairs no longer count.</summary>
+    public void Distrust()
+    {
+        (RequiresProof, HasDemoted) = (IsRoaming, true);
+        checks.EndNomination();
+        Selected?.IsNominated = false;
+        foreach (var pair in pairs.All)
+            pair.IsProven = false;
+    }
 
     /// <summary>A pair works now.</summary>
     public void OnPairSucceeded(long now) => _workingSince = Math.Min(_workingSince, now);
@@ -38,7 +72,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     /// <returns>Whether the pair in use changed or recovered.</returns>
     public bool Update(long now, bool isSilent)
     {
-        if (Selected is { IsNominated: true } || pairs.Best(IcePairState.Succeeded) is not { } best)
+        if (Selected is { IsNominated: true } || Best() is not { } best)
             return false;
         bool hasChanged = checks.Nominating is null && (Selected != best || isSilent);
         if (hasChanged)
@@ -53,7 +87,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     public bool AcceptNomination(long now, IcePair pair)
     {
         pair.NominateOnSuccess = false;
-        if (pair == Selected && pair.IsNominated)
+        if ((pair == Selected && pair.IsNominated) || pair.Fault is not null)
             return false;
         pair.IsNominated = true;
         if (pair == checks.Nominating)
@@ -114,4 +148,8 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
         Previous = null;
         checks.Stop();
     }
+
+    private IcePair? Best() => HasDemoted
+        ? pairs.All.Where(pair => pair.State == IcePairState.Succeeded).MaxBy(pair => (StandingOf(pair), pair.Priority))
+        : pairs.Best(IcePairState.Succeeded);
 }

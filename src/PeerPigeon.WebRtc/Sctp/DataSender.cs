@@ -36,6 +36,9 @@ internal sealed class DataSender
     /// <summary>Whether nothing is queued or unacknowledged.</summary>
     public bool IsDrained => _buffer.Messages == 0 && _sent.Chunks.Count == 0;
 
+    /// <summary>The chunks that await their acknowledgement.</summary>
+    public OutstandingData Sent => _sent;
+
     /// <summary>Whether chunks are on their way.</summary>
     public bool ExpectsAck => _sent.InFlight.Count > 0;
 

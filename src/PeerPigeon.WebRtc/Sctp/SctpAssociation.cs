@@ -35,6 +35,7 @@ internal sealed class SctpAssociation
     {
         _options = options.Validated();
         _observer = observer;
+        PacketLimit = options.MaxPacketBytes;
         _control = new(options, Statistics);
         _context = new(options, _control, OnEnded);
         var path = new SctpPath(options, Statistics);
@@ -70,6 +71,25 @@ internal sealed class SctpAssociation
 
     /// <summary>Messages queued or not yet acknowledged.</summary>
     public int BufferedMessages => _buffer.Messages;
+
+    /// <summary>The largest packet that the path is known to carry; a multiple of 4. Chunks that were sent before keep their size.</summary>
+    public int PacketLimit { get; set; }
+
+    /// <summary>Takes path probes and their echoes. Without it, a probe is echoed like any heartbeat.</summary>
+    public IPathProbeSink? ProbeSink { get; set; }
+
+    public SctpProgress Progress => new(_sender.Sent, _received);
+
+    /// <summary>Fills <paramref name="packet"/> with a path probe or its echo, outside of congestion control.</summary>
+    /// <returns>Its length; 0 unless the association is open.</returns>
+    public int WriteProbe(byte chunkType, in PathProbe probe, Span<byte> packet)
+    {
+        if (!_context.IsOpen)
+            return 0;
+        var writer = new PacketWriter(packet, _context.Peer.Tag, _options.RemotePort);
+        probe.Write(chunkType, ref writer);
+        return writer.Finish(!_context.Peer.ZeroChecksum);
+    }
 
     /// <summary>Begins the handshake. Both sides may.</summary>
     public void Connect(long now)
@@ -232,6 +252,12 @@ internal sealed class SctpAssociation
                 if (_handshake.OnCookieAck(now))
                     OnEstablished(now);
                 return true;
+            case ChunkType.Heartbeat when ProbeSink is not null && PathProbe.TryRead(body, out PathProbe probe):
+                ProbeSink.OnProbe(probe, PathProbe.EchoBytes(body));
+                return true;
+            case ChunkType.HeartbeatAck when PathProbe.TryRead(body, out PathProbe echo):
+                ProbeSink?.OnEcho(now, echo);
+                return true;
             case ChunkType.Heartbeat:
                 _control.AddChunk(ChunkType.HeartbeatAck, body);
                 return true;
@@ -354,7 +380,7 @@ internal sealed class SctpAssociation
 
     private int WritePacket(long now, Span<byte> packet)
     {
-        var writer = new PacketWriter(packet[.._options.MaxPacketBytes], _context.Peer.Tag, _options.RemotePort);
+        var writer = new PacketWriter(packet[..Math.Max(PacketLimit, Progress.NextLostPacketBytes)], _context.Peer.Tag, _options.RemotePort);
         bool expectsResponse = WriteControl(now, ref writer);
         if (_context.IsOpen)
         {

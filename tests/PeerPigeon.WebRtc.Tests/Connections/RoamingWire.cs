@@ -9,6 +9,7 @@ internal sealed class RoamingWire
     public const long Second = 1_000_000;
     public const long DirectDelay = 10_000;
 
+    public const ushort SecondPort = 5001;
     private const long RelayDelay = 30_000;
     private const long PinholeLife = 30 * Second;
 
@@ -22,10 +23,11 @@ internal sealed class RoamingWire
     /// <param name="seed">Decides every random choice.</param>
     /// <param name="answererRoams">Whether the second end knows the extensions.</param>
     /// <param name="hasKeepAlive">Whether it also knows the keepalive, which version 0.3.0 does not.</param>
-    public RoamingWire(ulong seed, bool answererRoams = true, bool hasKeepAlive = true)
+    /// <param name="isReleasedOfferer">Whether the first end is version 0.3.0, which neither knows the keepalive nor tests its paths.</param>
+    public RoamingWire(ulong seed, bool answererRoams = true, bool hasKeepAlive = true, bool isReleasedOfferer = false)
     {
         _random = new(seed);
-        (A, B) = (new(this, 1, roams: true, hasKeepAlive: true), new(this, 2, answererRoams, hasKeepAlive));
+        (A, B) = (new(this, 1, roams: true, hasKeepAlive: !isReleasedOfferer), new(this, 2, answererRoams, hasKeepAlive));
         Assert.True(A.Negotiation.TryOffer(out string? offer, out _));
         Assert.True(B.Negotiation.TryAnswer(offer, out string? answer, out RemoteParameters? seenByB, out string? fault), fault);
         Assert.True(A.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
@@ -48,6 +50,12 @@ internal sealed class RoamingWire
     public bool HasSignaling { get; set; } = true;
 
     public double Loss { get; set; }
+
+    /// <summary>Whether a datagram from an end to an address is dropped on the direct path.</summary>
+    public Func<End, UdpAddress, byte[], bool> Drops { get; set; } = (_, _, _) => false;
+
+    /// <summary>The speed of each end's direct path, which has an unlimited queue; 0 for no limit.</summary>
+    public int BitsPerSecond { get; set; }
 
     /// <summary>What both ends have sent on all paths, with IPv4 and UDP headers.</summary>
     public long IpBytes { get; private set; }
@@ -101,6 +109,7 @@ internal sealed class RoamingWire
     internal sealed class End(RoamingWire wire, uint number, bool roams, bool hasKeepAlive) : IPeerSessionObserver
     {
         private readonly Dictionary<UdpAddress, long> _pinholes = [];
+        private long _lineFreeAt;
 
         public UdpAddress Address { get; private set; } = UdpAddress.FromIPv4(0xC633_6400 + number, 5000);
 
@@ -113,6 +122,9 @@ internal sealed class RoamingWire
         public DataChannel? Channel { get; private set; }
 
         public List<int> Received { get; } = [];
+
+        /// <summary>Whether the application consumes messages, which opens the receive window.</summary>
+        public bool Reads { get; set; } = true;
 
         public int Sent { get; private set; }
 
@@ -129,7 +141,8 @@ internal sealed class RoamingWire
         public void Begin(bool isControlling, RemoteParameters remote)
         {
             Session = new(
-                Options, new(new(), Negotiation.Local, isControlling, wire._random.Fill), _ => new PlaintextRecordLayer(), wire._random.Fill, this);
+                Options with { MonitorsPaths = roams && hasKeepAlive },
+                new(new(), Negotiation.Local, isControlling, wire._random.Fill), _ => new PlaintextRecordLayer(), wire._random.Fill, this);
             Session.Ice.AddLocal(0, Candidate);
             Session.SetRemoteDescription(0, remote, hasPacketRelay: true);
         }
@@ -140,6 +153,17 @@ internal sealed class RoamingWire
             byte[] message = new byte[bytes];
             BitConverter.TryWriteBytes(message, Sent++);
             Session.Send(wire.Now, Channel!, message, isBinary: true);
+        }
+
+        /// <summary>Adds a second, worse pair, as over another address family: both ends also send and receive on the next port.</summary>
+        public void AddSecondPath()
+        {
+            IceCandidate second = Candidate with
+            {
+                Foundation = "2", Priority = IceCandidate.PriorityOf(IceCandidateType.Host, 1), Address = Address with { Port = SecondPort },
+            };
+            Session.Ice.AddLocal(wire.Now, second);
+            Other.Session.Ice.AddRemote(wire.Now, second);
         }
 
         /// <summary>Gets another address, and notices it.</summary>
@@ -176,7 +200,8 @@ internal sealed class RoamingWire
 
         void IPeerSessionObserver.OnMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
         {
-            Session.Release(message.Length);
+            if (Reads)
+                Session.Release(message.Length);
             Received.Add(BitConverter.ToInt32(message.Span));
         }
 
@@ -188,20 +213,26 @@ internal sealed class RoamingWire
 
         private void Transmit(IcePath to, byte[] datagram)
         {
-            UdpAddress from = Address;
+            UdpAddress from = to.Remote.Port == SecondPort ? Address with { Port = SecondPort } : Address;
             _pinholes[to.Remote] = wire.Now;
             wire.IpBytes += 28 + datagram.Length;
             if (wire._random.NextDouble() < wire.Loss)
                 return;
             if (to.IsPacketRelay && wire.HasRelay)
                 wire.After(RelayDelay, () => Other.Session.Receive(wire.Now, IcePath.PacketRelay, datagram));
-            else if (!to.IsPacketRelay && wire.HasDirect)
-                wire.After(DirectDelay, () => Other.Arrive(from, to.Remote, datagram));
+            else if (!to.IsPacketRelay && wire.HasDirect && !wire.Drops(this, to.Remote, datagram))
+                wire.After(DirectDelay + Queue(datagram), () => Other.Arrive(from, to.Remote, datagram));
+        }
+
+        private long Queue(byte[] datagram)
+        {
+            _lineFreeAt = Math.Max(_lineFreeAt, wire.Now) + (wire.BitsPerSecond == 0 ? 0 : 8 * Second * datagram.Length / wire.BitsPerSecond);
+            return _lineFreeAt - wire.Now;
         }
 
         private void Arrive(UdpAddress from, UdpAddress to, byte[] datagram)
         {
-            if (to == Address && _pinholes.TryGetValue(from, out long sentAt) && wire.Now - sentAt < PinholeLife)
+            if (to.Ip == Address.Ip && _pinholes.TryGetValue(from, out long sentAt) && wire.Now - sentAt < PinholeLife)
                 Session.Receive(wire.Now, new(from, 0), datagram);
         }
     }
