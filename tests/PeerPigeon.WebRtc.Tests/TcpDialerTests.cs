@@ -16,7 +16,8 @@ public sealed class TcpDialerTests
     [Fact]
     public void Families_alternate_and_the_number_of_addresses_is_bounded()
     {
-        IPEndPoint[] all = [.. Parse("[2001:db8::1]:1", "[2001:db8::2]:1"), .. Enumerable.Range(1, 99).Select(i => IPEndPoint.Parse($"192.0.2.{i}:1"))];
+        IPEndPoint[] all =
+            [.. Parse("[2001:db8::1]:1", "[2001:db8::2]:1"), .. Enumerable.Range(1, 99).Select(i => IPEndPoint.Parse($"192.0.2.{i}:1"))];
 
         IPEndPoint[] order = [.. TcpDialer.Interleave(all)];
 

@@ -73,7 +73,8 @@ public sealed class FileReceiverTests : IDisposable
 
         Assert.False(await files.TakeAsync(new(Sender, "a.txt", Size: null, Chunks(5)), part));
         Assert.False(await files.TakeAsync(Rest("a.txt", size: 5, chunks: 2), part));
-        Assert.False(await files.TakeAsync(Rest("a.txt", size: 3, chunks: 0) with { ResumeAsync = _ => throw new UnauthorizedAccessException() }, part));
+        Assert.False(await files.TakeAsync(
+            Rest("a.txt", size: 3, chunks: 0) with { ResumeAsync = _ => throw new UnauthorizedAccessException() }, part));
 
         Assert.False(await TakeAsync(files, "b.txt", chunks: 1));
         Assert.Equal(3 * Chunk, new FileInfo(part).Length);

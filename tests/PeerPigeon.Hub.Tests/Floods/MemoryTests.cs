@@ -37,7 +37,8 @@ public sealed class MemoryTests
     public async Task Large_message_waits_for_room_while_small_ones_pass()
     {
         await using HubServer hub = await TestHub.StartAsync(Small);
-        await using HubClient large = await HubClient.ConnectAsync(hub, HubClient.Name(1)), small = await HubClient.ConnectAsync(hub, HubClient.Name(2));
+        await using HubClient large = await HubClient.ConnectAsync(hub, HubClient.Name(1));
+        await using HubClient small = await HubClient.ConnectAsync(hub, HubClient.Name(2));
         Task sending;
 
         using (hub.Gate.Memory.TryReserve(Loopback))
