@@ -164,4 +164,13 @@ public sealed record MeshPeer(
 
     /// <summary>The smoothed round-trip time of the path, in milliseconds; null while it has not been measured.</summary>
     public double? RttMs { get; init; }
+
+    /// <summary>
+    /// Why the link avoids a path that answers connectivity checks, or sends smaller packets on it: a small MTU, or a firewall that drops DTLS.
+    /// Null if there is no such fault.
+    /// </summary>
+    public string? PathFault { get; init; }
+
+    /// <summary>How to repair <see cref="PathFault"/>; null if there is none.</summary>
+    public string? PathRemedy { get; init; }
 }

@@ -90,6 +90,8 @@ internal static partial class MeshJson
         ["proven"] = peer.IsProven,
         ["nodeType"] = member?.NodeType.ToText(),
         ["onDemand"] = peer.IsOnDemand,
+        ["pathFault"] = peer.PathFault,
+        ["pathRemedy"] = peer.PathRemedy,
     };
 
     public static JObject Of(MeshMembers members, IEnumerable<ListedMember> listed) => new()

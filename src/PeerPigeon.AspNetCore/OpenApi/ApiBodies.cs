@@ -82,7 +82,9 @@ internal sealed record PeerBody(
     [property: Description("Round-trip time of the path in ms; null while it has not been measured.")] double? RttMs,
     [property: Description("Whether the peer proved its id with its key when the link opened.")] bool Proven,
     [property: Description("member, server or leaf; null if the peer is not a known member.")] string? NodeType,
-    [property: Description("Whether the link was opened for a busy session or a stream.")] bool OnDemand);
+    [property: Description("Whether the link was opened for a busy session or a stream.")] bool OnDemand,
+    [property: Description("Why the link avoids a path or sends smaller packets, such as a small MTU; null without a fault.")] string? PathFault,
+    [property: Description("How to repair pathFault; null without a fault.")] string? PathRemedy);
 
 [Description("The members of the active network, including those without a link to this peer.")]
 internal sealed record MembersBody(

@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>Checks that a running peer responds, and reports the privacy of its network and the peers that it cannot reach.</summary>
+/// <summary>Checks that a running peer responds, and reports the privacy of its network, unreachable peers and faulty paths.</summary>
 internal static class NodeChecks
 {
     private const string Check = "node";
@@ -20,7 +20,7 @@ internal static class NodeChecks
         {
             using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, env), env.Variable(NodeUrl.TokenVariable), stop);
             JObject status = await node.GetAsync("api/status", ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String));
-            return [Privacy(status), .. Connectivity(status)];
+            return [Privacy(status), .. Connectivity(status), .. PathFaults(await node.ListAsync("api/peers?all=true"))];
         }
         catch (CliException refused)
         {
@@ -28,6 +28,14 @@ internal static class NodeChecks
             return [Finding.Error(Check, message, "start the peer with --http, or select another peer with --node")];
         }
     }
+
+    /// <summary>One warning for each fault, since a fault near this machine affects all of its links.</summary>
+    internal static IEnumerable<Finding> PathFaults(JArray peers) => NodeJson.Objects(peers)
+        .Where(peer => peer["pathFault"] is { Type: JTokenType.String })
+        .GroupBy(peer => NodeJson.Text(peer["pathFault"]), (fault, links) => Finding.Warning(
+            Check,
+            $"link to {NodeJson.Text(links.First()["peerId"])}{(links.Count() > 1 ? $" and {links.Count() - 1} more" : "")}: {fault}",
+            NodeJson.Text(links.First()["pathRemedy"])));
 
     private static Finding Privacy(JObject status)
     {

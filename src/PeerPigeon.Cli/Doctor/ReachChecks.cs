@@ -1,5 +1,6 @@
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Doctor;
 
@@ -33,6 +34,13 @@ internal sealed class ReachChecks(
         bool hasRelay = (offer.HasRelay && relay.Severity == Severity.Ok)
             || servers.Any(entry => entry is { Server.IsTurn: true, Finding.Severity: Severity.Ok });
         bool hasFailedRelay = !hasRelay && (offer.HasRelay || servers.Any(entry => entry.Server.IsTurn));
-        return [.. findings, .. ReachFindings.Of(nat), relay, ReachFindings.Verdict(nat.Type, hasRelay, hasFailedRelay)];
+        PathResult path = nat.Mapped is { } mapped && NatTraversal.StunServersOf(hub, offer.IceServers).FirstOrDefault() is { } stun
+            ? await PathCheck.RunAsync(stun.Host, stun.Port, mapped.AddressFamily, time, stop)
+            : PathResult.Untested;
+        return
+        [
+            .. findings, .. ReachFindings.Of(nat), .. ReachFindings.Of(path), relay,
+            path.PassesDtls == false ? ReachFindings.VerdictWithoutDtls(hasRelay, hasFailedRelay) : ReachFindings.Verdict(nat.Type, hasRelay, hasFailedRelay),
+        ];
     }
 }

@@ -1,3 +1,5 @@
+using PeerPigeon.WebRtc;
+
 namespace PeerPigeon.Cli.Doctor;
 
 /// <summary>Turns the results of the NAT and relay tests into findings about reachability from other networks.</summary>
@@ -23,6 +25,32 @@ internal static class ReachFindings
         ],
         _ => [Finding.Ok("udp", $"UDP reaches the STUN server, which sees this machine as {nat.Mapped}"), Finding.Ok("nat", Describe(nat.Type))],
     };
+
+    /// <summary>Whether the UDP path to the hub carries more than small STUN messages.</summary>
+    public static IEnumerable<Finding> Of(PathResult path)
+    {
+        if (path.PassesFullSize == false)
+        {
+            yield return Finding.Warning(
+                "path", $"UDP packets of {PathCheck.FullBytes} bytes are dropped on the way to the hub (small MTU); links will use the relay, or smaller packets",
+                new PathFault(PathFaultKind.DropsLargePackets).Remedy);
+        }
+
+        if (path.PassesDtls == false)
+        {
+            yield return Finding.Warning(
+                "path", "STUN reaches the hub, but DTLS packets are dropped; links need a relay", new PathFault(PathFaultKind.DropsDtls).Remedy);
+        }
+
+        if (path is { PassesFullSize: true, PassesDtls: not false })
+            yield return Finding.Ok("path", $"full-size UDP packets {(path.PassesDtls is null ? "" : "and DTLS ")}reach the hub");
+    }
+
+    /// <summary>Whether peers elsewhere could connect through a firewall that drops DTLS.</summary>
+    public static Finding VerdictWithoutDtls(bool hasRelay, bool hasFailedRelay) => hasRelay
+        ? Verdict(NatType.UdpBlocked, hasRelay)
+        : Finding.Warning(
+            "reach", "peers on other networks could not connect, because DTLS is dropped and no relay works", hasFailedRelay ? FixRelay : GetRelay);
 
     /// <summary>Whether peers elsewhere could connect.</summary>
     /// <param name="nat">The type of this machine's NAT.</param>

@@ -243,6 +243,8 @@ internal sealed class TextCommands
                 $"{Label(peer.PeerId)}  {Printable.Of(peer.NetworkName.Value),-12}  {peer.Link,-7}  {peer.Direction,-8}  {peer.Status}"
                 + $"  {peer.Path,-6}  {ProgressText.RoundTrip(peer.RttMs),7}"
                 + (peer.Agent is { } agent ? $"  {Printable.Of(agent)}" : ""));
+            if (peer.PathFault is { } fault)
+                _show($"  {fault}; {peer.PathRemedy}");
         }
     }
 

@@ -36,14 +36,15 @@ internal static class PeersCommand
                     "network    the network of the link",
                     "status     connected, or on-demand for a link that only --all lists",
                     "link       webrtc or direct",
-                    "path       direct or relay",
+                    "path       direct or relay; a line below the link names a fault of the direct path",
                     "rtt        round-trip time",
                     "direction  outgoing: this peer made the offer",
                     "in, out    bytes of frames on this link",
                     "agent      the software that the peer reports; empty for JavaScript peers",
                 ]),
             ("With --json", ["One peer-listed line for each: peerId, networkName, status, link, direction, connectedAt (ms since 1970), agent, bytesIn, bytesOut,",
-                "name, nodeType, onDemand, path (direct or relay), rttMs (null until it is measured) and proven (whether the peer proved its id with its key)."]));
+                "name, nodeType, onDemand, path (direct or relay), rttMs (null until it is measured), proven (whether the peer proved its id with its key),",
+                "pathFault and pathRemedy (null unless a path answers checks but does not carry data)."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, env, async node =>
         {
             string search = parsed.GetValue(Search) ?? "";
@@ -86,6 +87,8 @@ internal static class PeersCommand
                 + $"  {TextTable.Pad(name, network)}  {Status(peer),-10}  {Text(peer, "link"),-7}"
                 + $"  {Text(peer, "path"),-6}  {ProgressText.RoundTrip(NodeJson.Real(peer["rttMs"])),7}  {Text(peer, "direction"),-9}"
                 + $"  {ProgressText.Bytes(NodeJson.Number(peer["bytesIn"]) ?? 0),9}  {ProgressText.Bytes(NodeJson.Number(peer["bytesOut"]) ?? 0),9}  {Text(peer, "agent")}".TrimEnd());
+            if (Text(peer, "pathFault") is { Length: > 0 } fault)
+                env.Out.WriteLine($"  {fault}; {Text(peer, "pathRemedy")}");
         }
 
         if (peers.Length > MaxRowsWithoutTotals)

@@ -14,6 +14,9 @@ internal interface IRoamingLink
     /// <summary>How often it has moved to another path, or recovered on the same one.</summary>
     int PathChanges { get; }
 
+    /// <summary>Why a path that answers checks is avoided, or used with smaller packets; null if none is.</summary>
+    LinkDiagnosis? PathFault => null;
+
     /// <summary>Takes the data of an <see cref="SignalKind.IceCandidate"/> signal; ignores one of another link.</summary>
     void OnCandidates(RawJson data);
 }

@@ -54,7 +54,7 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
 
             try
             {
-                return new(slot.Endpoint, observer, roaming, () => Leave(remote, slot));
+                return new(slot.Endpoint, observer, remote.ToShortString(), roaming, () => Leave(remote, slot));
             }
             catch
             {

@@ -11,11 +11,12 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
     private volatile DataChannel? _channel;
     private int _isReleased;
 
-    public RtcStackConnection(RtcEndpoint endpoint, IRtcObserver observer, Roaming? roaming, Action onReleased)
+    public RtcStackConnection(RtcEndpoint endpoint, IRtcObserver observer, string remoteName, Roaming? roaming, Action onReleased)
     {
         _observer = observer;
         _onReleased = onReleased;
         _connection = endpoint.CreateConnection(this, roaming);
+        _connection.Driver.RemoteName = remoteName;
     }
 
     public long BufferedBytes => _connection.BufferedBytes;

@@ -88,17 +88,24 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
     public LinkDiagnosis Diagnose() =>
         _refusal is { } refusal ? new($"the handshake was refused: {refusal}", "check the log of the other peer")
         : !_candidates.IsOpen ? LinkDiagnosis.NoAnswer
+        : _connection is RtcStackConnection { Path.Fault: { } fault } ? new(
+            $"{fault.Cause}, and no relay took over", $"{fault.Remedy}, or use a hub that relays or a TURN server")
         : _connection is RtcStackConnection { Path: not null } ? new(
             "a path was found, but the encrypted channel did not open over it in time",
             "check for a firewall that blocks DTLS, for heavy packet loss, and whether either machine is overloaded")
         : _handshake.Traversal?.Diagnose(_handshake.Network, _remoteStack)
             ?? PathDiagnosis.Explain(UdpStatus.Unknown, _remoteStack, RelayStatus.TurnedOff, relayFault: null);
 
-    /// <summary>Sends all current candidates of the open link.</summary>
+    /// <summary>Sends all current candidates.</summary>
     public void Announce(string ufrag, ImmutableArray<string> candidates)
     {
-        if (_link is not null && !candidates.IsEmpty)
-            _observer.OnEmit(SignalKind.IceCandidate, new IceCandidateData("", UsernameFragment: ufrag) { Candidates = candidates }.ToJson());
+        if (candidates.IsEmpty)
+            return;
+        IceCandidateData all = new("", UsernameFragment: ufrag) { Candidates = candidates };
+        if (_link is null)
+            Emit(SignalKind.IceCandidate, all);
+        else
+            _observer.OnEmit(SignalKind.IceCandidate, all.ToJson());
     }
 
     public void FailLater(WebRtcRefusal refusal, string reason) =>

@@ -60,6 +60,8 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
 
     public bool IsRecovering => Path is { IsRecovering: true };
 
+    public LinkDiagnosis? PathFault => Path?.Fault is { } fault ? new(fault.Cause, fault.Remedy) : null;
+
     public int PathChanges => Path?.Changes ?? 0;
 
     public int MaxFrameBytes { get; }

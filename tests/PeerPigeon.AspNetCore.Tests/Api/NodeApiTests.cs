@@ -23,7 +23,7 @@ public sealed class NodeApiTests : IAsyncLifetime
         JToken peer = (await _api.SendAsync("GET", "/api/peers", 200)).Body[0]!;
         Assert.Equal(
             ["peerId", "name", "networkName", "status", "direction", "link", "connectedAt", "agent", "bytesIn", "bytesOut", "path",
-                "rttMs", "proven", "nodeType", "onDemand"],
+                "rttMs", "proven", "nodeType", "onDemand", "pathFault", "pathRemedy"],
             ((JObject)peer).Properties().Select(property => property.Name));
     }
 

@@ -22,6 +22,31 @@ public sealed class NatFindingsTests
         Assert.Equal(type, result.Type.ToString());
     }
 
+    [Theory]
+    [InlineData(true, true, "Ok", "full-size UDP packets and DTLS reach the hub")]
+    [InlineData(true, null, "Ok", "full-size UDP packets reach the hub")]
+    [InlineData(false, true, "Warning", "small MTU")]
+    [InlineData(true, false, "Warning", "DTLS packets are dropped")]
+    public void The_path_finding_names_what_is_dropped(bool passesFullSize, bool? passesDtls, string severity, string text)
+    {
+        Finding finding = Assert.Single(ReachFindings.Of(new WebRtc.PathResult(passesFullSize, passesDtls)));
+
+        Assert.Equal(severity, finding.Severity.ToString());
+        Assert.Contains(text, finding.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Links_with_the_same_path_fault_share_a_warning()
+    {
+        var peers = Newtonsoft.Json.Linq.JArray.Parse(
+            """
+            [{"peerId":"a","pathFault":"small MTU","pathRemedy":"raise it"}, {"peerId":"b","pathFault":null}, {"peerId":"old"},
+             {"peerId":"c","pathFault":"small MTU","pathRemedy":"raise it"}]
+            """);
+
+        Assert.Equal(Finding.Warning("node", "link to a and 1 more: small MTU", "raise it"), Assert.Single(NodeChecks.PathFaults(peers)));
+    }
+
     [Fact]
     public void Without_a_relay_every_type_of_NAT_gets_a_warning_with_a_remedy() => Assert.All(Enum.GetValues<NatType>(), type =>
     {

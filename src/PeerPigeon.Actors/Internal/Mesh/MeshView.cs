@@ -235,6 +235,8 @@ public sealed class MeshView
         IsProven = link.IsProven,
         Path = link.IsRelayed ? MeshPeer.RelayPath : MeshPeer.DirectPath,
         RttMs = link.RoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 2) : null,
+        PathFault = (link as IRoamingLink)?.PathFault?.Cause,
+        PathRemedy = (link as IRoamingLink)?.PathFault?.Remedy,
     };
 
     // Converts the member list lazily, because it changes far more often than it is read.
