@@ -13,6 +13,9 @@ public sealed class RtcStack : IRtcStack
     /// <summary>The send buffer limit of one connection. Links have their own, much lower limit.</summary>
     private const long SendLimit = 64L << 20;
 
+    /// <summary>How many local peers get consecutive ports. A process that keeps creating meshes must not take ever more of them.</summary>
+    private const int FixedPorts = 16;
+
     private readonly RtcOptions _options;
     private readonly TimeProvider _time;
     private RtcEndpoint? _first;
@@ -20,7 +23,7 @@ public sealed class RtcStack : IRtcStack
     private bool _isDisposed;
 
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
-    /// <param name="options">The options for every endpoint; a fixed port applies only to the first.</param>
+    /// <param name="options">The options for every endpoint; a fixed port is the first of consecutive ones.</param>
     /// <param name="time">The clock for timeouts; null for the system clock.</param>
     /// <exception cref="OpenSslMissingException"><see cref="RtcStackOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
     /// <exception cref="IOException">The address is in use or does not belong to this machine.</exception>
@@ -91,32 +94,49 @@ public sealed class RtcStack : IRtcStack
         }
     }
 
+    // Only a peer's first endpoint has a fixed port. The first peer gets the endpoint that is already bound.
     private PeerEndpoints CreateEndpoints(PeerId local)
     {
-        // Only a peer's first endpoint is expected on the configured port.
-        bool expectsFixedPort = _options.Port != 0;
+        int index = _peers.Count;
+        var isFirst = true;
         return new(pathSilent =>
         {
-            RtcEndpoint endpoint = Open(pathSilent);
-            if (expectsFixedPort && endpoint.LocalEndPoint.Port != _options.Port)
-            {
-                endpoint.Warn(
-                    $"peer {local.ToShortString()} uses the random UDP port {endpoint.LocalEndPoint.Port}, because another mesh of this process has "
-                    + $"port {_options.Port} (peerpigeon.webrtc.port, --udp). Behind a firewall its links may need a relay; "
-                    + "for a fixed port, run each mesh in its own process");
-            }
-
-            expectsFixedPort = false;
+            RtcEndpoint endpoint = !isFirst ? Open(port: 0, pathSilent)
+                : index == 0 && Interlocked.Exchange(ref _first, null) is { } bound ? Adopt(bound, pathSilent)
+                : OpenFixed(local, index, pathSilent);
+            isFirst = false;
             return endpoint;
         });
     }
 
-    // The endpoint with the configured port goes to the local peer that connects first.
-    private RtcEndpoint Open(Action pathSilent)
+    private RtcEndpoint Adopt(RtcEndpoint first, Action pathSilent)
     {
-        if (Interlocked.Exchange(ref _first, null) is not { } first)
-            return new(_options with { Port = 0, PathSilent = pathSilent }, _time);
         _firstPathSilent = pathSilent;
         return first;
     }
+
+    private RtcEndpoint OpenFixed(PeerId local, int index, Action pathSilent)
+    {
+        int port = _options.Port + index;
+        if (_options.Port == 0)
+            return Open(port: 0, pathSilent);
+        string reason = $"the meshes of a process get at most {FixedPorts} consecutive ports, up to {IPEndPoint.MaxPort}";
+        try
+        {
+            if (index < FixedPorts && port <= IPEndPoint.MaxPort)
+                return Open(port, pathSilent);
+        }
+        catch (SocketException e)
+        {
+            reason = $"port {port} cannot be bound: {e.Message}";
+        }
+
+        RtcEndpoint endpoint = Open(port: 0, pathSilent);
+        endpoint.Warn(
+            $"peer {local.ToShortString()} uses the random UDP port {endpoint.LocalEndPoint.Port}, because {reason}. Behind a firewall its links may "
+            + $"need a relay; keep one port free for each mesh, from {_options.Port} on (peerpigeon.webrtc.port, --udp)");
+        return endpoint;
+    }
+
+    private RtcEndpoint Open(int port, Action pathSilent) => new(_options with { Port = port, PathSilent = pathSilent }, _time);
 }

@@ -11,7 +11,10 @@ public sealed record RtcStackOptions
     public IPAddress Bind { get; init; } = IPAddress.IPv6Any;
 
     /// <summary>The UDP port; 0 (default) picks a free one. Set it to open the port in a firewall.</summary>
-    /// <remarks>Only the first local peer to connect gets this port. Others get a free one, with a warning to <see cref="Trouble"/>.</remarks>
+    /// <remarks>
+    /// Up to 16 local peers get consecutive ports, starting at this one. If a further peer's port is taken, it gets a free one, with a warning to
+    /// <see cref="Trouble"/>.
+    /// </remarks>
     public int Port { get; init; }
 
     /// <summary>Whether loopback addresses are offered. Default: only where this machine has no other.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using PeerPigeon.Protocol;
 
@@ -27,22 +28,41 @@ public sealed class RtcStackTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Second_local_peer_gets_one_warning_if_the_port_is_fixed(bool isFixed)
+    public async Task Second_local_peer_gets_the_next_port_or_one_warning(bool isNextTaken)
     {
-        int port;
-        await using (var free = new WebRtc.RtcEndpoint(new() { Bind = IPAddress.Loopback }))
-            port = isFixed ? free.LocalEndPoint.Port : 0;
         ConcurrentQueue<string> warnings = [];
-        await using var stack = new RtcStack(new() { Bind = IPAddress.Loopback, Port = port, Trouble = warnings.Enqueue });
+        (RtcStack created, UdpClient next) = BindTwoPorts(warnings.Enqueue);
+        await using RtcStack stack = created;
+        using UdpClient taken = next;
+        var address = (IPEndPoint)next.Client.LocalEndPoint!;
+        if (!isNextTaken)
+            next.Close();
 
         // A second connection to the same peer opens another endpoint, which needs no warning.
         foreach ((PeerId local, PeerId remote) in new[] { (Anna, Bert), (Anna, Bert), (Bert, Anna), (Bert, Anna) })
             _ = new End(stack, local, remote);
 
-        if (isFixed)
-            Assert.Matches($@"^peer bbbbbbbb uses the random UDP port \d+, .* port {port} .* own process$", Assert.Single(warnings));
+        Assert.Throws<SocketException>(() => new UdpClient(address).Dispose());
+        if (isNextTaken)
+            Assert.Matches($@"^peer bbbbbbbb uses the random UDP port \d+, because port {address.Port} cannot be bound", Assert.Single(warnings));
         else
             Assert.Empty(warnings);
+
+        static (RtcStack Stack, UdpClient Next) BindTwoPorts(Action<string> warn)
+        {
+            while (true)
+            {
+                UdpClient next = new(new IPEndPoint(IPAddress.Loopback, 0));
+                try
+                {
+                    return (new(new() { Bind = IPAddress.Loopback, Port = ((IPEndPoint)next.Client.LocalEndPoint!).Port - 1, Trouble = warn }), next);
+                }
+                catch (IOException)
+                {
+                    next.Dispose();
+                }
+            }
+        }
     }
 
     [Fact]
