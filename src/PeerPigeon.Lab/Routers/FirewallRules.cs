@@ -5,6 +5,9 @@ namespace PeerPigeon.Lab.Routers;
 /// <summary>The nftables rules of routers and machines.</summary>
 internal static class FirewallRules
 {
+    /// <summary>The largest UDP payload that passes a router with <see cref="DroppedPackets.Large"/>: 1,200 bytes of IPv4.</summary>
+    public const int TunnelPayload = 1172;
+
     /// <summary>The NAT and the firewall of a router that is not public.</summary>
     /// <remarks>
     /// Dropping unsolicited packets in the input chain keeps them out of the connection table, where they would occupy the port that a host in
@@ -33,6 +36,22 @@ internal static class FirewallRules
         }
 
         """;
+
+    /// <summary>Drops packets that enter or leave a router's LAN. A DTLS record starts with a byte from 20 to 63 (RFC 7983).</summary>
+    public static string Of(DroppedPackets drops)
+    {
+        string match = drops == DroppedPackets.Large ? $"udp length > {TunnelPayload + 8}" : "meta l4proto udp @th,64,8 20-63";
+        return $$"""
+            table inet fault {
+                chain forwarded {
+                    type filter hook forward priority filter - 1
+                    iifname "lan" oifname "lan" accept
+                    {{match}} drop
+                }
+            }
+
+            """;
+    }
 
     /// <summary>Replaces the rules of a machine, so that it drops TCP and UDP from the machines that it is cut off from.</summary>
     /// <remarks>

@@ -21,6 +21,16 @@ internal enum RouterKind
     Container,
 }
 
+/// <summary>UDP packets that a router drops silently, while connectivity checks pass.</summary>
+internal enum DroppedPackets
+{
+    None,
+
+    /// <summary>Those with more than <see cref="FirewallRules.TunnelPayload"/> bytes, like a tunnel with a small MTU.</summary>
+    Large,
+    Dtls,
+}
+
 /// <summary>The address families of a LAN.</summary>
 [Flags]
 internal enum IpFamilies
@@ -44,6 +54,9 @@ internal sealed record LabRouter(int Number, string Name, RouterKind Kind, IpFam
 
     /// <summary>The lab's internet: the uplink of every router that is not behind another one.</summary>
     public static LabRouter Backbone { get; } = new(0, "internet", RouterKind.Public, IpFamilies.Both, Uplink: null);
+
+    /// <summary>The packets that it drops between its LAN and its uplink.</summary>
+    public DroppedPackets Drops { get; init; }
 
     /// <summary>Its kind as a lab file spells it.</summary>
     public string KindName => LabRouterReader.Kinds.First(kind => kind.Value == Kind).Name;

@@ -15,6 +15,9 @@ internal sealed class LabRouterReader
     private static readonly ImmutableArray<(string Name, IpFamilies Value)> Families =
         [("4", IpFamilies.IPv4), ("6", IpFamilies.IPv6), ("both", IpFamilies.Both)];
 
+    private static readonly ImmutableArray<(string Name, DroppedPackets Value)> Drops =
+        [("large-udp", DroppedPackets.Large), ("dtls", DroppedPackets.Dtls)];
+
     private readonly List<(string Name, LabFileSection Fields)> _described;
 
     private LabRouterReader(LabFileSection root) => _described = [.. root.Objects("routers")];
@@ -38,11 +41,12 @@ internal sealed class LabRouterReader
         int index = _described.FindIndex(router => router.Name == name);
         LabFileSection fields = _described[index].Fields;
         NameResolver.CheckSpelling(name, fields);
-        fields.RejectUnknown("kind", "ip", "behind");
+        fields.RejectUnknown("kind", "ip", "behind", "drops");
         RouterKind kind = fields.Choice("kind", Kinds);
         IpFamilies families = fields.Has("ip") ? fields.Choice("ip", Families) : IpFamilies.IPv4;
+        DroppedPackets drops = fields.Has("drops") ? fields.Choice("drops", Drops) : DroppedPackets.None;
         if (!fields.Has("behind"))
-            return new(index + 1, name, kind, families, LabRouter.Backbone);
+            return new(index + 1, name, kind, families, LabRouter.Backbone) { Drops = drops };
 
         string behind = fields.Choice("behind", [.. _described.Select(router => (router.Name, router.Name))]);
         ImmutableList<string> chain = nested.Add(name);
@@ -50,7 +54,7 @@ internal sealed class LabRouterReader
             throw fields.Fault("behind", $"'{behind}' makes a loop: {string.Join(" behind ", chain.Add(behind))}; remove one 'behind'");
         if (kind == RouterKind.Public)
             throw fields.Fault("behind", $"'{behind}' is not possible for a public router; remove 'behind', or choose another kind");
-        LabRouter router = new(index + 1, name, kind, families, Read(behind, chain));
+        LabRouter router = new(index + 1, name, kind, families, Read(behind, chain)) { Drops = drops };
         return router.Uplink!.Has(families) ? router : throw fields.Fault(
             "behind", $"'{behind}' has {router.Uplink.FamilyNames}, and {name} has {router.FamilyNames}; set ip = both for {behind}");
     }

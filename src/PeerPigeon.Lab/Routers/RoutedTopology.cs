@@ -73,12 +73,17 @@ internal sealed class RoutedTopology(LabPlan plan, VirtualCables cables) : ILabT
         await LabNamespaces.ConfigureAsync(Namespace(router), [.. RouterCommands.Lan(router, plan.Routers), .. RouterCommands.Wan(router)]);
         if (router.Kind != RouterKind.Public)
             await LoadRulesAsync(Namespace(router), FirewallRules.Of(router.Kind));
+        if (router.Drops != DroppedPackets.None)
+            await LoadRulesAsync(Namespace(router), FirewallRules.Of(router.Drops));
     }
 
     private async Task AttachAsync(LabMachine machine)
     {
         LabRouter router = _behind[machine];
         await LabNamespaces.ConfigureAsync(Namespace(router), [RouterCommands.Attach(VirtualCables.Port(machine))]);
+        // With segmentation offload, a router would see several datagrams as one large packet.
+        if (plan.Routers.Any(other => other.Drops != DroppedPackets.None))
+            await LabNamespaces.ConfigureAsync(LabNamespaces.Of(machine), ["link set eth0 gso_max_segs 1"]);
         await LabNamespaces.ConfigureAsync(
             LabNamespaces.Of(machine),
             [
