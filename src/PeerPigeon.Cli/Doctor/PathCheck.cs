@@ -8,9 +8,6 @@ namespace PeerPigeon.Cli.Doctor;
 /// <summary>Tests whether the UDP path to the hub's STUN port carries what a link sends: full-size packets, and DTLS.</summary>
 internal static class PathCheck
 {
-    /// <inheritdoc cref="StunPathTest.FullBytes" />
-    public const int FullBytes = StunPathTest.FullBytes;
-
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     public static async Task<PathResult> RunAsync(string host, int port, AddressFamily family, TimeProvider time, CancellationToken stop)

@@ -37,10 +37,9 @@ internal sealed class ReachChecks(
         PathResult path = nat.Mapped is { } mapped && NatTraversal.StunServersOf(hub, offer.IceServers).FirstOrDefault() is { } stun
             ? await PathCheck.RunAsync(stun.Host, stun.Port, mapped.AddressFamily, time, stop)
             : PathResult.Untested;
-        return
-        [
-            .. findings, .. ReachFindings.Of(nat), .. ReachFindings.Of(path), relay,
-            path.PassesDtls == false ? ReachFindings.VerdictWithoutDtls(hasRelay, hasFailedRelay) : ReachFindings.Verdict(nat.Type, hasRelay, hasFailedRelay),
-        ];
+        Finding verdict = path.PassesDtls == false
+            ? ReachFindings.VerdictWithoutDtls(hasRelay, hasFailedRelay)
+            : ReachFindings.Verdict(nat.Type, hasRelay, hasFailedRelay);
+        return [.. findings, .. ReachFindings.Of(nat), .. ReachFindings.Of(path), relay, verdict];
     }
 }

@@ -32,7 +32,8 @@ internal static class ReachFindings
         if (path.PassesFullSize == false)
         {
             yield return Finding.Warning(
-                "path", $"UDP packets of {PathCheck.FullBytes} bytes are dropped on the way to the hub (small MTU); links will use the relay, or smaller packets",
+                "path",
+                $"UDP packets of {StunPathTest.FullBytes} bytes to or from the hub are dropped (small MTU); links use a relay or smaller packets",
                 new PathFault(PathFaultKind.DropsLargePackets).Remedy);
         }
 

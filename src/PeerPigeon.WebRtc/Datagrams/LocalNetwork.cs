@@ -78,7 +78,8 @@ internal sealed record LocalNetwork(ImmutableArray<LocalInterface> Interfaces, s
         catch (Exception e) when (IsUnavailable(e))
         {
             IPAddress[] loopback = Socket.OSSupportsIPv6 ? [IPAddress.IPv6Loopback, IPAddress.Loopback] : [IPAddress.Loopback];
-            LocalInterface[] known = [Unlisted("default", InterfaceRank.DefaultRoute, sources), Unlisted("loopback", InterfaceRank.Loopback, loopback)];
+            LocalInterface[] known =
+                [Unlisted("default", InterfaceRank.DefaultRoute, sources), Unlisted("loopback", InterfaceRank.Loopback, loopback)];
             return new([.. known.Where(one => !one.Addresses.IsEmpty)], e.Message);
         }
     }
@@ -120,7 +121,7 @@ internal sealed record LocalNetwork(ImmutableArray<LocalInterface> Interfaces, s
             .OrderByDescending(own => sources.Contains(own.Address))];
         InterfaceRank rank = one.NetworkInterfaceType == NetworkInterfaceType.Loopback ? InterfaceRank.Loopback
             : sources.Contains(addresses[0].Address) ? InterfaceRank.DefaultRoute
-            : Optional(() => properties.GatewayAddresses.Any(gateway => gateway.Address.GetAddressBytes().Any(part => part != 0))) ? InterfaceRank.Gateway
+            : Optional(() => properties.GatewayAddresses.Any(IsSpecified)) ? InterfaceRank.Gateway
             : VirtualPrefixes.Any(prefix => one.Name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)) ? InterfaceRank.Virtual
             : InterfaceRank.Other;
         return new(one.Name, rank, addresses)
@@ -130,6 +131,8 @@ internal sealed record LocalNetwork(ImmutableArray<LocalInterface> Interfaces, s
             SupportsMulticast = Optional(() => one.SupportsMulticast),
         };
     }
+
+    private static bool IsSpecified(GatewayIPAddressInformation gateway) => gateway.Address.GetAddressBytes().Any(part => part != 0);
 
     // Some systems list the addresses but withhold details, which is no reason to lose the addresses.
     private static T? Optional<T>(Func<T> read)

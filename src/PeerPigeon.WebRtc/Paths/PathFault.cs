@@ -26,7 +26,8 @@ internal sealed record PathFault(PathFaultKind Kind, int PacketBytes = 0)
     public string Cause => Kind switch
     {
         PathFaultKind.DropsLargePackets => string.Create(
-            CultureInfo.InvariantCulture, $"the UDP path drops large packets (small MTU): {PacketBytes + DtlsOverhead} bytes pass, full packets do not"),
+            CultureInfo.InvariantCulture,
+            $"the UDP path drops large packets (small MTU): {PacketBytes + DtlsOverhead} bytes pass, full packets do not"),
         PathFaultKind.DropsDtls => "the UDP path passes STUN checks but drops DTLS data",
         _ => "the UDP path passes STUN checks, but the DTLS handshake stalls on it",
     };

@@ -42,12 +42,21 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
     private PathFault? _remoteFault;
     private bool _testsStall;
     private bool _mustCheck;
+    private bool _hasReceivedOverUdp;
     private int _confirmedBytes;
     private long _confirmedAt = WebRtc.Deadline.None;
     private long _stuckSince = WebRtc.Deadline.None;
 
     /// <summary>The path of the datagram that is being received.</summary>
-    public IcePath Source { get; set; }
+    public IcePath Source
+    {
+        get;
+        set
+        {
+            field = value;
+            _hasReceivedOverUdp |= !value.IsPacketRelay;
+        }
+    }
 
     /// <summary>The fault that this side or the other one has found; null once a direct path carries full packets.</summary>
     public PathFault? Fault => OwnFault ?? _remoteFault;
@@ -78,6 +87,9 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
         if (ice.Fault is null)
             return;
         _confirmedAt = now + ConfirmationTime;
+        // A probe to an older peer tests only the way there, which is enough if its own handshake messages came through.
+        if (!ice.HasKeepAlive && !_hasReceivedOverUdp)
+            _prober.HoldDown(now, isOneWay: true);
         foreach (IcePair pair in ice.Pairs.Where(pair => pair != ice.InUse && pair.LatestAnswered >= 0 && ice.IsAvoided(pair)))
             _prober.Retry(now, pair, Chunks);
     }
@@ -236,7 +248,7 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
     private void OnFailed(long now, IcePair pair, int largestEcho)
     {
         (_test, _confirmedBytes) = (null, largestEcho);
-        if (pair.Fault is null && (_association is not null || !ice.HasKeepAlive))
+        if (pair.Fault is null && _association is not null)
             _prober.HoldDown(now, isOneWay: !ice.HasKeepAlive);
         if (largestEcho > 0 && _sending.IsStalled && _association!.Progress.OldestPacketBytes > largestEcho)
             _stuckSince = Math.Min(_stuckSince, now);

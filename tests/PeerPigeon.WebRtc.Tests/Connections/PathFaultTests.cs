@@ -262,6 +262,17 @@ public sealed class PathFaultTests
         Assert.Null(wire.A.Session.PathFault ?? wire.B.Session.PathFault);
     }
 
+    [Fact]
+    public void A_released_peer_whose_handshake_messages_arrived_is_probed_at_once()
+    {
+        RoamingWire wire = Create(Released.Offerer);
+        wire.Drops = (from, _, datagram) => from == wire.A && datagram[0] == DtlsRecords.Handshake && wire.Now < Second;
+        wire.Until(() => wire.B.Session.Ice.Fault is not null, Second);
+        wire.Open();
+
+        wire.Until(() => wire.AreBoth(relayed: false) && wire.B.Session.Ice.Fault is null, 2 * Second);
+    }
+
     private static RoamingWire Create(Released released) =>
         new(1, hasKeepAlive: released != Released.Answerer, isReleasedOfferer: released == Released.Offerer);
 

@@ -25,7 +25,8 @@ public sealed class LocalNetworkTests
         string[] temporary = [.. Enumerable.Range(1, 30).Select(n => $"2001:db8::{n}")];
 
         string[] offered = Offered(new([
-            Interface("eth0", InterfaceRank.DefaultRoute, ["fe80::1", .. temporary, "192.168.1.5"]), Interface("wg0", InterfaceRank.Other, "10.8.0.2")]));
+            Interface("eth0", InterfaceRank.DefaultRoute, ["fe80::1", .. temporary, "192.168.1.5"]),
+            Interface("wg0", InterfaceRank.Other, "10.8.0.2")]));
 
         Assert.Equal(["2001:db8::1", "192.168.1.5", "2001:db8::2", "10.8.0.2", "2001:db8::3"], offered[..5]);
     }
