@@ -6,11 +6,11 @@ namespace PeerPigeon.WebRtc;
 /// </summary>
 internal sealed class CompetitionDetector(int packetBytes)
 {
-    // Rounds in a row above the target, for long enough that other delay-sensitive flows have backed off too.
+    // Rounds in a row above the limit, for long enough that other delay-sensitive flows have backed off too.
     private const int FutileRounds = 4;
     private const long FutileTime = 500_000;
 
-    // Returns above the target without an empty queue in between. A backoff from a smaller window is too coarse to tell.
+    // Returns above the limit without an empty queue in between. A backoff from a smaller window is too coarse to tell.
     private const int FutileCycles = 3;
     private const int LeastCyclePackets = 10;
 
@@ -31,7 +31,7 @@ internal sealed class CompetitionDetector(int packetBytes)
     {
         if (queue.IsNearlyEmpty)
             (YieldedFrom, _cycles) = (0, 0);
-        if (!queue.IsAboveTarget)
+        if (!queue.IsAboveLimit)
             _rounds = 0;
     }
 
@@ -43,8 +43,8 @@ internal sealed class CompetitionDetector(int packetBytes)
             return _rounds >= FutileRounds && now - _cycleBegan > FutileTime;
         _cycleBegan = now;
 
-        // What exceeded the target, as at the end of slow start, was not ours to keep.
-        YieldedFrom = Math.Max(YieldedFrom, window * (queue.BaseDelay + QueueMonitor.Target) / (queue.BaseDelay + queue.Standing));
+        // What exceeded the limit, as at the end of slow start, was not ours to keep.
+        YieldedFrom = Math.Max(YieldedFrom, window * (queue.BaseDelay + QueueMonitor.Limit) / (queue.BaseDelay + queue.Standing));
         return ++_cycles >= FutileCycles && YieldedFrom > LeastCyclePackets * packetBytes;
     }
 

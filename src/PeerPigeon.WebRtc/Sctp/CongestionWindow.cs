@@ -6,10 +6,11 @@ namespace PeerPigeon.WebRtc;
 /// <list type="number">
 /// <item>Congestion loss (<see cref="LossClassifier"/>) after slow start: × 0.7, then growth along the curve of <see cref="Cubic"/>.</item>
 /// <item>Loss above <see cref="SctpOptions.LossTolerance"/>: less by the share that was lost, at least × 0.7.</item>
-/// <item>A queue above its target (<see cref="QueueMonitor"/>): less by the share that is queued, at least × 0.3. This rule is off in
+/// <item>A queue above its limit (<see cref="QueueMonitor"/>): less by the share that is queued, at least × 0.3. This rule is off in
 /// competitive mode (<see cref="CompetitionDetector"/>).</item>
 /// <item>Slow start doubles the window until the delay rises.</item>
-/// <item>Without recent congestion or a competitor: a sixteenth more, or one packet more once a queue is visible.</item>
+/// <item>A queue above <see cref="QueueTarget"/>: less by the share that is queued, at least × 0.5. Also off in competitive mode.</item>
+/// <item>Without recent congestion or a competitor: a sixteenth more, or one packet more once the queue is near its target.</item>
 /// </list>
 /// </summary>
 /// <remarks>
@@ -21,6 +22,9 @@ internal sealed class CongestionWindow
     // A probe keeps this share of what the path holds in flight, for long enough to overlap with the probes of other connections.
     private const double ProbeGain = 0.6;
     private const long ProbeTime = 200_000;
+
+    // A backoff aims a little below what the path holds, so that the queue empties and every flow sees the base delay.
+    private const double DrainGain = 0.95;
     private const int StaleTimeouts = 16;
     private const double Unlimited = double.MaxValue;
 
@@ -29,6 +33,7 @@ internal sealed class CongestionWindow
     private readonly int _drainFloor;
     private readonly int _initial;
     private readonly QueueMonitor _queue;
+    private readonly QueueTarget _target;
     private readonly LossClassifier _losses;
     private readonly CompetitionDetector _competition;
     private readonly Cubic _cubic = new();
@@ -64,6 +69,7 @@ internal sealed class CongestionWindow
         _drainFloor = Math.Min(3 * options.MaxPacketBytes / 2, options.CongestionCap);
         _window = _initial;
         _queue = new(2 * options.MaxPacketBytes);
+        _target = new(_queue);
         _losses = new(options);
         _competition = new(options.MaxPacketBytes);
     }
@@ -105,6 +111,10 @@ internal sealed class CongestionWindow
             _losses.OnDelivered(bytes, _queue.IsDelayHigh);
         bool used = 2L * inFlight >= Bytes;
         _used |= used;
+        // The end of the round would come two doublings later.
+        if (IsSlowStart && used && _queue.HasDoubled && !_competition.IsCompeting)
+            _threshold = _window;
+
         if (used && !IsProbing)
             _window = Math.Min(_options.CongestionCap, _window < _threshold ? Math.Min(_threshold, _window + bytes) : _window + (bytes * _growth));
 
@@ -149,21 +159,26 @@ internal sealed class CongestionWindow
         long duration = Math.Max(1, now - _roundBegan);
         bool isMeasured = _queue.EndRound(now, _roundBytes / (double)duration);
         _competition.EndRound(_queue);
+        if (isMeasured)
+            _target.EndRound(now);
+
         _growth = 0;
 
         // The first packet after a pause can only have waited behind the packets of another flow.
-        if (_isFirstRound && isMeasured && !_competition.IsCompeting && _queue.Standing > 1.5 * QueueMonitor.Target)
+        if (_isFirstRound && isMeasured && !_competition.IsCompeting && _queue.Standing > 1.5 * QueueMonitor.Limit)
             Compete(now);
         else if (IsProbing)
             ContinueProbe(now, duration);
         else if (_losses.IsCongested && !IsSlowStart)
-            Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, _queue.IsBusyBelowTarget);
+            Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, _queue.IsBusyBelowLimit);
         else if (_losses.IsExcessive)
             Reduce(Math.Max(Cubic.Beta, 1 - _losses.Rate), isSmallBufferFull: false);
-        else if (_queue.IsAboveTarget && !_competition.IsCompeting)
+        else if (_queue.IsAboveLimit && !_competition.IsCompeting)
             BackOff(now);
         else if (IsSlowStart)
             CheckSlowStart();
+        else if (_used && isMeasured && _target.IsExceeded && _queue.IsControllable && !_competition.IsCompeting)
+            Drain(Math.Max(0.5, DrainGain * _target.NeededShare));
         else if (_used && _window >= _threshold)
             _growth = Math.Clamp(Increase(duration) / _window, 0, 0.5);
 
@@ -179,7 +194,7 @@ internal sealed class CongestionWindow
             return cubic;
         if (_cubic.IsRecent && !_losses.IsLossyPath)
             return Math.Min(cubic, Math.Max(_options.MaxPacketBytes, _window / 16));
-        return Math.Max(_options.MaxPacketBytes, _queue.IsVisible ? 0 : _window / 16);
+        return Math.Max(_options.MaxPacketBytes, _target.IsNear ? 0 : _window / 16);
     }
 
     private void Reduce(double factor, bool isSmallBufferFull)
@@ -195,13 +210,18 @@ internal sealed class CongestionWindow
             _cubic.OnCongestion(before, _threshold);
     }
 
-    // Aims a little below what the path holds, so that the queue empties and every flow sees the base delay.
     private void BackOff(long now)
     {
         if (_competition.CountBackoff(now, _window, _queue))
             Compete(now);
         else
-            _threshold = _window = Math.Max(_drainFloor, _window * Math.Max(0.3, 0.95 * _queue.UnqueuedShare));
+            Drain(Math.Max(0.3, DrainGain * _queue.UnqueuedShare));
+    }
+
+    private void Drain(double share)
+    {
+        _threshold = _window = Math.Max(_drainFloor, _window * share);
+        _target.OnBackoff();
     }
 
     // Slow start takes back what the backoffs gave away.
@@ -213,7 +233,7 @@ internal sealed class CongestionWindow
 
     private void CheckSlowStart()
     {
-        if (_competition.IsCompeting && _queue.Standing < QueueMonitor.Target / 4)
+        if (_competition.IsCompeting && _queue.Standing < QueueMonitor.Limit / 4)
             _competition.End();
         if (!_used)
             return;

@@ -4,8 +4,8 @@ namespace PeerPigeon.WebRtc;
 /// <param name="minWindow">Bytes that stay in flight however far the window is reduced.</param>
 internal sealed class QueueMonitor(int minWindow)
 {
-    /// <summary>The queueing delay up to which a flow that has the line to itself lets the queue grow.</summary>
-    public const long Target = 40_000;
+    /// <summary>The longest queueing delay that a flow accepts unless it competes with one that fills the buffer.</summary>
+    public const long Limit = 40_000;
 
     private const long Noise = 1_000;
     private const long LeastVisible = 5_000;
@@ -19,6 +19,9 @@ internal sealed class QueueMonitor(int minWindow)
 
     private long _roundLeast = long.MaxValue;
     private long _roundPeak;
+    private long _roundJump;
+    private int _doubledSamples;
+    private double _rate;
     private long _peak;
     private long _previous;
     private double _meanQueue;
@@ -29,26 +32,38 @@ internal sealed class QueueMonitor(int minWindow)
     /// <summary>The queueing delay that lasted for the whole last round. Bursts and late acknowledgements do not raise it.</summary>
     public long Standing { get; private set; }
 
+    /// <summary>The mean of each round's largest rise between two samples. A flow that is clocked by acknowledgements causes no such jumps.</summary>
+    public double Jitter { get; private set; }
+
     /// <summary>Whether the latest packets waited about as long as packets usually do, or longer: the buffer may have been full.</summary>
     public bool IsDelayHigh { get; private set; }
 
     /// <summary>
-    /// Whether the line was busy for the whole last round, and the queue still never reached the target. If the buffer overflowed
+    /// Whether the line was busy for the whole last round, and the queue still never reached the limit. If the buffer overflowed
     /// then, it is so small that delay cannot warn of congestion.
     /// </summary>
-    public bool IsBusyBelowTarget => Standing >= Noise && _peak <= Target;
+    public bool IsBusyBelowLimit => Standing >= Noise && _peak <= Limit;
 
     /// <summary>Whether the standing queue shows that the line is full.</summary>
-    public bool IsVisible => Standing > Math.Clamp(BaseDelay / 4, LeastVisible, Target / 2);
+    public bool IsVisible => Standing > Math.Clamp(BaseDelay / 4, LeastVisible, Limit / 2);
 
-    public bool IsAboveTarget => Standing > Math.Max(Target, 2 * MinWindowDelay);
+    public bool IsAboveLimit => Standing > Limit && IsControllable;
 
-    public bool IsNearlyEmpty => Standing < (Target / 4) + (1.5 * MinWindowDelay);
+    /// <summary>Whether the queue is longer than what a window of whole packets needs to keep the line busy.</summary>
+    public bool IsControllable => Standing > 2 * MinWindowDelay;
+
+    /// <summary>Whether the latest round trips all took twice the base delay. The bursts of slow start do that only once the line is full.</summary>
+    public bool HasDoubled => _doubledSamples >= 4;
+
+    /// <summary>The time that four packets take at this flow's current rate.</summary>
+    public double FewPacketsDelay => 2 * minWindow / _rate;
+
+    public bool IsNearlyEmpty => Standing < (Limit / 4) + (1.5 * MinWindowDelay);
 
     /// <summary>The share of the window that was on the wire in the last round, and not in the queue.</summary>
     public double UnqueuedShare => Math.Max(1, BaseDelay) / (double)Math.Max(1, BaseDelay + Standing);
 
-    // On a very slow line even the smallest window queues for longer than the target, and that is no sign of another flow.
+    // On a very slow line even the smallest window queues for longer than the limit, and that is no sign of another flow.
     private double MinWindowDelay => minWindow / _bestRate;
 
     public void OnRoundTrip(long rtt)
@@ -57,7 +72,9 @@ internal sealed class QueueMonitor(int minWindow)
         _periodLeast = Math.Min(_periodLeast, rtt);
         BaseDelay = BaseDelay == 0 ? rtt : Math.Min(BaseDelay, rtt);
         long queue = Math.Max(rtt, _previous) - BaseDelay;
+        _roundJump = Math.Max(_roundJump, _previous == 0 ? 0 : rtt - _previous);
         _previous = rtt;
+        _doubledSamples = rtt - BaseDelay > Math.Max(BaseDelay, Limit / 4) ? _doubledSamples + 1 : 0;
         _roundPeak = Math.Max(_roundPeak, queue);
         _meanQueue += (queue - _meanQueue) / 512;
         IsDelayHigh = queue > Math.Max(Noise, 0.75 * _meanQueue);
@@ -72,6 +89,7 @@ internal sealed class QueueMonitor(int minWindow)
     {
         _periodRate = Math.Max(_periodRate, rate);
         _bestRate = Math.Max(_bestRate, rate);
+        _rate += (rate - _rate) / 2;
         if (_roundLeast == long.MaxValue)
             return false;
         if (now >= _periodEnd)
@@ -81,7 +99,8 @@ internal sealed class QueueMonitor(int minWindow)
         }
 
         (Standing, _peak) = (_roundLeast - BaseDelay, _roundPeak);
-        (_roundLeast, _roundPeak) = (long.MaxValue, 0);
+        Jitter += (Math.Clamp(_roundJump - MinWindowDelay, 0, Limit) - Jitter) / 16;
+        (_roundLeast, _roundPeak, _roundJump) = (long.MaxValue, 0, 0);
         return true;
     }
 }

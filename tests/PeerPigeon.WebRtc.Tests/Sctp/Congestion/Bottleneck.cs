@@ -10,6 +10,7 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
     private long _order;
     private long _busyUntil;
     private long _lastReturn;
+    private long _wander;
     private long _measuredFrom;
     private long _packets;
     private long _drops;
@@ -31,6 +32,9 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
 
     /// <summary>The median time in the buffer during the last measurement, in milliseconds.</summary>
     public double MedianQueueMs => _queueDelays.Order().ElementAt(_queueDelays.Count / 2) / 1_000.0;
+
+    /// <summary>The longest time in the buffer during the last measurement, in milliseconds.</summary>
+    public double LongestQueueMs => _queueDelays.Max() / 1_000.0;
 
     private long QueueDelay => Math.Max(0, _busyUntil - Now);
 
@@ -58,10 +62,17 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
     }
 
     /// <summary>When an acknowledgement that is sent now arrives. The return path is never full.</summary>
-    public long ReturnTime() => _lastReturn = Math.Max(_lastReturn, Now + (RoundTrip / 2) + Random.Next((int)Jitter));
+    public long ReturnTime() => _lastReturn = Math.Max(_lastReturn, Now + (RoundTrip / 2) + _wander + Random.Next((int)Jitter));
 
     /// <summary>Holds acknowledgements back and then delivers them together, as a busy host does.</summary>
     public void Stall(int milliseconds) => _lastReturn = Math.Max(_lastReturn, Now + (RoundTrip / 2) + (milliseconds * 1_000L));
+
+    /// <summary>From now on, adds a random delay to the return path that lasts up to <paramref name="holdMs"/> at a time, as on Wi-Fi.</summary>
+    public void Wander(int delayMs, int holdMs)
+    {
+        _wander = Random.Next(delayMs * 1_000);
+        At(Now + Random.Next(holdMs * 1_000), () => Wander(delayMs, holdMs));
+    }
 
     public void Run(double seconds)
     {

@@ -6,6 +6,8 @@ public sealed class CongestionControlTests
     [Theory]
     [InlineData(20, 4)]
     [InlineData(80, 15)]
+    [InlineData(4, 20)]
+    [InlineData(20, 35)]
     [InlineData(20, 50)]
     [InlineData(80, 80)]
     [InlineData(20, 250)]
@@ -89,9 +91,11 @@ public sealed class CongestionControlTests
     [Theory]
     [InlineData(0.25, 20, 200)]
     [InlineData(1, 20, 50)]
-    [InlineData(2, 20, 40)]
-    [InlineData(20, 4, 40)]
-    [InlineData(20, 20, 40)]
+    [InlineData(2, 20, 20)]
+    [InlineData(10, 20, 5)]
+    [InlineData(10, 80, 16)]
+    [InlineData(20, 4, 5)]
+    [InlineData(20, 20, 5)]
     [InlineData(20, 200, 40)]
     public void A_transfer_alone_fills_the_line_but_not_a_deep_buffer(double mbit, int rttMs, int queueMs)
     {
@@ -99,6 +103,62 @@ public sealed class CongestionControlTests
 
         Assert.InRange(RateAlone(line), 0.88, 1);
         Assert.InRange(line.MedianQueueMs, 0, queueMs);
+    }
+
+    [Fact]
+    public void Slow_start_ends_before_it_builds_a_long_queue()
+    {
+        var line = new Bottleneck(12, 10, 20, 500);
+        SctpFlow flow = Connect(line);
+        flow.Start();
+
+        Assert.InRange(line.Measure(1, flow)[0], 0.85, 1);
+        Assert.InRange(line.LongestQueueMs, 0, 50);
+        Assert.InRange(line.MedianQueueMs, 0, 8);
+    }
+
+    [Theory]
+    [InlineData(20, 15, 50)]
+    [InlineData(20, 15, 300)]
+    [InlineData(3, 10, 30)]
+    public void Jitter_is_not_taken_for_a_queue(int rttMs, int jitterMs, int holdMs)
+    {
+        var line = new Bottleneck(13, 10, rttMs, 200);
+        line.Wander(jitterMs, holdMs);
+
+        Assert.InRange(RateAlone(line), 0.82, 1);
+        Assert.InRange(line.MedianQueueMs, 0, 20);
+    }
+
+    [Fact]
+    public void A_transfer_that_starts_late_gets_an_equal_share()
+    {
+        var line = new Bottleneck(14, 10, 20, 500);
+        SctpFlow first = Connect(line);
+        first.Start();
+        SctpFlow second = Connect(line);
+        second.Start();
+        line.Run(3);
+
+        Assert.All(line.Measure(15, first, second), rate => Assert.InRange(rate, 0.37, 0.55));
+        Assert.InRange(line.MedianQueueMs, 0, 30);
+    }
+
+    [Theory]
+    [InlineData(26)]
+    [InlineData(35)]
+    [InlineData(55)]
+    public void A_slightly_longer_route_does_not_starve_a_transfer(int rttMs)
+    {
+        var line = new Bottleneck(15, 10, 20, 500);
+        SctpFlow sctp = Connect(line);
+        sctp.Start();
+        line.Run(5);
+
+        line.RoundTrip = rttMs * 1_000;
+
+        Assert.InRange(line.Measure(15, sctp)[0], 0.65, 1);
+        Assert.InRange(line.MedianQueueMs, 0, 40);
     }
 
     [Theory]
