@@ -16,6 +16,7 @@ public sealed record StreamOptions
     public long? TotalSize { get; init; }
 
     /// <summary>The chunk size in bytes, 16,384 by default. It is clamped to the range that PeerPigeon 1.1.3 accepts, 4,096 to 65,536.</summary>
+    /// <remarks>On a slow WebRTC link to a native peer, chunks are split further, so that messages do not wait long behind them.</remarks>
     public int ChunkSize { get; init; } = 16_384;
 
     /// <summary>

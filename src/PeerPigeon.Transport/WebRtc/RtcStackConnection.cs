@@ -53,6 +53,9 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
         _ => SendOutcome.Closed,
     };
 
+    /// <inheritdoc cref="PeerConnection.NotifyWhenSent" />
+    public void NotifyWhenSent(long total, Action callback) => _connection.NotifyWhenSent(total, callback);
+
     public void Release(int bytes) => _connection.Release(bytes);
 
     public void Close() => _connection.Close();

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>A link over the open data channel of one authenticated peer connection.</summary>
-internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoamingLink, IFrameOwner
+internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoamingLink, ILowWaterLink, IFrameOwner
 {
     private const int MaxRenegotiations = 8;
 
@@ -118,6 +118,14 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         }
 
         return outcome;
+    }
+
+    public void NotifyAtLowWater(long bytes, Action callback)
+    {
+        if (_connection is RtcStackConnection own)
+            own.NotifyWhenSent(BytesOut - bytes, callback);
+        else
+            callback();
     }
 
     public void Close(string reason)

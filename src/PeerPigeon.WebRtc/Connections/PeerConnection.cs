@@ -151,5 +151,8 @@ public sealed class PeerConnection : IDisposable
     /// <summary>Completes when the send buffer has space again. Call it before trying to send.</summary>
     internal Task WaitForSpaceAsync() => _budget.WaitForSpaceAsync();
 
+    /// <inheritdoc cref="SendBudget.NotifyWhenSent" />
+    internal void NotifyWhenSent(long total, Action callback) => _budget.NotifyWhenSent(total, callback);
+
     internal void CloseChannel(DataChannel channel) => _engine.Post(Driver, _ => Driver.CloseChannel(channel));
 }

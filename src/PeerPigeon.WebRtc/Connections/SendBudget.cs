@@ -13,6 +13,7 @@ internal sealed class SendBudget(long limit, long low)
     private long _charged;
     private long _settled;
     private long _sent;
+    private SentWatch? _watch;
     private TaskCompletionSource? _spaceAvailable;
     private volatile bool _wasFull;
     private volatile bool _isOver;
@@ -32,7 +33,22 @@ internal sealed class SendBudget(long limit, long low)
     public long SentBytes
     {
         get => Volatile.Read(ref _sent);
-        set => Volatile.Write(ref _sent, value);
+        set
+        {
+            if (value == _sent)
+                return;
+
+            // A full fence, as in NotifyWhenSent, so that at least one side sees what the other wrote.
+            Interlocked.Exchange(ref _sent, value);
+            NotifyIfSent();
+        }
+    }
+
+    /// <summary>Calls back once, on any thread, when <see cref="SentBytes"/> reaches <paramref name="total"/>. Replaces an earlier request.</summary>
+    public void NotifyWhenSent(long total, Action callback)
+    {
+        Interlocked.Exchange(ref _watch, new(total, callback));
+        NotifyIfSent();
     }
 
     /// <summary>Completes when there is space again. Call it before trying to charge.</summary>
@@ -97,4 +113,13 @@ internal sealed class SendBudget(long limit, long low)
         _isOver = true;
         Interlocked.Exchange(ref _spaceAvailable, null)?.TrySetResult();
     }
+
+    private void NotifyIfSent()
+    {
+        if (Volatile.Read(ref _watch) is { } watch && SentBytes >= watch.Total
+            && ReferenceEquals(Interlocked.CompareExchange(ref _watch, null, watch), watch))
+            watch.Callback();
+    }
+
+    private sealed record SentWatch(long Total, Action Callback);
 }

@@ -6,6 +6,21 @@ public class SendBudgetTests
     private const long Low = 250;
 
     [Fact]
+    public void Watch_on_sent_bytes_fires_once_when_its_total_is_reached()
+    {
+        var budget = new SendBudget(Limit, Low);
+        List<long> calls = [];
+        budget.NotifyWhenSent(100, () => calls.Add(budget.SentBytes));
+
+        foreach (long sent in (long[])[99, 100, 200])
+            budget.SentBytes = sent;
+
+        budget.NotifyWhenSent(150, () => calls.Add(budget.SentBytes));
+
+        Assert.Equal([100, 200], calls);
+    }
+
+    [Fact]
     public void Completed_wait_task_is_never_returned_again()
     {
         const int turns = 2_000_000;

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Schedules all outgoing frames of a link by priority: control frames, then messages, then streams.</summary>
 /// <remarks>
 /// A link is first in, first out, so it gets only a <see cref="SendWindow"/> at a time and the rest waits here, where it can be overtaken.
-/// Routed frames and broadcasts take turns. Streams keep their own queues, and send when <see cref="Writable"/> is raised.
+/// Routed frames and broadcasts take turns. Streams keep their own queues, and send when <see cref="Writable"/> is raised. Where the link
+/// allows it, they get the smaller <see cref="StreamWindow"/>.
 /// </remarks>
 /// <param name="mesh">Provides the queue limits and timeouts.</param>
 /// <param name="remote">Holds the link.</param>
@@ -26,11 +27,13 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     private readonly Queue<Message> _messages = [];      // never shed: the router holds further broadcasts back, and binary messages are refused
     private readonly BacklogFeed _backlog = new(remote.Id, router);
     private SendWindow _window = new();
+    private StreamWindow _streamWindow = new();
     private long _messageBytes;
     private long _unsent;
     private DateTimeOffset _progressAt;
     private bool _isPolling;
     private bool _isStreamWaiting;
+    private bool _awaitsLowWater;
     private bool _isFull;
     private bool _isBehind;
     private bool _isLeaving;
@@ -46,6 +49,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     /// <summary>Bytes that the link has sent while more waited. It grows only as long as the neighbour acknowledges data.</summary>
     public long Progress { get; private set; }
+
+    /// <summary>The largest chunk that a stream should send now, so that a message does not wait long behind it.</summary>
+    public int ChunkBytes => remote.Link is ILowWaterLink ? _streamWindow.ChunkBytes : StreamFrame.MaxChunkBytes;
 
     private bool HasFrames => !_controls.IsEmpty || !_routed.IsEmpty || _messages.Count > 0;
 
@@ -95,7 +101,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (remote.Link is not { } link)
             return SendOutcome.Closed;
         var chunk = new Message(header, bytes);
-        SendOutcome outcome = !HasFrames && HasRoom(link, headroom: 0) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost
+        SendOutcome outcome = !HasFrames && HasRoomForChunk(link) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost
             ? Write(link, chunk, isControl: false)
             : SendOutcome.Full;
         if (outcome == SendOutcome.Full)
@@ -158,7 +164,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         _routed.Clear();
         _messages.Clear();
         _backlog.Reset();
-        (_window, _messageBytes, _unsent, _isStreamWaiting) = (new(), 0, 0, false);
+        (_window, _streamWindow, _messageBytes, _unsent, _isStreamWaiting, _awaitsLowWater) = (new(), new(), 0, 0, false, false);
         StopPolling();
         SetCongestion(isFull: false, _isBehind);
     }
@@ -190,6 +196,35 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     // While leaving, the window is ignored so that everything is written quickly.
     private bool HasRoom(ILink link, long headroom) => Observe(link) <= _window.Bytes + headroom || _isLeaving;
+
+    private bool HasRoomForChunk(ILink link)
+    {
+        if (link is not ILowWaterLink notifier || _isLeaving)
+            return HasRoom(link, headroom: 0);
+
+        if (_awaitsLowWater)
+            return false;
+
+        if (Observe(link) <= _streamWindow.Bytes)
+            return true;
+
+        _awaitsLowWater = true;
+        notifier.NotifyAtLowWater(_streamWindow.LowWater, () => clock.Next(() => OnLowWater(link)));
+        return false;
+    }
+
+    private void OnLowWater(ILink link)
+    {
+        if (remote.Link != link)
+            return;
+
+        _awaitsLowWater = false;
+        if (Observe(link) == 0)
+            _streamWindow.OnUnderrun();
+
+        _streamWindow.Update(Progress, clock.Now);
+        Drain(link);
+    }
 
     private long Observe(ILink link)
     {
@@ -239,6 +274,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             return;
         (_isPolling, _progressAt) = (true, clock.Now);
         _window.Begin(Progress, _progressAt);
+        _streamWindow.Begin(Progress, _progressAt);
         clock.Every("drain", mesh.Settings.Link.DrainInterval, Poll);
     }
 

@@ -16,7 +16,7 @@ internal interface IActorClock
     /// <summary>Calls <paramref name="then"/> at every end of <paramref name="interval"/>.</summary>
     void Every(object key, TimeSpan interval, Action then);
 
-    /// <summary>Calls <paramref name="then"/> after the messages that are already in the actor's mailbox.</summary>
+    /// <summary>Calls <paramref name="then"/> after the messages that are already in the actor's mailbox. Thread-safe.</summary>
     void Next(Action then);
 
     /// <summary>Whether a timer with this key is active.</summary>

@@ -123,11 +123,16 @@ internal sealed class OutgoingTransfers(
     {
         if (transfer.Chunks.TryPeek(out (long Offset, ReadOnlyMemory<byte> Bytes) chunk))
         {
-            if (output.SendChunk(new LinkControl.TransferData(transfer.Id, chunk.Offset).Encode(), chunk.Bytes) != SendOutcome.Sent)
+            long offset = chunk.Offset + transfer.SentOfChunk;
+            ReadOnlyMemory<byte> rest = chunk.Bytes[transfer.SentOfChunk..], part = rest[..Math.Min(rest.Length, output.ChunkBytes)];
+            if (output.SendChunk(new LinkControl.TransferData(transfer.Id, offset).Encode(), part) != SendOutcome.Sent)
                 return false;
-            transfer.Chunks.Dequeue();
-            transfer.FirstOffset ??= chunk.Offset;
-            Update(transfer, transfer.Status with { Taken = chunk.Offset + chunk.Bytes.Length });
+            transfer.SentOfChunk = part.Length < rest.Length ? transfer.SentOfChunk + part.Length : 0;
+            if (transfer.SentOfChunk == 0)
+                transfer.Chunks.Dequeue();
+
+            transfer.FirstOffset ??= offset;
+            Update(transfer, transfer.Status with { Taken = offset + part.Length });
         }
         else if (transfer.End is { } end)
         {
@@ -178,6 +183,9 @@ internal sealed class OutgoingTransfers(
 
         /// <summary>Bounded by the sender's window.</summary>
         public Queue<(long Offset, ReadOnlyMemory<byte> Bytes)> Chunks { get; } = [];
+
+        /// <summary>Bytes of the first chunk that the link has taken. A slow link takes a chunk in parts.</summary>
+        public int SentOfChunk { get; set; }
 
         public TransferStatus Status { get; set; } = new();
 
