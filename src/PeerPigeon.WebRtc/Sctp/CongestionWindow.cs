@@ -23,6 +23,9 @@ internal sealed class CongestionWindow
     private const double ProbeGain = 0.6;
     private const long ProbeTime = 200_000;
 
+    // The probe of a raised target is more frequent, so it gives up less, and only for about two round trips.
+    private const double ShortProbeGain = 0.8;
+
     // A backoff aims a little below what the path holds, so that the queue empties and every flow sees the base delay.
     private const double DrainGain = 0.95;
     private const int StaleTimeouts = 16;
@@ -128,7 +131,9 @@ internal sealed class CongestionWindow
         }
 
         if (!IsSlowStart && _competition.TakeProbe(now))
-            BeginProbe(now, nextPacket);
+            BeginProbe(now, nextPacket, ProbeGain * _queue.UnqueuedShare, ProbeTime);
+        else if (!IsSlowStart && _target.TakeProbe(now) && used && !_competition.IsCompeting && !IsProbing)
+            BeginProbe(now, nextPacket, ShortProbeGain * _target.NeededShare, LeastDelay);
     }
 
     public void OnTimeout()
@@ -159,8 +164,8 @@ internal sealed class CongestionWindow
         long duration = Math.Max(1, now - _roundBegan);
         bool isMeasured = _queue.EndRound(now, _roundBytes / (double)duration);
         _competition.EndRound(_queue);
-        if (isMeasured)
-            _target.EndRound(now);
+        if (isMeasured && !IsProbing)
+            _target.EndRound();
 
         _growth = 0;
 
@@ -250,24 +255,29 @@ internal sealed class CongestionWindow
     }
 
     // Takes our own packets out of the queue, like ProbeRTT of BBR. Whatever remains there belongs to another flow.
-    private void BeginProbe(long now, long nextPacket)
+    private void BeginProbe(long now, long nextPacket, double share, long time)
     {
         _threshold = Math.Max(_threshold, _window);
-        _window = Math.Max(_drainFloor, ProbeGain * _queue.UnqueuedShare * _window);
-        (_probeUntil, _probeSawEmpty, _roundEnd) = (now + LeastDelay + _queue.Standing + ProbeTime, false, nextPacket);
+        _window = Math.Max(_drainFloor, share * _window);
+        (_probeUntil, _probeSawEmpty, _roundEnd) = (now + LeastDelay + _queue.Standing + time, false, nextPacket);
     }
 
     private void ContinueProbe(long now, long duration)
     {
         _cubic.NextRound(duration);
-        _probeSawEmpty |= _queue.IsNearlyEmpty;
+        _probeSawEmpty |= _competition.IsCompeting ? _queue.IsNearlyEmpty : _target.IsDrained;
         if (now < _probeUntil)
             return;
         _probeUntil = 0;
         if (!_probeSawEmpty)
             return;
+        if (_competition.IsCompeting)
+        {
+            _cubic.Reset();
+            _threshold = Math.Min(_threshold, _window / ProbeGain);
+        }
+
         _competition.End();
-        _cubic.Reset();
-        _threshold = Math.Min(_threshold, _window / ProbeGain);
+        _target.Reset();
     }
 }

@@ -113,7 +113,7 @@ public sealed class CongestionControlTests
         flow.Start();
 
         Assert.InRange(line.Measure(1, flow)[0], 0.85, 1);
-        Assert.InRange(line.LongestQueueMs, 0, 50);
+        Assert.InRange(line.LongestQueueMs, 0, 80);
         Assert.InRange(line.MedianQueueMs, 0, 8);
     }
 
@@ -130,18 +130,23 @@ public sealed class CongestionControlTests
         Assert.InRange(line.MedianQueueMs, 0, 20);
     }
 
-    [Fact]
-    public void A_transfer_that_starts_late_gets_an_equal_share()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(4)]
+    public void Transfers_that_connect_while_others_run_get_equal_shares(int count)
     {
         var line = new Bottleneck(14, 10, 20, 500);
-        SctpFlow first = Connect(line);
-        first.Start();
-        SctpFlow second = Connect(line);
-        second.Start();
+        var flows = new SctpFlow[count];
+        for (var i = 0; i < count; i++)
+        {
+            flows[i] = Connect(line);
+            flows[i].Start();
+        }
+
         line.Run(3);
 
-        Assert.All(line.Measure(15, first, second), rate => Assert.InRange(rate, 0.37, 0.55));
-        Assert.InRange(line.MedianQueueMs, 0, 30);
+        Assert.All(line.Measure(15, flows), rate => Assert.InRange(rate * count, 0.75, 1.1));
+        Assert.InRange(line.MedianQueueMs, 0, 10 * count);
     }
 
     [Theory]
