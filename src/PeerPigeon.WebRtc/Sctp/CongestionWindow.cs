@@ -114,7 +114,7 @@ internal sealed class CongestionWindow
             _losses.OnDelivered(bytes, _queue.IsDelayHigh);
         bool used = 2L * inFlight >= Bytes;
         _used |= used;
-        // The end of the round would come two doublings later.
+        // The end of the round would come a doubling later.
         if (IsSlowStart && used && _queue.HasDoubled && !_competition.IsCompeting)
             _threshold = _window;
 
@@ -271,13 +271,17 @@ internal sealed class CongestionWindow
         _probeUntil = 0;
         if (!_probeSawEmpty)
             return;
+        // One step at a time: a paced competitor also leaves the queue empty for a moment.
         if (_competition.IsCompeting)
         {
             _cubic.Reset();
             _threshold = Math.Min(_threshold, _window / ProbeGain);
         }
+        else
+        {
+            _target.Reset();
+        }
 
         _competition.End();
-        _target.Reset();
     }
 }
