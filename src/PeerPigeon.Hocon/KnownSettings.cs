@@ -24,6 +24,7 @@ internal sealed class KnownSettings(Config reference)
     private const int MaxTypos = 2;
 
     private readonly HoconObject _known = AkkaValues.From(reference, Root).GetChildObject(Root)!.GetObject()!;
+    private (string Path, string Upper)[]? _paths;
 
     /// <summary>The unknown settings of a file that is meant for PeerPigeon. Sections that lack the root count as well.</summary>
     public IEnumerable<UnknownSetting> FindUnknown(HoconValue file) => file.GetObject()!.Items
@@ -67,9 +68,7 @@ internal sealed class KnownSettings(Config reference)
             : $"{path} is a section and cannot be a single value; set its keys, such as {path}.{known.Items.Keys.First()} (see docs/settings.md)";
     }
 
-    private static bool IsLikeRoot(string key) => Distance(key, Root) <= MaxTypos;
-
-    private static int Distance(string a, string b) => NearName.Distance(a.ToUpperInvariant(), b.ToUpperInvariant());
+    private static bool IsLikeRoot(string key) => NearName.Distance(key.ToUpperInvariant(), Root.ToUpperInvariant(), MaxTypos) <= MaxTypos;
 
     // An object that is empty by default has keys that the operator chooses.
     private static IEnumerable<string> Unknown(string prefix, HoconObject given, HoconObject known) => given.Items.SelectMany(item =>
@@ -84,13 +83,15 @@ internal sealed class KnownSettings(Config reference)
 
     private bool IsSection(string key) => _known.Items.Any(item => item.Key.Equals(key, StringComparison.OrdinalIgnoreCase) && item.Value.IsObject());
 
-    // The path may have typos or another letter case, and may lack "peerpigeon." or the "hub." after it.
+    // The path may have typos or another letter case, and may lack "peerpigeon." or the "hub." after it. A host with a hub and a mesh gets here
+    // for each of their defaults, since each knows only its own.
     private string? Suggest(string path)
     {
         string[] readings = [path, $"{Root}.{path}", $"{Root}.hub.{path[(path.IndexOf('.', StringComparison.Ordinal) + 1)..]}"];
-        return _known.Items
-            .SelectMany(item => Leaves($"{Root}.{item.Key}", item.Value))
-            .Select(known => (Path: known, Distance: readings.Min(reading => Distance(reading, known))))
+        readings = Array.ConvertAll(readings, reading => reading.ToUpperInvariant());
+        _paths ??= [.. _known.Items.SelectMany(item => Leaves($"{Root}.{item.Key}", item.Value)).Select(known => (known, known.ToUpperInvariant()))];
+        return _paths
+            .Select(known => (known.Path, Distance: readings.Min(reading => NearName.Distance(reading, known.Upper, MaxTypos))))
             .Where(known => known.Distance <= MaxTypos)
             .OrderBy(known => known.Distance)
             .Select(known => known.Path)

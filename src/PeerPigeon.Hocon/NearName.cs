@@ -3,6 +3,8 @@ namespace PeerPigeon.Hocon;
 /// <summary>Suggests the name that a misspelt one was meant to be.</summary>
 internal static class NearName
 {
+    private const int MaxLength = 64;
+
     /// <summary>The nearest of <paramref name="names"/>, or null when none is near: two letters may differ, or a third of them.</summary>
     public static string? Of(string typed, IEnumerable<string> names) => names
         .Where(name => typed.Length > 2)
@@ -14,23 +16,31 @@ internal static class NearName
         .FirstOrDefault();
 
     /// <summary>Levenshtein distance: letters to insert, delete or change.</summary>
-    internal static int Distance(string a, string b)
+    /// <returns>The distance; <see cref="int.MaxValue"/> if it exceeds <paramref name="limit"/>, which is much faster to find out.</returns>
+    internal static int Distance(ReadOnlySpan<char> a, ReadOnlySpan<char> b, int limit = MaxLength)
     {
-        if (a.Length > 64 || b.Length > 64)
+        if (a.Length > MaxLength || b.Length > MaxLength || Math.Abs(a.Length - b.Length) > limit)
             return int.MaxValue;
+        int shared = a.CommonPrefixLength(b);
+        a = a[shared..];
+        b = b[shared..];
         int[] row = [.. Enumerable.Range(0, b.Length + 1)];
         for (var i = 1; i <= a.Length; i++)
         {
             int diagonal = row[0];
-            row[0] = i;
+            int least = row[0] = i;
             for (var j = 1; j <= b.Length; j++)
             {
                 int change = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
                 diagonal = row[j];
                 row[j] = Math.Min(change, 1 + Math.Min(row[j], row[j - 1]));
+                least = Math.Min(least, row[j]);
             }
+
+            if (least > limit)
+                return int.MaxValue;
         }
 
-        return row[b.Length];
+        return row[b.Length] <= limit ? row[b.Length] : int.MaxValue;
     }
 }
