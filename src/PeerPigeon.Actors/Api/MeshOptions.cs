@@ -46,8 +46,9 @@ public sealed class MeshOptions
     }
 
     /// <summary>
-    /// A secret shared by the members of the home network. During a fallback they use it to recognise each other, which other peers cannot do. If
-    /// null (the default), they use the network name, which can be guessed. It is never logged.
+    /// A secret shared by the members of the home network. During a fallback they use it to recognise each other, which other peers cannot do.
+    /// <see cref="LanDiscovery"/> admits only peers that have it. If null (the default), the network name takes its place, which can be guessed. It
+    /// is never logged.
     /// </summary>
     public string? NetworkSecret { get; set; }
 
@@ -66,7 +67,8 @@ public sealed class MeshOptions
 
     /// <summary>
     /// The URL of the hub (signaling server), with the scheme <c>ws</c>, <c>wss</c>, <c>http</c> or <c>https</c>. If null, the mesh waits for
-    /// <see cref="IPeerPigeonMesh.ConnectAsync"/>, which defaults to the last hub saved in <see cref="StatePath"/>.
+    /// <see cref="IPeerPigeonMesh.ConnectAsync"/>, which defaults to the last hub saved in <see cref="StatePath"/>. With <see cref="LanDiscovery"/>,
+    /// null means that the mesh uses no hub.
     /// </summary>
     public Uri? SignalingUrl { get; set; }
 
@@ -88,7 +90,17 @@ public sealed class MeshOptions
     /// </summary>
     public Func<CancellationToken, ValueTask<string?>>? HubTokenProvider { get; set; }
 
-    /// <summary>Whether the mesh connects to <see cref="SignalingUrl"/> when the host starts. The default is true.</summary>
+    /// <summary>
+    /// Whether members of the home network in one LAN find each other by mDNS, beside a hub or without one. If null (the default), the HOCON setting
+    /// <c>peerpigeon.lan.enabled</c> applies, which is off.
+    /// </summary>
+    /// <remarks>
+    /// Without <see cref="NetworkKey"/> or <see cref="NetworkSecret"/>, anyone in the LAN who guesses the network's name can join. A mesh with a hub
+    /// token therefore needs one of the two.
+    /// </remarks>
+    public bool? LanDiscovery { get; set; }
+
+    /// <summary>Whether the mesh connects to <see cref="SignalingUrl"/> and the LAN when the host starts. The default is true.</summary>
     public bool AutoConnect { get; set; } = true;
 
     /// <summary>
@@ -161,6 +173,8 @@ public sealed class MeshOptions
             throw new ValidationException("Name and Tags are signed, and a peer with an explicit PeerId has no key; omit PeerId");
         if (NetworkSecret is { Length: 0 })
             throw new ValidationException("NetworkSecret is empty; omit it, or give the members of the network a secret that cannot be guessed");
+        if (LanDiscovery == true && LanSettings.Validate(this) is { } badLan)
+            throw new ValidationException($"LanDiscovery: {badLan}");
         if (HubToken is not null && HubTokenProvider is not null)
             throw new ValidationException("HubToken and HubTokenProvider cannot be used together; use only one");
         if (HubToken is not null && (HubToken.Length == 0 || HubToken.Any(static c => c is <= ' ' or >= '\x7f')))

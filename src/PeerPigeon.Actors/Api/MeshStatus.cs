@@ -75,6 +75,15 @@ public sealed record MeshStatus
     /// <summary>The state of the hub connection.</summary>
     public HubStatus Hub { get; init; } = new(Connected: false, Url: null, HomeCount: null);
 
+    /// <summary>
+    /// The number of members that this peer reaches through <see cref="MeshOptions.LanDiscovery"/>; null if that is off. In a large LAN, a peer
+    /// contacts only some of the members, and learns of the others through them.
+    /// </summary>
+    public int? LanPeerCount { get; init; }
+
+    /// <summary>Whether the mesh relies on LAN discovery, and has no hub to connect to.</summary>
+    internal bool IsLanOnly => LanPeerCount is not null && SignalingUrl is null;
+
     /// <summary>The state of the fallback from the home network to the global network.</summary>
     public FallbackStatus Fallback { get; init; } = new(FallbackPhase.Home, HomePeers: null, Since: null, NextCheck: null);
 

@@ -79,7 +79,8 @@ internal sealed class MeshHealth
     /// <summary>The depth of the durable queues.</summary>
     public QueueHealth Queues() => QueueHealth.Of(_mesh);
 
-    private static bool IsGood(MeshStatus status) => status.Connected || status.ConnectedCount > 0;
+    // A mesh without a hub is as ready as it can be, like one that is alone at its hub.
+    private static bool IsGood(MeshStatus status) => status.Connected || status.ConnectedCount > 0 || status is { IsActive: true, IsLanOnly: true };
 
     private void Observe()
     {

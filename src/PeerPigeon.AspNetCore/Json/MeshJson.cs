@@ -41,6 +41,7 @@ internal static partial class MeshJson
         ["privacy"] = status.Privacy,
         ["dtls"] = status.Dtls,
         ["onDemandLinkCount"] = status.OnDemandLinkCount,
+        ["lanPeerCount"] = status.LanPeerCount,
         ["traffic"] = new JObject
         {
             ["own"] = Of(status.Traffic.Own),

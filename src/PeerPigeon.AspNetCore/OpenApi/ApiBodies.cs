@@ -30,6 +30,7 @@ internal sealed record StatusBody(
     [property: Description("Who can join the home network and read its messages, as text.")] string Privacy,
     [property: Description("The DTLS implementation for WebRTC links: openssl or managed; null if WebRTC is not used.")] string? Dtls,
     [property: Description("Open links for busy sessions and streams. They are not included in connectedCount.")] int OnDemandLinkCount,
+    [property: Description("Members that this peer reaches through LAN discovery; null if that is off.")] int? LanPeerCount,
     [property: Description("Bytes since the peer started, by purpose.")] TrafficBody Traffic,
     [property: Description("The fallback state.")] FallbackBody Fallback,
     [property: Description("The state of the hub connection.")] HubBody Hub,

@@ -31,11 +31,12 @@ internal static class DoctorCommand
     private static readonly Option<FileInfo?> IceServerFile = CliOptions.IceServerFile();
     private static readonly Option<IPEndPoint?> Http = HttpAddress.Option("Check that the HTTP API can listen on this address");
     private static readonly Option<string?> State = CliOptions.Directory("--state", "Check that this directory can store a peer's state");
+    private static readonly Option<bool> Lan = new("--lan") { Description = "Look for peers with LAN discovery, and check that they can be reached" };
     private static readonly Option<bool> Json = new("--json") { Description = "One line of JSON for each finding" };
 
     public static Command Create(CliEnvironment env)
     {
-        Verb verb = new("doctor", "Diagnose problems with running a peer or hub on this machine, and suggest fixes.") { Hub, HubToken, Network, Udp, IceServer, IceServerFile, Http, State, NodeUrl.Option, Json };
+        Verb verb = new("doctor", "Diagnose problems with running a peer or hub on this machine, and suggest fixes.") { Hub, HubToken, Network, Udp, IceServer, IceServerFile, Http, State, Lan, NodeUrl.Option, Json };
         verb.Sections =
         [
             ("Examples",
@@ -49,6 +50,7 @@ internal static class DoctorCommand
                 "openssl, udp   the DTLS implementation and the UDP socket for webrtc links",
                 "address        whether this machine's addresses can be listed; shown only if not",
                 "ipv6           whether this machine has a public IPv6 address",
+                "lan            whether peers in the LAN can be found and reached, with --lan",
                 "http           the port of the HTTP API, with --http",
                 "state, disk    the state directory, with --state",
                 "files          the open file limit",
@@ -102,6 +104,8 @@ internal static class DoctorCommand
         if (MachineChecks.Interfaces(WebRtc.LocalNetwork.List()) is { } interfaces)
             yield return interfaces;
         yield return MachineChecks.IPv6();
+        foreach (Finding finding in parsed.GetValue(Lan) ? await LanCheck.RunAsync(env.Time, stop) : [])
+            yield return finding;
         if (parsed.GetValue(Http) is { } http)
             yield return MachineChecks.Http(http);
         if (parsed.GetValue(State) is { } state)

@@ -8,7 +8,11 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>The parsed arguments of <c>pigeon join</c>.</summary>
 internal sealed record JoinArguments
 {
-    public required Uri Hub { get; init; }
+    /// <summary>Null if the peer relies on LAN discovery.</summary>
+    public required Uri? Hub { get; init; }
+
+    /// <summary>True if <c>--lan</c> was given. Null uses the setting <c>peerpigeon.lan.enabled</c>.</summary>
+    public bool? Lan { get; init; }
 
     /// <summary>The failover hubs.</summary>
     public IReadOnlyList<Uri> OtherHubs { get; init; } = [];

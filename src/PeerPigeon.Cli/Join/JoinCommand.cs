@@ -17,7 +17,21 @@ internal static class JoinCommand
     private const int DefaultMaxPeers = 3;
     private const int DefaultMinPeers = 2;
 
-    private static readonly Argument<Uri> Hub = CliOptions.Hub();
+    private static readonly Argument<Uri?> Hub = new("HUB-URL")
+    {
+        Description = "The hub, for example ws://127.0.0.1:3000 (ws, wss, http or https); optional with --lan",
+        Arity = ArgumentArity.ZeroOrOne,
+        CustomParser = CliOptions.ParseHub,
+    };
+
+    private static readonly Option<bool> Lan = new("--lan")
+    {
+        Description = "Find the network's members in the LAN by mDNS, beside the hub or without one [default: lan.enabled in --config, or off]",
+    };
+
+    private static readonly Option<int?> LanPort = CliOptions.Number(
+        "--lan-port", 1, ushort.MaxValue, "port", "TCP port at which members in the LAN call this peer, for a firewall rule [default: a random one]");
+
     private static readonly Option<Uri[]> OtherHubs = CliOptions.OtherHubs();
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
     private static readonly Option<NetworkName> Network = CliOptions.Network();
@@ -105,7 +119,7 @@ internal static class JoinCommand
         "--upload-limit", 1, 10_000_000, "kB/s", "Combined rate limit for outgoing files, in kB/s [default: no limit]");
 
     private static readonly Option<FileInfo?> Secret = CliOptions.File(
-        "--network-secret-file", "File with a secret that all members of the network share: outsiders then cannot recognise its peers during fallback (see docs/security.md)");
+        "--network-secret-file", "File with a secret that all members of the network share: outsiders then cannot recognise its peers during fallback, or join with --lan (see docs/security.md)");
 
     private static readonly Option<FileInfo?> Key = CliOptions.File(
         "--network-key-file", "File with the key of a private network, from `pigeon key new`: only peers that have it can join and read; implies --no-fallback");
@@ -122,7 +136,7 @@ internal static class JoinCommand
     {
         Verb verb = new("join", "Run a peer in a named network.")
         {
-            Hub, OtherHubs, HubToken, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, BucketOption.Kept,
+            Hub, OtherHubs, HubToken, Lan, LanPort, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, BucketOption.Kept,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
             IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, Key, Secret,
             Config, Json, Verbose,
@@ -151,11 +165,12 @@ internal static class JoinCommand
             throw Usage.Error("join", "--newcomers admits any peer, and --newcomer-token-file only those with a token; use only one");
 
         (string? name, IReadOnlyDictionary<string, string> tags) = ProfileOptions.Read(parsed, parsed.GetValue(PeerIdText) is not null);
-        return new()
+        JoinArguments arguments = new()
         {
             Name = name,
             Tags = tags,
-            Hub = parsed.GetValue(Hub)!,
+            Hub = parsed.GetValue(Hub),
+            Lan = parsed.GetValue(Lan) ? true : null,
             OtherHubs = parsed.GetValue(OtherHubs) ?? [],
             HubToken = HubTokenFile.ReaderOf("join", parsed.GetValue(HubToken)),
             Network = parsed.GetValue(Network),
@@ -170,6 +185,7 @@ internal static class JoinCommand
                 parsed.GetValue(Link), parsed.GetValue(Udp),
                 [.. CliOptions.IceServersOf("join", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile))])
             {
+                LanPort = parsed.GetValue(LanPort),
                 DirectListen = parsed.GetValue(DirectListen),
                 DirectAdvertise = parsed.GetValue(DirectAdvertise),
             },
@@ -188,6 +204,27 @@ internal static class JoinCommand
             Json = parsed.GetValue(Json),
             Verbose = parsed.GetValue(Verbose),
         };
+        if (arguments.Lan is not null || arguments.Config is null)
+            CheckLan(arguments, usesLan: arguments.Lan is not null);
+        return arguments;
+    }
+
+    /// <summary>Checks the arguments that depend on LAN discovery, which the settings can turn on too.</summary>
+    internal static void CheckLan(JoinArguments arguments, bool usesLan)
+    {
+        if (!usesLan && arguments.Hub is null)
+            throw Usage.Error("join", "<HUB-URL> is missing; give a hub such as ws://127.0.0.1:3000, or --lan to find members in the LAN");
+        if (!usesLan && arguments.Link.LanPort is not null)
+            throw Usage.Error("join", "--lan-port requires --lan");
+        if (usesLan && arguments.PeerId is not null)
+            throw Usage.Error("join", "--lan and --peer-id cannot be used together: members must prove their ids, and an explicit id has no key");
+        bool hasToken = arguments.HubToken is not null || arguments.NewcomerToken is not null
+            || arguments.OtherHubs.Prepend(arguments.Hub).Any(hub => hub is not null && LanSettings.HasToken(hub));
+        if (usesLan && hasToken && arguments is { NetworkKey: null, NetworkSecret: null })
+        {
+            throw Usage.Error("join", "--lan would admit anyone in the LAN who knows the network's name, without the token; "
+                + "give the members --network-key-file or --network-secret-file");
+        }
     }
 
     private static NetworkKey? KeyOf(ParseResult parsed)
@@ -218,6 +255,7 @@ internal static class JoinCommand
             "pigeon join ws://127.0.0.1:3000 --network work --no-fallback --state ~/.pigeon/work",
             "pigeon join ws://127.0.0.1:3000 --network fleet --name edge-1 --tag role=edge --node-type leaf",
             "pigeon join ws://127.0.0.1:3000 --network family --network-key-file family.key",
+            "pigeon join --lan --network shop --network-key-file shop.key      (members in one LAN: no hub is needed)",
             "pigeon join ws://127.0.0.1:3000 --network gaming --json --http 8080",
             "pigeon join http://127.0.0.1:8080 --network gaming      (the address of a member with --http: no hub is needed)",
         ]),

@@ -143,7 +143,9 @@ internal sealed class JoinSession
         MeshCommands commands, LineWriter output, Prompt? prompt, NodeApiServer? http,
         TaskCompletionSource quit, Task connecting, CancellationToken stopping)
     {
-        output.Write($"{_mesh.LabelOf(_mesh.PeerId)} in {NameSpelling.Visible(_mesh.NetworkName)}{(_mesh.NetworkName.IsPrivate ? " (private)" : "")}, hub {Printable.Of(HubAddress.WithoutToken(_arguments.Hub).OriginalString)}"
+        output.Write($"{_mesh.LabelOf(_mesh.PeerId)} in {NameSpelling.Visible(_mesh.NetworkName)}{(_mesh.NetworkName.IsPrivate ? " (private)" : "")}"
+            + (_arguments.Hub is { } hub ? $", hub {Printable.Of(HubAddress.WithoutToken(hub).OriginalString)}" : "")
+            + (_mesh.GetStatus().LanPeerCount is null ? "" : ", LAN discovery")
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
         if (_env.InIsTerminal)
             output.Write(

@@ -26,6 +26,7 @@ internal static class JoinVerb
             mesh.NetworkName = arguments.Network.Value;
             mesh.ProgramConnects = true;
             mesh.SignalingUrl = arguments.Hub;
+            mesh.LanDiscovery = arguments.Lan;
             mesh.SignalingUrls = arguments.OtherHubs;
             if (arguments.HubToken is not null)
                 mesh.HubTokenProvider = arguments.HubToken;
@@ -44,6 +45,7 @@ internal static class JoinVerb
             mesh.MaxPeers = arguments.MaxPeers;
             mesh.MinPeers = arguments.MinPeers;
         });
+        JoinCommand.CheckLan(arguments, usesLan: host.Meshes[0].GetStatus().LanPeerCount is not null);
         bool quit = await new JoinSession(host.Meshes[0], arguments, env, log.Configure, host.System).RunAsync(signals.Stopping);
         return signals.ExitCode ?? (quit ? ExitCodes.Success : ExitCodes.Failed);
     });

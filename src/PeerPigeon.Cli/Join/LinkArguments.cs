@@ -20,6 +20,9 @@ internal sealed record LinkArguments(string? Kind, IPEndPoint? Udp, ImmutableArr
     /// <summary>The advertised URL of that listener.</summary>
     public string? DirectAdvertise { get; init; }
 
+    /// <summary>The TCP port of LAN discovery.</summary>
+    public int? LanPort { get; init; }
+
     /// <summary>Applies the options on top of the given settings. A peer that offers WebRTC still accepts direct offers.</summary>
     public Config ApplyTo(Config settings)
     {
@@ -30,6 +33,8 @@ internal sealed record LinkArguments(string? Kind, IPEndPoint? Udp, ImmutableArr
             lines.Add($"webrtc {{ bind = \"{Udp.Address}\", port = {Udp.Port} }}");
         if (!IceServers.IsEmpty)
             lines.Add($"webrtc.ice-servers = [{string.Join(", ", IceServers.Select(Newtonsoft.Json.JsonConvert.ToString))}]");
+        if (LanPort is not null)
+            lines.Add($"lan.port = {LanPort}");
         if (DirectListen is not null)
             lines.Add($"direct.listen = [\"http://{DirectListen}\"]");
         if (DirectAdvertise is not null)

@@ -13,6 +13,7 @@ internal static class StatusRow
         string links = status.ConnectedCount == 1 ? "1 link" : $"{status.ConnectedCount} links";
         string hub = status.Connected ? "hub connected"
             : status.Hub.IsOwnAddress ? "waiting for others"
+            : status is { IsActive: true, IsLanOnly: true } ? "LAN only"
             : status.IsActive ? "connecting to the hub"
             : "disconnected, use /connect";
         if (!status.UnreachablePeers.IsEmpty)
@@ -23,7 +24,7 @@ internal static class StatusRow
             text = $"{Printable.Of(status.NetworkName.Value)}  ·  {links}  ·  {hub}";
         string clipped = TextWidth.Clip(text, room);
         return !status.IsActive ? colors.Fault(clipped)
-            : !status.Connected || status.IsInFallbackMode ? colors.Warning(clipped)
+            : status is { Connected: false, IsLanOnly: false } || status.IsInFallbackMode ? colors.Warning(clipped)
             : colors.Dim(clipped);
     }
 

@@ -273,8 +273,10 @@ internal sealed class TextCommands
         string links = status.NodeType == NodeType.Member
             ? $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links"
             : $"a {status.NodeType.ToText()} with {Counted.Of(status.ConnectedCount, "link")}";
-        _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
-            + $"{links}{(status.OnDemandLinkCount > 0 ? $", {status.OnDemandLinkCount} more on demand" : "")}, peers known: {status.DiscoveredCount}");
+        hub = status.IsLanOnly ? status.IsActive ? "LAN only" : "disconnected" : $"{hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}";
+        _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub}, "
+            + $"{links}{(status.OnDemandLinkCount > 0 ? $", {status.OnDemandLinkCount} more on demand" : "")}, peers known: {status.DiscoveredCount}"
+            + (status.LanPeerCount is { } lanPeers ? $", found in the LAN: {lanPeers}" : ""));
         if (status.Tags.Count > 0)
             _show($"Tags: {string.Join(", ", ListedMember.Format(status.Tags))}");
         _show($"The network is {status.Privacy}.");

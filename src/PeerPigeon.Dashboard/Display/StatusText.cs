@@ -29,7 +29,8 @@ internal static class StatusText
             FallbackPhase.Returning => $"In {active}; {home} has peers again{(next.Length > 0 ? $", returning {next}" : ", returning")}.",
             FallbackPhase.Thin when status.Fallback.UnreachableHomePeers > 0 => $"Without a link{since}: {why}.",
             FallbackPhase.Thin when !status.AllowGlobalFallback => $"Alone in {home}{since}. Fallback is off, so this peer waits here.",
-            FallbackPhase.Thin when !status.Hub.Connected => $"Alone in {home}{since}. The hub cannot be reached, so other peers cannot be discovered.",
+            FallbackPhase.Thin when status is { Hub.Connected: false, LanPeerCount: null } => $"Alone in {home}{since}. The hub cannot be reached, so other peers cannot be discovered.",
+            FallbackPhase.Thin when !status.Hub.Connected => $"Alone in {home}{since}. The hub cannot be reached, so only peers in the LAN are found.",
             FallbackPhase.Thin => $"Alone in {home}{since}{(next.Length > 0 ? $"; falling back to global {next}, unless a peer joins" : "")}.",
             _ => $"At home in {home}{since}{(status.ConnectedCount == 0 ? ", looking for peers" : "")}.",
         };
@@ -57,6 +58,7 @@ internal static class StatusText
     public static string Hub(MeshStatus status) =>
         status.Hub.Connected ? "Hub connected"
         : !status.IsActive ? "Disconnected"
+        : status.IsLanOnly ? "LAN only"
         : status.Hub.IsOwnAddress ? "Waiting for others"
         : "Hub unreachable, trying again";
 

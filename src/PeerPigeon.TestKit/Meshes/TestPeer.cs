@@ -23,12 +23,12 @@ public sealed class TestPeer
     private PeerPigeonMesh _mesh = null!;
     private MeshPubSub? _pubSub;
 
-    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub)
+    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan)
     {
         _world = world;
         _options = options;
         _key = key;
-        Hub = hub;
+        (Hub, Lan) = (hub, lan);
         if (options.StatePath is not null)
             State = new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action)));
         Id = key?.Id ?? PeerId.Parse(options.PeerId!);
@@ -49,6 +49,9 @@ public sealed class TestPeer
 
     /// <summary>Whether the peer's simulated process is running.</summary>
     public bool IsRunning { get; private set; }
+
+    /// <summary>The name of the peer's LAN.</summary>
+    internal string Lan { get; }
 
     /// <summary>The simulated state directory; null without <see cref="MeshOptions.StatePath"/>.</summary>
     internal TestState? State { get; }
@@ -71,6 +74,7 @@ public sealed class TestPeer
         IsRunning = false;
         State?.Disk.Crash();
         _world.Links.Crash(_links);
+        _world.Segment(Lan).Crash(Id, isNoticed);
         foreach (TestHub hub in _world.Hubs)
         {
             if (isNoticed)

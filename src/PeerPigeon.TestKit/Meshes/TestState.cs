@@ -5,17 +5,19 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The simulated state directory of a <see cref="TestPeer"/>: its documents, records and encryption keys.</summary>
+/// <summary>The simulated state directory of a <see cref="TestPeer"/>: its documents, records, encryption keys and LAN neighbours.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The record storage holds only managed memory.")]
 internal sealed class TestState(VirtualDisk disk)
 {
     private readonly KeptRecords _records = new();
+    private readonly LanMemory _lan = new();
     private MessageCipher? _cipher;
 
     public VirtualDisk Disk => disk;
 
     /// <summary>Replaces the volatile storage of a new run with what earlier runs have left.</summary>
-    public MeshPorts Attach(MeshPorts ports) => ports with { Documents = disk.Open(), Records = _records, Cipher = _cipher ??= ports.Cipher };
+    public MeshPorts Attach(MeshPorts ports) =>
+        ports with { Documents = disk.Open(), Records = _records, Cipher = _cipher ??= ports.Cipher, LanMemory = _lan };
 
     // A mesh clears a plain MemoryRecordStorage when it leaves a network.
     private sealed class KeptRecords : IRecordStorage

@@ -38,6 +38,7 @@ public sealed class TestWorld : IDisposable
     private readonly bool _ownsSystem;
     private readonly List<TestHub> _hubs = [];
     private readonly List<TestPeer> _peers = [];
+    private readonly Dictionary<string, MemoryLan> _segments = new(StringComparer.Ordinal);
 
     /// <summary>Creates a world with one hub and no peers.</summary>
     /// <param name="seed">Determines all random choices: the same seed produces the same run.</param>
@@ -123,15 +124,24 @@ public sealed class TestWorld : IDisposable
     /// <param name="configure">Sets the peer's options, as for <c>WithPeerPigeon</c>. Without a <see cref="MeshOptions.SignalingUrl"/> the peer uses
     /// the first hub.</param>
     /// <exception cref="ValidationException">An option is invalid or not supported in a test.</exception>
-    public TestPeer AddPeer(Action<MeshOptions> configure)
+    public TestPeer AddPeer(Action<MeshOptions> configure) => AddPeerInLan("lan", configure);
+
+    /// <summary>Like <see cref="AddPeer(Action{MeshOptions})"/>, for a world with several LANs.</summary>
+    /// <param name="lan">
+    /// The name of the peer's LAN. Peers with <see cref="MeshOptions.LanDiscovery"/> find those in the same one, also while the hub is stopped.
+    /// Peers that are added without a name are in <c>lan</c>.
+    /// </param>
+    /// <param name="configure">Sets the peer's options.</param>
+    public TestPeer AddPeerInLan(string lan, Action<MeshOptions> configure)
     {
+        ArgumentException.ThrowIfNullOrEmpty(lan);
         ArgumentNullException.ThrowIfNull(configure);
         var options = new MeshOptions();
         configure(options);
         options.Validate();
         TestHub hub = options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
             ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
-        var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub);
+        var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub, lan);
         _peers.Add(peer);
         return peer;
     }
@@ -181,6 +191,7 @@ public sealed class TestWorld : IDisposable
 
     internal (PeerPigeonMesh Mesh, IActorRef Actor) Begin(TestPeer peer, MeshOptions options, IPeerKey? key, ILinkTransport links)
     {
+        MeshSettings settings = MeshSettings.Parse(_config, options);
         var ports = new MeshPorts
         {
             Signaling = new TestHubConnector(this),
@@ -190,15 +201,19 @@ public sealed class TestWorld : IDisposable
             Verifier = _keys,
             NewRandom = _random.Fork,
             StandIn = peer.StandIn,
+            Lan = settings.Lan is null ? null : Segment(peer.Lan).PortOf(peer.Id),
             WallClock = peer.ClockOffset is null ? null : () => Time.GetUtcNow() + peer.ClockOffset.GetValueOrDefault(),
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
-            options, MeshSettings.Parse(_config, options), peer.Id, peer.Hub.Address, peer.State?.Attach(ports) ?? ports, formerIds: [],
+            options, settings, peer.Id, peer.Hub.Address, peer.State?.Attach(ports) ?? ports, formerIds: [],
             options.IsUnlisted(options.AllowGlobalFallback));
         return (mesh, actor);
     }
 
     /// <summary>Connects a peer to the test hub that has the requested address.</summary>
+    /// <summary>The LAN of this name.</summary>
+    internal MemoryLan Segment(string name) => _segments.TryGetValue(name, out MemoryLan? lan) ? lan : _segments[name] = new(Links);
+
     private sealed class TestHubConnector(TestWorld world) : ISignalingConnector
     {
         public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Find(hub) is { } found

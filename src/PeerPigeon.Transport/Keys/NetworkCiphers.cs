@@ -13,6 +13,9 @@ public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeP
     private readonly Dictionary<NetworkName, NetworkCipher> _ciphers = [];
     private readonly Dictionary<NetworkName, NetworkCipher> _handshakes = [];
 
+    /// <summary>The meeting secret, which survives the rotation of message keys.</summary>
+    internal byte[] Meeting => key.Meeting;
+
     /// <summary>Maps a user-chosen name to the private network's name.</summary>
     public NetworkName NameOf(NetworkName chosen) => key.NameOf(chosen);
 

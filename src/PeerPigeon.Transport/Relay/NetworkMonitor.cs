@@ -30,6 +30,9 @@ internal sealed class NetworkMonitor : IDisposable
     /// <summary>Raised on the thread pool.</summary>
     public event Action? Changed;
 
+    /// <summary>Raised on the thread pool for every change that the system reports, including link-local addresses.</summary>
+    public event Action? Notified;
+
     public void Dispose()
     {
         NetworkChange.NetworkAddressChanged -= OnNotified;
@@ -43,6 +46,7 @@ internal sealed class NetworkMonitor : IDisposable
 
     private void Compare()
     {
+        Notified?.Invoke();
         lock (_gate)
         {
             HashSet<IPAddress> before = _addresses;

@@ -1,7 +1,9 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>An open hub connection over a WebSocket.</summary>
-internal sealed class WebSocketSignalingConnection(SocketChannel channel) : ISignalingConnection, ISocketReceiver
+/// <summary>An open signaling connection over a WebSocket.</summary>
+/// <param name="channel">The WebSocket.</param>
+/// <param name="sendsBinary">Whether messages are sent as binary; a hub expects text.</param>
+internal sealed class WebSocketSignalingConnection(SocketChannel channel, bool sendsBinary = false) : ISignalingConnection, ISocketReceiver
 {
     private ISignalingReceiver? _receiver;
 
@@ -15,7 +17,7 @@ internal sealed class WebSocketSignalingConnection(SocketChannel channel) : ISig
         channel.Start(this);
     }
 
-    public SendOutcome TrySend(ReadOnlyMemory<byte> utf8) => channel.TrySend(new(utf8, IsBinary: false));
+    public SendOutcome TrySend(ReadOnlyMemory<byte> utf8) => channel.TrySend(new(utf8, sendsBinary));
 
     public void Close(string reason)
     {

@@ -106,7 +106,8 @@ internal static class WebSocketUpgrade
         Port = address.IsDefaultPort ? -1 : address.Port,
     }.Uri;
 
-    private static OpenSocket Open(Stream network, Action? abort, bool isServer)
+    /// <summary>Starts WebSocket framing on a stream whose handshake is complete, or that needs none.</summary>
+    public static OpenSocket Open(Stream network, Action? abort, bool isServer)
     {
         var stream = new CoalescingStream(network, abort);
         var options = new WebSocketCreationOptions { IsServer = isServer, KeepAliveInterval = TimeSpan.Zero };      // see SocketKeepAlive

@@ -54,7 +54,10 @@ internal sealed class HostCandidates
                 return _candidates;
         }
 
-        _candidates = [.. (network?.Addresses(IsOffered) ?? [bound]).Take(MaxAddresses).Select(Candidate)];
+        // A LAN whose DHCP server is down has only link-local addresses (RFC 3927).
+        bool hasLease = network?.Interfaces.Where(nic => nic.Rank < InterfaceRank.Virtual).SelectMany(nic => nic.Addresses)
+            .Any(own => own.Address.AddressFamily == AddressFamily.InterNetwork && !LocalNetwork.IsLinkLocal(own.Address)) == true;
+        _candidates = [.. (network?.Addresses(address => IsOffered(address, hasLease)) ?? [bound]).Take(MaxAddresses).Select(Candidate)];
         _isIPv6Only = _candidates.Where(host => !host.Address.IsLoopback).Select(host => host.Address.IsIPv4).Distinct().ToArray() is [false];
         _cachedUntil = now + CacheMicros;
         return _candidates;
@@ -63,14 +66,14 @@ internal sealed class HostCandidates
     /// <summary>Makes the next <see cref="Current"/> list the addresses again.</summary>
     public void Invalidate() => _cachedUntil = long.MinValue;
 
-    private bool IsOffered(IPAddress address)
+    private bool IsOffered(IPAddress address, bool hasLease)
     {
         if (IPAddress.IsLoopback(address))
             return _includeLoopback
                 && (_local.ToIP().AddressFamily == AddressFamily.InterNetworkV6 || address.AddressFamily == AddressFamily.InterNetwork);
         // Link-local IPv6 needs a scope that the other side cannot know; site-local and Teredo are gone from the internet.
         return address.AddressFamily == AddressFamily.InterNetwork
-            ? !LocalNetwork.IsLinkLocal(address)
+            ? !hasLease || !LocalNetwork.IsLinkLocal(address)
             : _local.ToIP().AddressFamily == AddressFamily.InterNetworkV6
                 && address is { IsIPv6LinkLocal: false, IsIPv6SiteLocal: false, IsIPv6Teredo: false };
     }

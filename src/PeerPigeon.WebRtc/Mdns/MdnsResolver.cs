@@ -20,7 +20,6 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
     /// <summary>The cache size, including negative results.</summary>
     public const int MaxCacheEntries = 64;
 
-    private const int Port = 5353;
     private const int Attempts = 2;
 
     /// <summary>RFC 6762 §5.2 says 1 s between queries. That is too long for an address that the remote peer's checks also reveal.</summary>
@@ -73,6 +72,13 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
         }
     }
 
+    /// <summary>Encodes a query for the addresses of one family; browsers answer one question per message.</summary>
+    /// <returns>Empty for a name that DNS cannot carry, or that is not <c>.local</c>.</returns>
+    internal static byte[] QueryFor(string name, ushort id, bool isIPv6) =>
+        name.EndsWith(".local", StringComparison.OrdinalIgnoreCase) && DnsCodec.IsValidName(name)
+            ? DnsCodec.Write(new(id, IsResponse: false, [new(name, isIPv6 ? DnsType.Aaaa : DnsType.A) { WantsUnicast = true }], []))
+            : [];
+
     private async Task RunQueryAsync(Query query)
     {
         try
@@ -109,26 +115,22 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
 
     private void Send(Query query, bool isIPv6)
     {
-        Span<byte> bytes = stackalloc byte[MdnsMessage.MaxQuery];
-        int length = MdnsMessage.WriteQuery(bytes, query.Id, query.Name, isIPv6);
-        if (length > 0)
-            wire.Send(bytes[..length], OnResponse);
+        if (QueryFor(query.Name, query.Id, isIPv6) is { Length: > 0 } bytes)
+            wire.Send(bytes, OnResponse);
     }
 
     /// <summary>Handles a response. It must come from port 5353 (RFC 6762 §6), with the query's id, or with id 0 if it was multicast.</summary>
     private void OnResponse(IPEndPoint from, ReadOnlyMemory<byte> message)
     {
-        if (from.Port != Port || !MdnsMessage.TryReadId(message.Span, out ushort id))
-            return;
-        Query[] asked;
+        Query[] pending;
         lock (_guard)
-            asked = [.. _queries.Values.Where(query => !query.Answer.Task.IsCompleted && (id == 0 || query.Id == id))];
-        var found = new List<IPAddress>();
-        foreach (Query query in asked)
+            pending = [.. _queries.Values.Where(query => !query.Answer.Task.IsCompleted)];
+        if (pending.Length == 0 || from.Port != MdnsSocket.Port || !DnsCodec.TryRead(message.Span, out DnsMessage? response) || !response.IsResponse)
+            return;
+
+        foreach (Query query in pending.Where(query => response.Id == 0 || query.Id == response.Id))
         {
-            found.Clear();
-            MdnsMessage.ReadAddresses(message.Span, query.Name, found);
-            ImmutableArray<IPAddress> answer = [.. found.DistinctBy(address => address.AddressFamily)];
+            ImmutableArray<IPAddress> answer = [.. response.AddressesOf(query.Name).DistinctBy(address => address.AddressFamily)];
             if (!answer.IsEmpty)
                 query.Answer.TrySetResult([.. answer.Select(address => Scoped(address, from.Address))]);
         }

@@ -35,7 +35,7 @@ public sealed class InvalidArgumentsTests : IDisposable
     [InlineData("join ws://HERE --netwrk a", "unknown option '--netwrk'; did you mean --network?")]
     [InlineData("join ws://HERE", "--network")]
     [InlineData("join --network a", "<HUB-URL> is missing")]
-    [InlineData("join", "<HUB-URL> is missing")]
+    [InlineData("join", "'--network' is required")]
     [InlineData(
         "join 127.0.0.1:3000 --network a",
         "hub URL '127.0.0.1:3000' must be absolute and start with ws://, wss://, http:// or https://; try ws://127.0.0.1:3000")]
@@ -67,6 +67,9 @@ public sealed class InvalidArgumentsTests : IDisposable
     [InlineData("join ws://HERE --network a --ice-server http://HERE", "must be stun:HOST[:PORT], turn:USER:PASSWORD@HOST[:PORT]")]
     [InlineData("join ws://HERE --network a --ice-server turn:HERE", "needs a user and a password")]
     [InlineData("join ws://HERE --network a --http 65536", "--http '65536' must be a TCP port from 0 to 65535")]
+    [InlineData("join ws://HERE --network a --lan-port 4100", "--lan-port requires --lan")]
+    [InlineData("join --lan --network a --peer-id aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", "--lan and --peer-id cannot be used together")]
+    [InlineData("join ws://HERE/?access_token=t --lan --network a", "--lan would admit anyone in the LAN")]
     [InlineData("join ws://HERE --network a --newcomers", "--newcomers and --newcomer-token-file require --http")]
     [InlineData("join ws://HERE --network a --http 0 --newcomer-token-file no-such-file.txt", "--newcomer-token-file 'no-such-file.txt' is not a file")]
     [InlineData("join ws://HERE --network a --config no-such-file.conf", "--config 'no-such-file.conf' is not a file")]
@@ -224,7 +227,7 @@ public sealed class InvalidArgumentsTests : IDisposable
         JoinArguments given = JoinCommand.Read(PigeonProgram.Create(CreateEnv()).Parse("join ws://h:1 --network gaming --max-peers 1 --no-fallback"));
 
         Assert.Equal((1, 1, false, null, false), (given.MaxPeers, given.MinPeers, given.AllowFallback, given.Unlisted, given.Json));
-        Assert.Equal("ws://h:1", given.Hub.OriginalString);
+        Assert.Equal("ws://h:1", given.Hub!.OriginalString);
     }
 
     private CliEnvironment CreateEnv() => new() { In = Stream.Null, Out = _out, Error = _error };

@@ -72,8 +72,13 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public static PigeonProcess StartAfter(string shellCommand, params IEnumerable<string> arguments) =>
         Start("sh", ["-c", $"{shellCommand} && exec dotnet \"$@\"", "sh", Dll], [], arguments);
 
+    /// <summary>Starts one on the lab machine that runs the named process.</summary>
+    public static PigeonProcess StartIn(PeerPigeon.Lab.Machines.LabMachines machines, string process, params IEnumerable<string> arguments) =>
+        Start("dotnet", [Dll], [], arguments, start => machines.RunInMachine(process, start));
+
     private static PigeonProcess Start(
-        string program, string[] launch, IReadOnlyList<(string Name, string Value)> environment, IEnumerable<string> arguments)
+        string program, string[] launch, IReadOnlyList<(string Name, string Value)> environment, IEnumerable<string> arguments,
+        Action<ProcessStartInfo>? adjust = null)
     {
         ProcessStartInfo start = new(program, [.. launch, .. arguments])
         {
@@ -88,6 +93,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         OptimizeLazily(start);
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
+        adjust?.Invoke(start);
         return new(Process.Start(start)!, string.Join(' ', arguments.Take(2)));
     }
 

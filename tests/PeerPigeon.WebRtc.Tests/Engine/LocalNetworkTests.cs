@@ -32,6 +32,15 @@ public sealed class LocalNetworkTests
     }
 
     [Fact]
+    public void Link_local_IPv4_is_offered_only_without_another_IPv4_address_in_a_LAN()
+    {
+        LocalInterface cable = Interface("eth0", InterfaceRank.Other, "169.254.7.7", "fe80::7");
+
+        Assert.Equal("169.254.7.7", Offered(new([cable, Bridges[0]]))[0]);
+        Assert.Equal(["192.168.1.5"], Offered(new([Interface("wlan0", InterfaceRank.DefaultRoute, "192.168.1.5"), cable])));
+    }
+
+    [Fact]
     public void Without_netlink_the_address_of_the_default_route_is_offered()
     {
         LocalNetwork network = LocalNetwork.List(static () => throw new NetworkInformationException(97), [IPAddress.Parse("192.168.1.5")]);

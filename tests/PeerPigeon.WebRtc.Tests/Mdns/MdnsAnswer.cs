@@ -16,11 +16,7 @@ internal static class MdnsAnswer
     }
 
     /// <summary>A query for the IPv4 address of a name.</summary>
-    public static byte[] Query(string name, ushort id = 7)
-    {
-        byte[] bytes = new byte[MdnsMessage.MaxQuery];
-        return bytes[..MdnsMessage.WriteQuery(bytes, id, name, isIPv6: false)];
-    }
+    public static byte[] Query(string name, ushort id = 7) => MdnsResolver.QueryFor(name, id, isIPv6: false);
 
     public static ushort Id(ReadOnlySpan<byte> query) => BinaryPrimitives.ReadUInt16BigEndian(query);
 

@@ -26,7 +26,7 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
     }
 
     // Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.
-    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || !view.IsHubLost);
+    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || !view.IsHubLost || view.ExpectsLanPeers);
 
     private bool IsPending => storage.CatchUp == CatchUpState.Pending;
 

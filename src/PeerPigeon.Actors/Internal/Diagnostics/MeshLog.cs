@@ -69,6 +69,10 @@ public static class MeshLog
         LogLevel.WarningLevel,
         "Another process uses peer id {Peer}, and hub {Hub} accepts only one of them; a copied state directory holds the same key: give each process its own directory or id");
 
+    /// <summary>LAN discovery is impaired, for example by a firewall. Each cause is logged once.</summary>
+    /// <remarks>Follow the remedy in the message.</remarks>
+    public static readonly LogLine LanTrouble = new(new(1610, nameof(LanTrouble)), LogLevel.WarningLevel, "LAN discovery: {Trouble}");
+
     /// <summary>Members know this peer's id by a key that this process does not have.</summary>
     /// <remarks>Use the state directory that holds the key, or another id.</remarks>
     public static readonly LogLine KeyMissed = new(
@@ -307,7 +311,7 @@ public static class MeshLog
         BridgeNotGranted, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable,
-        HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
+        HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,

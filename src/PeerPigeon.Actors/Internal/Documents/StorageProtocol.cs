@@ -154,11 +154,13 @@ internal static class StorageProtocol
     /// <summary>Entries, each with the call that re-encrypts it if this peer may.</summary>
     public sealed record Stale(ImmutableArray<(StaleEntry Entry, Rewrite? Call)> All);
 
-    /// <summary>Reports whether this peer is the only member of the home network, according to the hub.</summary>
+    /// <summary>Reports whether this peer is the only member of the home network, according to the hub, or else to LAN discovery.</summary>
     public sealed record HomeCounted(bool IsAlone)
     {
         public static HomeCounted Of(FallbackProtocol.Assessed assessed) =>
-            new(assessed.HubCount is { } count ? count <= 1 : assessed.Status is { HomePeers: 0, UnreachableHomePeers: 0 });
+            new(assessed.HubCount is { } count
+                ? count <= 1 && assessed.Status.HomePeers is null or 0      // the hub does not count the members that only the LAN reaches
+                : assessed.Status is { HomePeers: 0, UnreachableHomePeers: 0 });
     }
 
     /// <summary>Reply to a write: whether the entry existed before.</summary>

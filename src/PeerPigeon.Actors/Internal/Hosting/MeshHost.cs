@@ -32,6 +32,7 @@ internal sealed class MeshHost
     private SqliteRecordStorage? _records;
     private SqliteDocumentStorage? _documents;
     private MessageCipher? _cipher;
+    private LanFile? _lanFile;
     private ITimer? _keyExpiry;
     private readonly IDisposable _traced;
     private IDisposable? _metered;
@@ -154,6 +155,10 @@ internal sealed class MeshHost
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options);
             _view.Publish(settings.Describe(_view.Status));
+
+            // Such a mesh connects without being asked to, which must not include a hub that an earlier run has saved.
+            if (settings.Lan is not null && _options.Hubs.IsEmpty)
+                _view.Publish(_view.Status with { SignalingUrl = null, Hub = new(Connected: false, Url: null, HomeCount: null) });
             _view.Documents.Settings = settings.Documents;
             _handlers.Capacity = settings.EventsWaiting;
             WarnOfFallback(log);
@@ -171,6 +176,8 @@ internal sealed class MeshHost
                 _documents = SqliteDocumentStorage.Of(
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
+                if (settings.Lan is not null)
+                    _lanFile = new(directory, error => MeshLog.LanTrouble.To(log, $"{LanFile.FileName} cannot be written: {error.Message}"));
                 Mesh.StorageFault = () => _records.Fault ?? _documents.Fault;
                 Mesh.DiskShortage = () => _documents.Shortage;
             }
@@ -189,6 +196,8 @@ internal sealed class MeshHost
                 Cipher = _cipher,
                 Signaling = signaling,
                 Traversal = traversal,
+                Lan = settings.Lan is { } lan ? sockets.LanOf(lan) : null,
+                LanMemory = _lanFile?.Memory ?? new(),
                 Links = links,
                 Key = _key,
                 Verifier = sockets.Verifier,
@@ -211,7 +220,7 @@ internal sealed class MeshHost
 
             _metered = MeshMeters.Add(_view, context.Counters, () => Mesh.StorageFault() is not null);
             // Before Attach, so that calls which have waited for the start find the mesh connecting.
-            Task connecting = _options is { AutoConnect: true, ProgramConnects: false, Hubs.IsEmpty: false }
+            Task connecting = _options is { AutoConnect: true, ProgramConnects: false } && (!_options.Hubs.IsEmpty || settings.Lan is not null)
                 ? Mesh.ConnectAsync(hub: null, CancellationToken.None)
                 : Task.CompletedTask;
             Mesh.Attach(started.Mesh, settings.Router.InFlight);
@@ -294,6 +303,8 @@ internal sealed class MeshHost
         _traced.Dispose();
         if (_keeper is not null)
             await _keeper.CloseAsync();
+        if (_lanFile is not null)
+            await _lanFile.CloseAsync();
         if (_records is not null)
             await _records.DisposeAsync();
         if (_documents is not null)

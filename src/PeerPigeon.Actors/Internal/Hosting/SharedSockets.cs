@@ -54,6 +54,9 @@ internal sealed class SharedSockets : IExtension
         self, links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.EndpointsOf(self), (IRelayConnector)signaling, _traversal, _monitor,
         TimeProvider.System);
 
+    /// <summary>The sockets for the LAN discovery of one mesh.</summary>
+    public ILanPort LanOf(LanSettings settings) => new SocketLan(settings.Port, settings.Interfaces, _monitor, TimeProvider.System);
+
     public static SharedSockets Of(ActorSystem system) => system.WithExtension<SharedSockets, Id>();
 
     /// <summary>Replaces the built-in WebRTC stack. Must be called before the first mesh starts.</summary>

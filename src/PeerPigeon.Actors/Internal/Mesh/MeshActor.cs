@@ -111,6 +111,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
                 _fallback.Tell(m);
                 _report.On(m);
                 break;
+            case LanProtocol.Counted m: OnLanCounted(m); break;
             case SignalingProtocol.HubLeft: _networks.Tell(new NetworkProtocol.LeaveAll()); break;
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
             case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
@@ -187,12 +188,12 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _view.ForgetMembers(Status.NetworkName);
         _view.ForgetMembers(Status.OriginalNetworkName);
         _report.UnlinkAll(LinkReasons.InternalFault);
-        if (!Status.IsActive || Status.SignalingUrl is not { } hub)
+        if (!Status.IsActive)
             return;
         NetworkName home = Status.OriginalNetworkName;
         JoinHome();
         _report.Change(MeshStatusChange.Network, $"restarting in '{home}': internal error", AtHome(Status) with { Connected = false });
-        Watch(hub);
+        Watch(Status.SignalingUrl);
     }
 
     // Sends are stashed until the supervisor confirms whether the global network may be used.
@@ -302,15 +303,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void OnConnect(ConnectMesh command)
     {
         Uri? hub = command.Hub ?? Status.SignalingUrl;
-        if (hub is null)
+        if (RefusalOf(hub) is { } refused)
         {
-            Sender.Tell(new Refused(MeshErrors.NoSignalingUrl, "no hub to connect to; set SignalingUrl or pass a URL"));
-            return;
-        }
-
-        if (_leaving)
-        {
-            Sender.Tell(new Refused(MeshErrors.Busy, "the mesh is disconnecting; connect again when that is done"));
+            Sender.Tell(refused);
             return;
         }
 
@@ -321,14 +316,39 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             _storage.Tell(new StorageProtocol.Connecting());      // before the reply, so that the next read already waits
         }
 
-        _view.IsHubLost = false;
+        _view.IsHubLost = hub is null;
         Watch(hub);
-        _report.Change(MeshStatusChange.Connecting, $"connecting to {WebSocketSignalingConnector.Describe(hub)}", Status with { SignalingUrl = hub, IsActive = true, Connected = false });
+        _report.Change(
+            MeshStatusChange.Connecting, hub is null ? "looking for members in the LAN" : $"connecting to {WebSocketSignalingConnector.Describe(hub)}",
+            Status with { SignalingUrl = hub, IsActive = true, Connected = false });
         Sender.Tell(new Done());
+    }
+
+    private Refused? RefusalOf(Uri? hub)
+    {
+        if (hub is null && _mesh.Ports.Lan is null)
+            return new(MeshErrors.NoSignalingUrl, "no hub to connect to; set SignalingUrl or LanDiscovery, or pass a URL");
+        if (hub is not null && _mesh is { Ports: { Lan: not null, Networks: null }, NetworkSecret: null }
+            && LanSettings.HasToken(_view.HubTokens.Restore(hub)))
+        {
+            return new(MeshErrors.BadCommand, LanSettings.BypassesToken);
+        }
+
+        return _leaving ? new(MeshErrors.Busy, "the mesh is disconnecting; connect again when that is done") : null;
+    }
+
+    // Only the store needs to know that a peer without a hub is alone. The fallback never sees what LAN discovery finds, only the links.
+    private void OnLanCounted(LanProtocol.Counted counted)
+    {
+        _view.ExpectsLanPeers = counted.IsSearching || counted.Peers > 0;
+        _report.On(counted);
+        if (Status.IsLanOnly)
+            _storage.Tell(new StorageProtocol.HomeCounted(IsAlone: !_view.ExpectsLanPeers && Status.ConnectedCount == 0));
     }
 
     private void JoinHome()
     {
+        _view.ExpectsLanPeers = _mesh.Ports.Lan is not null;
         _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
         _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
     }
@@ -339,8 +359,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             MeshLog.NameMistakable.To(_log, NameSpelling.Visible(network), pitfall);
     }
 
-    private void Watch(Uri hub)
+    private void Watch(Uri? hub)
     {
+        if (hub is null)
+        {
+            _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: true));
+            return;
+        }
+
         // Messages queued in the global network may be carried home at any moment.
         _globalRouter.Tell(new GlobalRouterProtocol.SetHome(Status.OriginalNetworkName));
         _fallback.Tell(new FallbackProtocol.Watch(hub, Status.OriginalNetworkName, _unlisted, Status.AllowGlobalFallback));

@@ -44,6 +44,12 @@ public sealed record MeshPorts
     /// <summary>Applies the STUN servers and the relay of the hub to WebRTC links; null in simulations.</summary>
     internal NatTraversal? Traversal { get; init; }
 
+    /// <summary>The sockets of LAN discovery; null if that is off.</summary>
+    internal ILanPort? Lan { get; init; }
+
+    /// <summary>What LAN discovery has learned in earlier runs.</summary>
+    internal LanMemory LanMemory { get; init; } = new();
+
     /// <summary>Set only in simulations of an upgrade.</summary>
     internal StandIn? StandIn { get; init; }
 

@@ -130,6 +130,12 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             Change(MeshStatusChange.Peers, $"peers known in '{counted.Network}': {counted.Discovered}", Status);
     }
 
+    public void On(LanProtocol.Counted counted)
+    {
+        if (Status.LanPeerCount is { } before && before != counted.Peers)
+            Change(MeshStatusChange.Peers, $"members found in the LAN: {counted.Peers}", Status with { LanPeerCount = counted.Peers });
+    }
+
     /// <summary>Publishes the list of unreachable peers, and reports each new entry as an error.</summary>
     public void On(NetworkProtocol.PeersUnreachable report)
     {
@@ -152,6 +158,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void Forget(NetworkName network, string reason)
     {
         _counted = _counted.Remove(network);
+        if (network == Status.OriginalNetworkName)
+            On(new LanProtocol.Counted(0, IsSearching: false));
         if (_unreachable.Any(peer => peer.NetworkName == network))
             On(new NetworkProtocol.PeersUnreachable(network, []));
         view.ForgetMembers(network);
@@ -162,6 +170,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void UnlinkAll(string reason)
     {
         _unreachable = [];
+        On(new LanProtocol.Counted(0, IsSearching: false));
         foreach (LinkTable links in view.Links)
             Unlink(links.Network, reason);
         _counted = _counted.Clear();

@@ -131,6 +131,9 @@ public sealed class MeshView
     /// <summary>Whether the last attempt to reach a hub has failed, and no other hub is being tried at once.</summary>
     internal volatile bool IsHubLost;
 
+    /// <summary>Whether LAN discovery has found a member, or is still waiting for the answers to its first queries.</summary>
+    internal volatile bool ExpectsLanPeers;
+
     /// <summary>The state of the document store.</summary>
     internal DocumentsView Documents { get; } = new();
 

@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Handles the signaling of one network: peer discovery, offers, answers and ICE candidates, whether a hub or the members carry them.
+/// Handles the signaling of one network: peer discovery, offers, answers and ICE candidates, whether a hub, the LAN or the members carry them.
 /// </summary>
 internal sealed class HubSignals(
     MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, LinkDecisions decisions, IActorRef signaling,
@@ -22,7 +22,10 @@ internal sealed class HubSignals(
     /// <param name="isMember">Whether it is a member's hub, which reaches only the peers that it introduces.</param>
     public void OnHub(bool isMember) => _paths.OnHub(isMember);
 
-    /// <summary>Handles a signal from a hub. Replies to its sender take the same path.</summary>
+    /// <inheritdoc cref="SignalPaths.OnLanSession" />
+    public void OnLanSession(PeerId peer, IActorRef? lan) => _paths.OnLanSession(peer, lan);
+
+    /// <summary>Handles a signal from a hub or a LAN session. Replies to its sender take the same path.</summary>
     /// <param name="message">The signal.</param>
     /// <param name="by">The actor that owns the hub connection; null for the mesh's regular hub.</param>
     public void Receive(SignalMessage message, IActorRef? by) => On(message, by ?? signaling);
@@ -42,11 +45,7 @@ internal sealed class HubSignals(
             case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
                 _paths.Learn(found.PeerId, path);
                 if (!found.IsHub)
-                    Discover(found.PeerId, found.Capabilities);
-
-                // A server that lost power and restarted has a new hub session long before its old links time out.
-                if (topology.IsUplink(found.PeerId))
-                    peers.Find(found.PeerId)?.Probe(hasLeftHub: true);
+                    Introduce(found.PeerId, found.Capabilities);
                 break;
             case SignalKind.Announce when message.From is { } announced:
                 Discover(announced, []);
@@ -105,6 +104,16 @@ internal sealed class HubSignals(
 
     private void Forward(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
         (throughMesh ? self : _paths.To(to)).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);
+
+    /// <summary>Records a peer that has just connected to the hub, or opened a LAN session.</summary>
+    public void Introduce(PeerId peer, ImmutableArray<string> capabilities)
+    {
+        Discover(peer, capabilities);
+
+        // A server that lost power and restarted has a new session long before its old links time out.
+        if (topology.IsUplink(peer))
+            peers.Find(peer)?.Probe(hasLeftHub: true);
+    }
 
     /// <summary>Records a discovered peer and schedules a link decision.</summary>
     public void Discover(PeerId peer, ImmutableArray<string> capabilities)
@@ -216,8 +225,8 @@ internal sealed class HubSignals(
         decisions.DecideSoon();
     }
 
-    // The link may outlive the peer's hub connection, so probe the peer itself.
-    private void OnSessionEnded(PeerId peer)
+    /// <summary>The peer's hub connection or LAN session has ended. A link may outlive that, so the peer itself is probed.</summary>
+    public void OnSessionEnded(PeerId peer)
     {
         if (topology.IsLinked(peer))
             peers.Find(peer)?.Probe(hasLeftHub: true);

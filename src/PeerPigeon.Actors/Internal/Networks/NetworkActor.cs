@@ -17,6 +17,8 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkActor : GuardedActor, IWithTimers
 {
+    private const string LanActorName = "lan";
+
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly IActorRef _meshActor;
@@ -37,6 +39,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly MeshSignals _meshSignals;
     private readonly Newcomers _newcomers;
     private readonly HubReports _hubReports;
+    private readonly LanNeighbours? _lan;      // null without LAN discovery, and in the fallback network
     private IActorRef? _bootstrap;
     private bool _isSuspended;
     private bool _isLeaving;
@@ -76,6 +79,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
         _hubReports = new(_topology, _members);
+        if (mesh is { Ports.Lan: not null, IsFallbackNetwork: false })
+            _lan = new(network, _topology, _signals, _newcomers, Context.ActorOf(LanActor.Props(mesh, network, application), LanActorName));
     }
 
     /// <inheritdoc />
@@ -87,7 +92,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case MeshSignalReceived m: _meshSignals.Receive(m.From, m.Payload); break;
             case SignalingProtocol.SignalUnsent m: _meshSignals.Send(m.Signal); break;
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
-            case HubAvailability m: _meshSignals.OnHub(m); _hubReports.OnHub(m); break;
+            case HubAvailability m: _meshSignals.OnHub(m); _hubReports.OnHub(m); _lan?.OnHub(m); break;
+            case LanProtocol.Found m: _lan!.OnFound(m); break;
+            case LanProtocol.Lost m: _lan!.OnLost(m.Peer); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m); _streams.Tell(m); _router.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
@@ -151,8 +158,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     /// <inheritdoc />
     /// <remarks>
-    /// A failed remote peer actor is stopped, and its link is re-established. A failure of the router or the streams actor stops the network, which
-    /// is then rejoined. The members and DHT actors restart, with the current link table in their mailbox; other members hold the DHT's records.
+    /// A failed remote peer actor is stopped, and its link is re-established. A failure of the router, streams or LAN actor stops the network,
+    /// which is rejoined. The members and DHT actors restart, with the current link table in their mailbox; other members hold the DHT's records.
     /// </remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => OnChildFailed(Sender));
 
@@ -160,7 +167,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private Directive OnChildFailed(IActorRef child)
     {
-        if (child.Equals(_router) || child.Equals(_streams))
+        if (child.Equals(_router) || child.Equals(_streams) || child.Path.Name == LanActorName)
             return Directive.Escalate;
         if (child.Equals(_members))
         {
@@ -225,6 +232,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _topology.Lost(closed.Peer, closed.OnPurpose);
         if (closed.LeftNetwork)
             _decisions.Perform(_topology.LeftNetwork(closed.Peer));
+        else
+            _lan?.Reintroduce();
         OnPeerDone(closed.Peer);
     }
 
@@ -233,7 +242,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _peers.IntroduceNamed(failed.Try, _topology.IsKnown);
         _signals.NotifyFailed(failed.Peer, failed.Reason);
         if (failed.Reason == LinkReasons.SameComponent)
-            _newcomers.OnSameComponent(failed.Peer);
+            _newcomers.Remove(failed.Peer);
         _failures.Add(failed);
         _topology.Failed(failed.Peer, failed.Reason, failed.Try);
         OnPeerDone(failed.Peer);
@@ -291,9 +300,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         _signals.Receive(signal.Message, signal.By);
         if (signal.By is not null)
+        {
             _newcomers.OnSignal(signal.Message);
-        else
-            _hubReports.OnSignal(signal.Message);
+            return;
+        }
+
+        _hubReports.OnSignal(signal.Message);
+        _lan?.OnHubSignal(signal.Message);
     }
 
     private void OnMembers(MembersProtocol.MembersChanged changed)
@@ -301,6 +314,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _topology.OnMembers(changed);
         _meshSignals.OnMembers(changed.Members);
         _newcomers.OnMembers(changed.Members);
+        _lan?.OnMembers(changed);
         if (_mesh.Settings.NodeType == NodeType.Leaf)
             _signals.DiscoverServers(changed.Members);
     }
@@ -322,6 +336,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _router.Tell(new NetworkRouterProtocol.Wake());
         if (_topology.IsEmpty)
             _topology.Reset();      // known peers may be long gone; the hub introduces peers again
+        _lan?.Reintroduce();
         _decisions.DecideSoon();
     }
 

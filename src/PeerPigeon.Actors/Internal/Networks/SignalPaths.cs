@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Remembers which path carries signals to each peer: the regular hub, this peer's own hub, or the members.</summary>
+/// <summary>Remembers which path carries signals to each peer: a LAN session, the regular hub, this peer's own hub, or the members.</summary>
 /// <param name="hub">The regular hub connection, which is the default path.</param>
 /// <param name="members">The actor that routes signals through members.</param>
 internal sealed class SignalPaths(IActorRef hub, IActorRef members)
@@ -12,6 +12,7 @@ internal sealed class SignalPaths(IActorRef hub, IActorRef members)
     private const int Capacity = 512;
 
     private readonly Dictionary<PeerId, IActorRef> _paths = [];
+    private readonly Dictionary<PeerId, IActorRef> _lan = [];
     private bool _isHubMember;
 
     private IActorRef DefaultPath => _isHubMember ? members : hub;
@@ -28,6 +29,8 @@ internal sealed class SignalPaths(IActorRef hub, IActorRef members)
     /// <summary>Records the path on which the peer sent a signal or was introduced.</summary>
     public void Learn(PeerId peer, IActorRef path)
     {
+        if (path.Equals(_lan.GetValueOrDefault(peer)))
+            return;
         _paths.Remove(peer);
         if (path.Equals(DefaultPath))
             return;
@@ -43,6 +46,15 @@ internal sealed class SignalPaths(IActorRef hub, IActorRef members)
             _paths.Remove(peer);
     }
 
-    /// <summary>The path for signals to the peer.</summary>
-    public IActorRef To(PeerId peer) => _paths.GetValueOrDefault(peer, DefaultPath);
+    /// <summary>Records the actor that has a LAN session with the peer; null when the last one has closed.</summary>
+    public void OnLanSession(PeerId peer, IActorRef? lan)
+    {
+        if (lan is null)
+            _lan.Remove(peer);
+        else
+            _lan[peer] = lan;
+    }
+
+    /// <summary>The path for signals to the peer. A LAN session comes first, because the loss of the internet takes a while to be noticed.</summary>
+    public IActorRef To(PeerId peer) => _lan.GetValueOrDefault(peer) ?? _paths.GetValueOrDefault(peer, DefaultPath);
 }

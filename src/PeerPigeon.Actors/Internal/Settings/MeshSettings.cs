@@ -35,6 +35,9 @@ public sealed record MeshSettings(
     /// <summary>Whether this peer is a server, a leaf or an ordinary member.</summary>
     internal NodeType NodeType { get; init; }
 
+    /// <summary>The settings of LAN discovery; null if it is off.</summary>
+    internal LanSettings? Lan { get; init; }
+
     /// <summary>The peer scoring settings.</summary>
     public required ScoringSettings Scoring { get; init; }
 
@@ -47,10 +50,11 @@ public sealed record MeshSettings(
     public static Config Reference { get; } =
         HoconConfig.FromResource("PeerPigeon.Actors.reference.conf", typeof(MeshSettings).Assembly);
 
-    /// <summary>Copies the node type and the topology settings into a status.</summary>
+    /// <summary>Copies the node type, and the LAN and topology settings, into a status.</summary>
     public MeshStatus Describe(MeshStatus status) => status with
     {
         NodeType = NodeType,
+        LanPeerCount = Lan is null ? null : 0,
         AutoDiscovery = Topology.AutoDiscovery,
         EvictionStrategy = Topology.Eviction,
         XorRouting = Topology.XorRouting,
@@ -145,6 +149,7 @@ public sealed record MeshSettings(
             Bridge = BridgeAcceptance.Read(read),
             Messaging = MessagingSettings.Read(read),
             NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
+            Lan = LanSettings.Read(read, options),
             Stream = StreamSettings.Read(read),
             Scoring = ScoringSettings.Read(read),
             Gossip = GossipSettings.Read(read),

@@ -2,9 +2,31 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-public sealed class MdnsMessageTests
+public sealed class DnsCodecTests
 {
     private const string Name = "4dd2f2a8-6e8f.local";
+
+    private static readonly DnsMessage Service = new(0, IsResponse: true, [],
+    [
+        new PointerRecord("_x._tcp.local", "a._x._tcp.local") { Ttl = 4500 },
+        new TextRecord("a._x._tcp.local", ["v=1", "b"]) { Ttl = 70_000, IsUnique = true },
+        new ServiceRecord("a._x._tcp.local", Name, 4100) { Ttl = 120, IsUnique = true },
+        new AddressRecord(Name, IPAddress.Parse("10.0.0.7")) { Ttl = 120 },
+    ]);
+
+    [Fact]
+    public void Service_records_are_compressed_and_read_back()
+    {
+        byte[] bytes = DnsCodec.Write(Service);
+
+        Assert.StartsWith(
+            "000084000000000400000000" + "025F78045F746370056C6F63616C00" + "000C0001000011940004" + "0161C00C"
+            + "C025" + "00108001000111700006" + "03763D310162",
+            Convert.ToHexString(bytes), StringComparison.Ordinal);
+        Assert.True(DnsCodec.TryRead(bytes, out DnsMessage? read));
+        Assert.Equal(Service.Records.RemoveAt(1).AsEnumerable(), read.Records.RemoveAt(1));
+        Assert.Equal(["v=1", "b"], Assert.IsType<TextRecord>(read.Records[1]).Texts.AsEnumerable());
+    }
 
     [Fact]
     public void Query_has_one_question_with_the_unicast_response_bit() =>
@@ -35,8 +57,8 @@ public sealed class MdnsMessageTests
     {
         byte[] answer = MdnsAnswer.To(MdnsAnswer.Query(Name), IPAddress.Parse(address));
 
-        Assert.True(MdnsMessage.TryReadId(answer, out ushort id));
-        Assert.Equal(7, id);
+        Assert.True(DnsCodec.TryRead(answer, out DnsMessage? message));
+        Assert.Equal(7, message.Id);
         Assert.Equal(address, Assert.Single(Read(answer, "4DD2F2A8-6e8f.LOCAL")).ToString());
     }
 
@@ -64,6 +86,7 @@ public sealed class MdnsMessageTests
     [InlineData("056162636466056C6F63616C000001800100000078000401020304", "another name")]
     [InlineData("0461626364056C6F63616C000001800100000078000401020304", "the beginning of the name")]
     [InlineData("056162636465056C6F63616C0161000001800100000078000401020304", "more than the name")]
+    [InlineData("0B61626364652E6C6F63616C000001800100000078000401020304", "a dot within a label")]
     [InlineData("8561626364", "a label of a kind that is not there")]
     public void Malformed_or_unrelated_response_yields_no_address(string record, string what)
     {
@@ -77,14 +100,15 @@ public sealed class MdnsMessageTests
     [InlineData("000704000001000000000000")]
     [InlineData("0007FC00000100000000000000")]
     [InlineData("000784030001000000000000")]
-    public void Anything_but_a_successful_response_is_rejected(string hex) => Assert.False(MdnsMessage.TryReadId(Convert.FromHexString(hex), out _));
+    public void Anything_but_a_successful_response_is_rejected(string hex) =>
+        Assert.False(DnsCodec.TryRead(Convert.FromHexString(hex), out DnsMessage? message) && message.IsResponse);
 
     [Trait("Category", Fuzz.Category)]
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
     public void Parsing_arbitrary_bytes_terminates(int seed)
     {
         var random = new Random(seed);
-        byte[] good = MdnsAnswer.To(MdnsAnswer.Query(Name), IPAddress.Parse("fd00::7"));
+        byte[] good = seed == 1 ? MdnsAnswer.To(MdnsAnswer.Query(Name), IPAddress.Parse("fd00::7")) : DnsCodec.Write(Service);
         for (int i = 0; i < Fuzz.Rounds(20_000); i++)
         {
             byte[] bytes = [.. good, .. good];
@@ -94,15 +118,10 @@ public sealed class MdnsMessageTests
                 random.NextBytes(bytes.AsSpan(12));
             bytes = bytes[..random.Next(bytes.Length + 1)];
 
-            MdnsMessage.TryReadId(bytes, out _);
             Assert.InRange(Read(bytes, Name).Count, 0, 64);
         }
     }
 
-    private static List<IPAddress> Read(byte[] message, string name)
-    {
-        var found = new List<IPAddress>();
-        MdnsMessage.ReadAddresses(message, name, found);
-        return found;
-    }
+    private static List<IPAddress> Read(byte[] bytes, string name) =>
+        DnsCodec.TryRead(bytes, out DnsMessage? message) ? [.. message.AddressesOf(name)] : [];
 }

@@ -1,0 +1,146 @@
+using System.Collections.Immutable;
+using System.Net;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The listener of another member, and how the attempts to reach it have gone.</summary>
+internal sealed class LanListener(LanInstance instance, ImmutableArray<IPAddress> addresses)
+{
+    public LanInstance Instance => instance;
+
+    public ImmutableArray<IPAddress> Addresses { get; set; } = addresses;
+
+    /// <summary>The member behind it; null until a session has proven that in this run.</summary>
+    public PeerId? Peer { get; init; }
+
+    /// <summary>When it last had a session; null if it never had one, in this run or an earlier one.</summary>
+    public DateTimeOffset? MetAt { get; set; }
+
+    public bool IsDialing { get; set; }
+
+    /// <summary>The dials that have failed since it was found or had a session.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>When it was found, or lost its last session.</summary>
+    public DateTimeOffset WaitingSince { get; set; }
+
+    public DateTimeOffset RetryAt { get; set; }
+}
+
+/// <summary>The bounded table of the members' listeners in the LAN. It decides which of them to dial.</summary>
+/// <remarks>
+/// The random instance names form a ring, on which each peer keeps a session with its next few successors that answer. That connects any number of
+/// members with a few sessions each. There is also a ring without the leaves, and one of the servers, so that every leaf meets those that serve it.
+/// </remarks>
+internal sealed class LanListeners
+{
+    private const int Successors = 3, Capacity = 512, MaxAddresses = 8, MaxRemembered = 16;
+
+    private static readonly TimeSpan MinRetry = TimeSpan.FromSeconds(1), PromptRetryCap = TimeSpan.FromMinutes(1), IdleRetry = TimeSpan.FromHours(1);
+    private static readonly TimeSpan PromptFor = TimeSpan.FromDays(1), UnmetAge = TimeSpan.FromMinutes(10), MetAge = TimeSpan.FromDays(7);
+
+    private readonly List<LanListener> _all;
+
+    /// <summary>Starts with the listeners of an earlier run.</summary>
+    public LanListeners(ImmutableArray<RememberedListener> remembered, DateTimeOffset now) =>
+        _all = [.. remembered.Select(one => new LanListener(one.Instance, one.Addresses) { MetAt = now, WaitingSince = now })];
+
+    /// <summary>The listeners to keep for the next run: those that had a session most recently.</summary>
+    public ImmutableArray<RememberedListener> ToRemember() =>
+    [
+        .. _all.Where(one => one is { MetAt: not null, Instance.Port: > 0 })
+            .OrderByDescending(one => one.MetAt).Take(MaxRemembered)
+            .OrderBy(one => one.Instance.Name).Select(one => new RememberedListener(one.Instance, one.Addresses)),
+    ];
+
+    public void OnAdvertised(LanAdvertisement advertisement, ulong ownName, DateTimeOffset now)
+    {
+        if (_all.Find(one => one.Instance.Name == advertisement.Instance.Name) is not { } known)
+        {
+            if (!advertisement.IsGoodbye && !advertisement.Addresses.IsEmpty)
+                Add(new(advertisement.Instance, advertisement.Addresses) { WaitingSince = now }, ownName);
+        }
+        else if (advertisement.IsGoodbye)
+        {
+            // It stays known, in case it returns at the same port while multicast is filtered.
+            (known.Failures, known.RetryAt) = (known.Failures + 1, now + PromptRetryCap);
+            if (known.MetAt is null)
+                _all.Remove(known);
+        }
+        else
+        {
+            // The first addresses stay: an instance never changes its own, and anyone can repeat its tag with others.
+            known.Addresses = [.. known.Addresses.Union(advertisement.Addresses).Take(MaxAddresses)];
+            if (known.RetryAt > now + MinRetry)
+                known.RetryAt = now + MinRetry;
+        }
+    }
+
+    /// <summary>Records a session. It replaces what was known of the same member, name or port.</summary>
+    public void OnOpened(LanHello hello, IPAddress remote, ulong ownName, DateTimeOffset now)
+    {
+        IEnumerable<IPAddress> others = _all.Find(one => one.Instance.Name == hello.Instance.Name)?.Addresses ?? [];
+        ImmutableArray<IPAddress> addresses = [.. others.Prepend(remote).Distinct().Take(MaxAddresses)];
+        _all.RemoveAll(one => one.Peer == hello.Peer || one.Instance.Name == hello.Instance.Name
+            || (one.Instance.Port == hello.Instance.Port && one.Addresses.Contains(remote)));
+        Add(new(hello.Instance, addresses) { Peer = hello.Peer, MetAt = now }, ownName);
+    }
+
+    /// <summary>Records that the last session with a member has closed.</summary>
+    public void OnClosed(PeerId peer, DateTimeOffset now)
+    {
+        if (_all.Find(one => one.Peer == peer) is not { } lost)
+            return;
+        (lost.MetAt, lost.WaitingSince) = (now, now);
+        if (lost.RetryAt < now + MinRetry)
+            lost.RetryAt = now + MinRetry;
+    }
+
+    /// <summary>Records a failed dial. The pause grows with the outage, so that it ends within a fraction of the time that it has lasted.</summary>
+    public void OnFailed(LanListener listener, DateTimeOffset now)
+    {
+        TimeSpan waited = now - listener.WaitingSince;
+        listener.Failures++;
+        var pause = TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 8, MinRetry.Ticks, PromptRetryCap.Ticks));
+        listener.RetryAt = now + (waited > PromptFor ? IdleRetry : pause);
+        if (waited > (listener.MetAt is null ? UnmetAge : MetAge))
+            _all.Remove(listener);
+    }
+
+    public bool Contains(LanListener listener) => _all.Contains(listener);
+
+    public void Remove(LanListener listener) => _all.Remove(listener);
+
+    /// <summary>Ends all pauses, because this machine's addresses have changed.</summary>
+    public void RetryNow(DateTimeOffset now)
+    {
+        foreach (LanListener listener in _all)
+            listener.RetryAt = now;
+    }
+
+    /// <summary>The listeners with which this peer wants a session: on each ring, all up to the last of the successors that answer.</summary>
+    public IEnumerable<LanListener> Wanted(ulong ownName, Func<LanListener, bool> isCandidate)
+    {
+        LanListener[] ring = [.. _all.Where(isCandidate).OrderBy(one => Distance(ownName, one))];
+        for (int rank = LanInstance.MaxRank; rank >= 0; rank--)
+        {
+            var answering = 0;
+            foreach (LanListener listener in ring.Where(one => one.Instance.Rank >= rank).TakeWhile(_ => answering < Successors))
+            {
+                answering += listener.Failures == 0 ? 1 : 0;
+                yield return listener;
+            }
+        }
+    }
+
+    private static ulong Distance(ulong ownName, LanListener listener) => unchecked(listener.Instance.Name - ownName);
+
+    private void Add(LanListener listener, ulong ownName)
+    {
+        _all.Add(listener);
+        if (_all.Count > Capacity)
+            _all.Remove(_all.MaxBy(one => (one.Failures > 0, -one.Instance.Rank, Distance(ownName, one)))!);
+    }
+}

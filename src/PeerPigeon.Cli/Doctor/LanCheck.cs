@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Net;
+using System.Net.Sockets;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Cli.Doctor;
+
+/// <summary>Checks that mDNS works, and that the listeners which peers of any network advertise in the LAN can be reached.</summary>
+internal sealed class LanCheck : ILanReceiver
+{
+    private const string Name = "lan";
+    private const int Queries = 2, MaxListeners = 64;
+
+    private static readonly TimeSpan QueryInterval = TimeSpan.FromSeconds(1.25), ConnectTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly TaskCompletionSource<ImmutableArray<LanInterface>> _interfaces = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<string, ImmutableArray<IPEndPoint>> _listeners = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentQueue<string> _troubles = [];
+
+    public static async Task<IReadOnlyList<Finding>> RunAsync(TimeProvider time, CancellationToken stop)
+    {
+        using NetworkMonitor monitor = new(time);
+        LanCheck check = new();
+        using ILanEndpoint sockets = new SocketLan(port: 0, interfaceNames: [], monitor, time).Open(lastPort: 0, check);
+        ImmutableArray<LanInterface> interfaces = await check._interfaces.Task.WaitAsync(stop);
+        for (var i = 0; i < Queries; i++)
+        {
+            foreach (LanInterface nic in interfaces)
+                sockets.Send(nic, LanService.Query(known: []));
+            await Task.Delay(QueryInterval, time, stop);
+        }
+
+        IPEndPoint?[] silent = await Task.WhenAll(check._listeners.Values.Select(async addresses =>
+            await AnswersAsync(sockets, addresses, time, stop) ? null : addresses[0]));
+        return
+        [
+            .. check._troubles.Select(trouble => trouble.Split("; ", 2)).Select(parts => Finding.Warning(Name, parts[0], parts[^1])),
+            Describe([.. interfaces.Select(nic => nic.Name)], silent.Length, [.. silent.OfType<IPEndPoint>()]),
+        ];
+    }
+
+    internal static Finding Describe(string[] interfaces, int found, IPEndPoint[] silent) =>
+        found == 0 ? Finding.Warning(
+            Name, $"no peer answers mDNS on {(interfaces.Length == 0 ? "any interface" : string.Join(", ", interfaces))}",
+            "start another peer with --lan; if one runs, allow UDP port 5353 in both firewalls, and multicast in the access point")
+        : silent.Length > 0 ? Finding.Warning(
+            Name, $"of {Counted.Of(found, "peer")} in the LAN, no TCP connection opens to {string.Join(", ", silent.Select(one => one.ToString()))}",
+            "allow that port in the machine's firewall (--lan-port makes it fixed), and turn off client isolation in the access point")
+        : Finding.Ok(Name, $"{Counted.Of(found, "peer")} of any network found and reached on {string.Join(", ", interfaces)}");
+
+    void ILanReceiver.OnInterfaces(ImmutableArray<LanInterface> interfaces) => _interfaces.TrySetResult(interfaces);
+
+    void ILanReceiver.OnDatagram(LanInterface nic, IPEndPoint from, ReadOnlyMemory<byte> datagram)
+    {
+        foreach ((string name, ImmutableArray<IPEndPoint> addresses) in LanService.AllListeners(nic, datagram.Span))
+        {
+            if (_listeners.Count < MaxListeners)
+                _listeners.TryAdd(name, addresses);
+        }
+    }
+
+    void ILanReceiver.OnAccepted(LanConnection connection) => connection.Messages.Close("");
+
+    void ILanReceiver.OnTrouble(string text) => _troubles.Enqueue(text);
+
+    private static async Task<bool> AnswersAsync(
+        ILanEndpoint sockets, ImmutableArray<IPEndPoint> addresses, TimeProvider time, CancellationToken stop)
+    {
+        using CancellationTokenSource timeout = new(ConnectTimeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+        try
+        {
+            (await sockets.ConnectAsync(addresses, either.Token)).Messages.Close("");
+            return true;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException && !stop.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+}

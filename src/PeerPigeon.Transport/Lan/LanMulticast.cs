@@ -1,0 +1,132 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Net.Sockets;
+using PeerPigeon.WebRtc;
+
+namespace PeerPigeon.Transport;
+
+/// <summary>The mDNS sockets of LAN discovery, which follow the interfaces of this machine. Thread-safe.</summary>
+internal sealed class LanMulticast : IDisposable
+{
+    private readonly Lock _refreshing = new();
+    private readonly ImmutableArray<string> _names;
+    private readonly NetworkMonitor _monitor;
+    private readonly ILanReceiver _receiver;
+    private readonly ITimer _timer;
+    private volatile Link[]? _links;
+    private volatile bool _isDisposed;
+
+    /// <param name="names">The interfaces to use; empty for all that support multicast.</param>
+    /// <param name="monitor">Reports changes of the interfaces.</param>
+    /// <param name="time">Moves the listing of interfaces, which can take a while, off the caller's thread.</param>
+    /// <param name="receiver">Receives the interfaces and the datagrams.</param>
+    public LanMulticast(ImmutableArray<string> names, NetworkMonitor monitor, TimeProvider time, ILanReceiver receiver)
+    {
+        (_names, _monitor, _receiver) = (names, monitor, receiver);
+        _timer = time.CreateTimer(_ => Update(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        monitor.Notified += Refresh;
+        Refresh();
+    }
+
+    /// <summary>Chooses the interfaces. Loopback is used only by a machine that has no other, so that its own peers still meet.</summary>
+    public static IEnumerable<LocalInterface> Select(LocalNetwork network, ImmutableArray<string> names)
+    {
+        IEnumerable<LocalInterface> chosen = names.IsEmpty
+            ? network.Interfaces.Where(nic => nic is { SupportsMulticast: true, Rank: not InterfaceRank.Loopback })
+            : network.Interfaces.Where(nic => names.Contains(nic.Name, StringComparer.OrdinalIgnoreCase));
+        if (names.IsEmpty && !chosen.Any())
+            chosen = network.Interfaces.Where(nic => nic.Rank == InterfaceRank.Loopback);
+        return chosen.Take(MdnsSocket.MaxInterfaces);
+    }
+
+    public bool IsOnLink(IPAddress address) => _links?.Any(link => link.Interface.OnLink(address) is not null) == true;
+
+    /// <inheritdoc cref="ILanEndpoint.Refresh" />
+    public void Refresh() => _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+
+    /// <inheritdoc cref="ILanEndpoint.Send" />
+    public void Send(LanInterface nic, ReadOnlySpan<byte> datagram, IPEndPoint? to)
+    {
+        foreach (MdnsSocket socket in _links?.FirstOrDefault(link => link.Interface.Name == nic.Name)?.Sockets ?? [])
+        {
+            if (to is null || to.AddressFamily == socket.Family)
+                socket.Send(datagram, to);
+        }
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _monitor.Notified -= Refresh;
+        _timer.Dispose();
+        Close(_links ?? []);
+    }
+
+    private static void Close(IEnumerable<Link> links)
+    {
+        foreach (MdnsSocket socket in links.SelectMany(link => link.Sockets))
+            socket.Dispose();
+    }
+
+    private void Update()
+    {
+        lock (_refreshing)
+        {
+            LocalNetwork network = LocalNetwork.List();
+            Link[]? before = _links;
+            Link[] now = [.. Select(network, _names).Select(nic => Keep(before ?? [], nic) ?? Open(nic))];
+            _links = now;
+            Close(before?.Except(now) ?? []);
+            if (_isDisposed)
+            {
+                Close(now);
+                return;
+            }
+
+            if (before is not null && before.Length == now.Length && now.All(link => before.Any(old => old.IsSame(link))))
+                return;
+            if (network.Failure is { } failure)
+                _receiver.OnTrouble($"the interfaces cannot be listed: {failure}; in a systemd unit, add AF_NETLINK to RestrictAddressFamilies");
+            else if (now.Length == 0)
+                _receiver.OnTrouble($"none of the interfaces in lan.interfaces is up; name one of {string.Join(", ", network.Interfaces.Select(nic => nic.Name))}");
+            _receiver.OnInterfaces([.. now.Select(link => link.Interface)]);
+        }
+    }
+
+    private static LanInterface Describe(LocalInterface nic) => new(nic.Name, [.. nic.Addresses.Select(own => (own.Address, own.PrefixLength))]);
+
+    // An adapter that is plugged in again keeps its name and addresses, but gets another index.
+    private static Link? Keep(Link[] links, LocalInterface nic) => Array.Find(
+        links, link => !link.Sockets.IsEmpty && link.Index == (nic.IPv4Index ?? nic.IPv6Index) && link.Interface.IsSame(Describe(nic)));
+
+    private Link Open(LocalInterface local)
+    {
+        LanInterface nic = Describe(local);
+        List<MdnsSocket> sockets = [];
+        SocketException? fault = null;
+        foreach ((AddressFamily family, int index) in MdnsSocket.FamiliesOf(local))
+        {
+            try
+            {
+                sockets.Add(MdnsSocket.Open(family, index, joinsGroup: true, (from, datagram) => _receiver.OnDatagram(nic, from, datagram)));
+            }
+            catch (SocketException e)
+            {
+                fault ??= e;
+            }
+        }
+
+        if (sockets.Count == 0 && fault is not null)
+        {
+            _receiver.OnTrouble($"UDP port {MdnsSocket.Port} cannot be used on '{nic.Name}': {fault.Message}; "
+                + "let the machine's mDNS responder share it (in Avahi, disallow-other-stacks=no)");
+        }
+
+        return new(nic, local.IPv4Index ?? local.IPv6Index, [.. sockets]);
+    }
+
+    private sealed record Link(LanInterface Interface, int? Index, ImmutableArray<MdnsSocket> Sockets)
+    {
+        public bool IsSame(Link other) => Index == other.Index && Sockets.Length == other.Sockets.Length && Interface.IsSame(other.Interface);
+    }
+}
