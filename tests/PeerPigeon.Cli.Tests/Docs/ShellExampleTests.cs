@@ -8,6 +8,9 @@ namespace PeerPigeon.Cli.Tests.Docs;
 /// <summary>Parses the commands that <see cref="DocumentationTests"/> cannot run, such as those that need a second machine.</summary>
 public sealed partial class ShellExampleTests
 {
+    // Shared options remember every command tree that was built, so each further tree slows down all later ones.
+    private static readonly RootCommand Root = CliPage.CreateRoot();
+
     [Fact]
     public void Every_pigeon_command_that_is_not_run_parses()
     {
@@ -47,7 +50,7 @@ public sealed partial class ShellExampleTests
 
     private static IEnumerable<string> ErrorsOf(string command) => Invocation().Matches(command)
         .Select(match => match.Groups["word"].Captures.Select(word => word.Value).ToArray())
-        .Select(words => CliPage.CreateRoot().Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null }))
+        .Select(words => Root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null }))
         .Where(parsed => !parsed.Errors.All(IsMissingFile) || ParseErrors.HasUnknownVerb(parsed))
         .Select(parsed => parsed.Errors.FirstOrDefault(error => !IsMissingFile(error))?.Message ?? ParseErrors.Describe(parsed));
 
