@@ -58,7 +58,7 @@ public sealed class StorageCloseTests : IAsyncLifetime
         await Storage.Ask(new StorageProtocol.CommitDocuments(), HangGuard);
 
         Assert.All(writes, write => Assert.True(write.IsCompleted));
-        Assert.Equal([1, 2, 3, 4, 5], (await Task.WhenAll(writes)).Select(answer => (long)Assert.IsType<StorageProtocol.Total>(answer).Value));
+        Assert.Equal([1, 2, 3, 4, 5], (await Task.WhenAll(writes)).Select(answer => Assert.IsType<StorageProtocol.Total>(answer).Value));
         await _host.LeaveAsync(CancellationToken.None).WaitAsync(HangGuard);
     }
 
