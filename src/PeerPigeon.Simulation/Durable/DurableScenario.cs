@@ -202,8 +202,14 @@ internal sealed class DurableScenario
         _oracle.CheckComplete();
         if (Has("clocks") && _fleet.All.Any(member => Holdings(member).Any()))
         {
-            // A member whose clock was set back keeps an expired message until its clock has caught up.
-            Array.ForEach(_fleet.All, member => member.Peer.ClockSkew = QueueFleet.MaxSkew);
+            // A member that has started with a slow clock keeps an expired message for that much longer, or until it restarts with a better one.
+            foreach (QueueMember member in _fleet.All)
+            {
+                member.Peer.Leave();
+                member.Peer.ClockSkew = QueueFleet.MaxSkew;
+                QueueFleet.Start(member);
+            }
+
             _world.Advance(20 * Minute);
         }
 

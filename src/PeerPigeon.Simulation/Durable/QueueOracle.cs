@@ -120,7 +120,10 @@ internal sealed class QueueOracle(Findings findings)
 
             // Nobody asks again about finished work, or about an expired message whose receipt was on a lost disk.
             bool mayLackReceipt = message.Addressee is null || (message.Outcome == QueueState.Expired && message.Sender.DisksLost > 0);
-            if (!mayLackReceipt && message.Runs.Exists(run => run is { Outcome: QueueState.Handled, MayBeForgotten: false }))
+
+            // The expiry cancels a run, which then does not count, although the reader of a subscription cannot notice that.
+            if (!mayLackReceipt
+                && message.Runs.Exists(run => run is { Outcome: QueueState.Handled, MayBeForgotten: false } && run.EndedAt < message.ExpiresAt))
                 Expect(StateTruthful, message.Outcome == QueueState.Handled, $"{message} was handled, but its sender has not learned that");
         }
     }

@@ -97,6 +97,7 @@ internal sealed class QueueWorkload(QueueFleet fleet, QueueOracle oracle, Random
 
     private TrackedMessage Enqueue(TrackedMessage message)
     {
+        message.ExpiresAt = message.Sender.Peer.World.Now + message.Lifetime;
         message.Sender.Enqueue(oracle.Add(message));
         return message;
     }

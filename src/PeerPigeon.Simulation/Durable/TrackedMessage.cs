@@ -37,6 +37,9 @@ internal sealed class TrackedMessage(int number, QueueMember sender, QueueMember
 
     public TimeSpan Lifetime { get; init; } = DurableScenario.LongLifetime;
 
+    /// <summary>When its lifetime ends, counted from the first call to enqueue it.</summary>
+    public DateTimeOffset ExpiresAt { get; set; }
+
     public string? Id { get; set; }
 
     /// <summary>The logical time at which the first call began.</summary>
