@@ -101,7 +101,7 @@ internal sealed class ClusterBootstrap(ActorSystem system, MeshTransportSetup re
     {
         List<Contact> others = [];
         // A peer without a link cannot ask, but the hub can confirm that there is no other peer.
-        if (_mesh.GetStatus() is { ConnectedCount: 0, Hub: { Connected: true, HomeCount: <= 1 } })
+        if (_mesh.GetStatus() is { ConnectedCount: 0, LanPeerCount: null or 0, Hub: { Connected: true, HomeCount: <= 1 } })
             return others;
         await foreach (MemberReply<int> reply in _mesh.AskAllAsync<int>(To.All, _topic, 0, Probe, ended))
         {

@@ -26,7 +26,8 @@ internal sealed record LanAdvertisement(LanInstance Instance, ImmutableArray<IPA
 internal abstract record LanDatagram
 {
     /// <summary>A query that the service must answer by multicast.</summary>
-    public sealed record Query : LanDatagram;
+    /// <param name="IsForMembers">Whether it asks for all instances, and not for one of this peer's own names.</param>
+    public sealed record Query(bool IsForMembers) : LanDatagram;
 
     /// <summary>A query from a conventional resolver, and the reply that goes to its source address (RFC 6762 §6.7).</summary>
     public sealed record UnicastQuery(byte[] Reply) : LanDatagram;
@@ -133,7 +134,7 @@ internal sealed class LanService
         if (questions.Length == 0)
             return null;
         if (from.Port == MdnsSocket.Port)
-            return new LanDatagram.Query();
+            return new LanDatagram.Query(questions.Any(question => question.IsAnsweredBy(records[0])));
 
         // A forged source address must not turn this peer into a reflector towards other networks.
         return nic.OnLink(from.Address) is null ? null : new LanDatagram.UnicastQuery(DnsCodec.Write(new(

@@ -4,7 +4,7 @@ namespace PeerPigeon.Transport;
 internal sealed record LinkDiagnosis(string Cause, string Remedy)
 {
     /// <summary>The remote peer never replied to the offer.</summary>
-    public static LinkDiagnosis NoAnswer { get; } = new("it did not answer the offer", "check that it still runs and is connected to the hub");
+    public static LinkDiagnosis NoAnswer { get; } = new("it did not answer the offer", "check that it still runs and is connected to the hub or the LAN");
 }
 
 /// <summary>A handshake that can tell why it failed, or why it has not succeeded so far.</summary>

@@ -14,6 +14,7 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
     private readonly List<Slot> _slots = [];
     private readonly Lock _gate = new();
     private ProvidedServers _servers = ProvidedServers.None;
+    private bool _offersLinkLocal;
     private bool _isDisposed;
 
     /// <inheritdoc cref="RtcOptions.PathSilent" />
@@ -49,6 +50,8 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
             {
                 slot = new(open(() => PathSilent?.Invoke()), [remote]);
                 slot.Endpoint.Provide(_servers);
+                if (_offersLinkLocal)
+                    slot.Endpoint.OfferLinkLocal();
                 _slots.Add(slot);
             }
 
@@ -71,6 +74,16 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
         {
             _servers = servers;
             _slots.ForEach(slot => slot.Endpoint.Provide(servers));
+        }
+    }
+
+    /// <inheritdoc cref="RtcEndpoint.OfferLinkLocal" />
+    public void OfferLinkLocal()
+    {
+        lock (_gate)
+        {
+            _offersLinkLocal = true;
+            _slots.ForEach(slot => slot.Endpoint.OfferLinkLocal());
         }
     }
 

@@ -9,7 +9,7 @@ namespace PeerPigeon.WebRtc;
 internal sealed class HostCandidates
 {
     /// <summary>Addresses offered at most.</summary>
-    private const int MaxAddresses = 16;
+    private const int MaxAddresses = 16, MaxLinkLocal = 4;
 
     /// <summary>How long the address list is cached.</summary>
     private const long CacheMicros = 5_000_000;
@@ -34,6 +34,9 @@ internal sealed class HostCandidates
     /// <summary>Whether the machine reaches others by IPv6 only, as of the last listing. From any thread.</summary>
     public bool IsIPv6Only => _isIPv6Only;
 
+    /// <inheritdoc cref="RtcEndpoint.OfferLinkLocal" />
+    public bool OffersLinkLocal { get; set; }
+
     /// <summary>Whether loopback addresses of the other side are tried too.</summary>
     public bool AllowLoopback => _includeLoopback;
 
@@ -54,11 +57,11 @@ internal sealed class HostCandidates
                 return _candidates;
         }
 
-        // A LAN whose DHCP server is down has only link-local addresses (RFC 3927).
-        bool hasLease = network?.Interfaces.Where(nic => nic.Rank < InterfaceRank.Virtual).SelectMany(nic => nic.Addresses)
-            .Any(own => own.Address.AddressFamily == AddressFamily.InterNetwork && !LocalNetwork.IsLinkLocal(own.Address)) == true;
-        _candidates = [.. (network?.Addresses(address => IsOffered(address, hasLease)) ?? [bound]).Take(MaxAddresses).Select(Candidate)];
-        _isIPv6Only = _candidates.Where(host => !host.Address.IsLoopback).Select(host => host.Address.IsIPv4).Distinct().ToArray() is [false];
+        IPAddress[] linkLocal = OffersLinkLocal && network is not null ? [.. LinkLocalAddresses(network).Take(MaxLinkLocal)] : [];
+        IPAddress[] routable = [.. (network?.Addresses(IsOffered) ?? [bound]).Take(MaxAddresses - linkLocal.Length)];
+        _candidates = [.. routable.Concat(linkLocal).Select(Candidate)];
+        _isIPv6Only = routable.Where(address => !IPAddress.IsLoopback(address)).Select(address => address.AddressFamily).Distinct().ToArray()
+            is [AddressFamily.InterNetworkV6];
         _cachedUntil = now + CacheMicros;
         return _candidates;
     }
@@ -66,14 +69,19 @@ internal sealed class HostCandidates
     /// <summary>Makes the next <see cref="Current"/> list the addresses again.</summary>
     public void Invalidate() => _cachedUntil = long.MinValue;
 
-    private bool IsOffered(IPAddress address, bool hasLease)
+    private IEnumerable<IPAddress> LinkLocalAddresses(LocalNetwork network) => network.Interfaces
+        .Where(nic => nic.Rank < InterfaceRank.Virtual)
+        .SelectMany(nic => nic.Addresses.Select(own => own.Address))
+        .Where(address => LocalNetwork.IsLinkLocal(address) && (!_local.IsIPv4 || address.AddressFamily == AddressFamily.InterNetwork));
+
+    private bool IsOffered(IPAddress address)
     {
         if (IPAddress.IsLoopback(address))
             return _includeLoopback
                 && (_local.ToIP().AddressFamily == AddressFamily.InterNetworkV6 || address.AddressFamily == AddressFamily.InterNetwork);
-        // Link-local IPv6 needs a scope that the other side cannot know; site-local and Teredo are gone from the internet.
+        // Site-local addresses and Teredo are gone from the internet.
         return address.AddressFamily == AddressFamily.InterNetwork
-            ? !hasLease || !LocalNetwork.IsLinkLocal(address)
+            ? !LocalNetwork.IsLinkLocal(address)
             : _local.ToIP().AddressFamily == AddressFamily.InterNetworkV6
                 && address is { IsIPv6LinkLocal: false, IsIPv6SiteLocal: false, IsIPv6Teredo: false };
     }

@@ -58,6 +58,11 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <summary>Uses these servers beside <see cref="RtcOptions.IceServers"/>, in place of those provided before.</summary>
     internal void Provide(ProvidedServers servers) => _engine.Post(now => _engine.Provide(now, servers));
 
+    /// <summary>
+    /// Offers link-local addresses too, which are all that a machine has while the LAN's router is down. They can reveal its hardware address.
+    /// </summary>
+    internal void OfferLinkLocal() => _engine.Post(_ => _engine.OfferLinkLocal());
+
     /// <summary>This machine may have another address: gathers candidates again, and has roaming connections search for a path.</summary>
     internal void OnNetworkChanged() => _engine.Post(_engine.OnNetworkChanged);
 

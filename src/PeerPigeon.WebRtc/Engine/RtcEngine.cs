@@ -162,6 +162,13 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     /// <inheritdoc cref="RtcEndpoint.Provide" />
     public void Provide(long now, ProvidedServers servers) => _servers.Provide(now, servers);
 
+    /// <inheritdoc cref="RtcEndpoint.OfferLinkLocal" />
+    public void OfferLinkLocal()
+    {
+        _hosts.OffersLinkLocal = true;
+        _hosts.Invalidate();
+    }
+
     /// <inheritdoc cref="RtcEndpoint.OnNetworkChanged" />
     public void OnNetworkChanged(long now)
     {

@@ -21,16 +21,17 @@ public sealed class LanDiscoveryTests
         Assert.Equal(7, lan.World.Run(() => tills[2].Mesh.Storage.GetAsync<int>("price")));
     }
 
-    [Fact]
-    public void First_read_of_a_new_till_waits_for_the_documents_of_its_neighbour()
+    [Theory, InlineData(false), InlineData(true)]
+    public void First_read_of_a_new_till_waits_for_the_documents_of_its_neighbour(bool isAloneAtHub)
     {
         using LanWorld lan = new();
-        lan.World.Hub.Crash();
-        TestPeer first = lan.Till();
+        TestHub stopped = lan.World.AddHub("stopped");
+        stopped.Crash();
+        TestPeer first = lan.Till(mesh => mesh.SignalingUrl = stopped.Address);
         lan.World.Run(() => first.Mesh.Storage.StoreAsync("price", 7, new() { Space = DocumentSpace.Shared }));
         lan.World.Advance(Minute);
 
-        TestPeer second = lan.Till();
+        TestPeer second = lan.Till(mesh => mesh.SignalingUrl = isAloneAtHub ? null : stopped.Address);
         lan.World.WaitUntil(() => second.Mesh.GetStatus().IsActive);
 
         Assert.Equal(7, lan.World.Run(() => second.Mesh.Storage.GetAsync<int>("price")));
@@ -68,12 +69,34 @@ public sealed class LanDiscoveryTests
     }
 
     [Fact]
+    public void Tills_that_started_while_the_switch_was_down_meet_within_a_minute_of_its_repair()
+    {
+        using LanWorld lan = new();
+        lan.World.Hub.Crash();
+        TestPeer[] tills = lan.Tills(4, mesh => mesh.AutoConnect = false);
+        using (lan.World.Partition(tills[..2]))
+        {
+            Array.ForEach(tills, till => lan.World.Run(() => till.Mesh.ConnectAsync()));
+            lan.World.Advance(70 * Minute);
+        }
+
+        lan.WaitUntilConnected(70 * Second, tills);
+    }
+
+    [Fact]
     public void Tills_with_state_meet_after_a_power_failure_although_multicast_is_filtered()
     {
         using LanWorld lan = new();
         lan.World.Hub.Crash();
         TestPeer[] tills = lan.Tills(3, mesh => mesh.StatePath = "state");
         lan.WaitUntilConnected(Minute, tills);
+
+        for (var visitors = 0; visitors < 17; visitors++)
+        {
+            TestPeer visitor = lan.Till();
+            lan.World.Advance(Second);
+            visitor.Leave();
+        }
 
         lan.World.Segment("lan").PassesMulticast = false;
         Array.ForEach(tills, till => till.Crash(isNoticed: false));
@@ -165,7 +188,7 @@ public sealed class LanDiscoveryTests
         TestPeer[] tills = lan.Tills(2);
         lan.WaitUntilConnected(Minute, tills);
         tills[1].Leave();
-        lan.World.Advance(TimeSpan.FromHours(25));
+        lan.World.Advance(TimeSpan.FromHours(27));
 
         var packets = 0;
         lan.World.Segment("lan").Sent += _ => packets++;

@@ -32,12 +32,12 @@ public sealed class LocalNetworkTests
     }
 
     [Fact]
-    public void Link_local_IPv4_is_offered_only_without_another_IPv4_address_in_a_LAN()
+    public void Link_local_addresses_are_offered_last_and_only_on_request()
     {
-        LocalInterface cable = Interface("eth0", InterfaceRank.Other, "169.254.7.7", "fe80::7");
+        LocalNetwork network = new([Interface("eth0", InterfaceRank.Other, "169.254.7.7", "fe80::7%2"), .. Bridges]);
 
-        Assert.Equal("169.254.7.7", Offered(new([cable, Bridges[0]]))[0]);
-        Assert.Equal(["192.168.1.5"], Offered(new([Interface("wlan0", InterfaceRank.DefaultRoute, "192.168.1.5"), cable])));
+        Assert.Equal(["169.254.7.7", "fe80::7%2"], Offered(network, offersLinkLocal: true)[14..]);
+        Assert.DoesNotContain(Offered(network), address => LocalNetwork.IsLinkLocal(IPAddress.Parse(address)));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class LocalNetworkTests
     private static LocalInterface Interface(string name, InterfaceRank rank, params string[] addresses) =>
         new(name, rank, [.. addresses.Select(address => new LocalAddress(IPAddress.Parse(address), 24))]);
 
-    private static string[] Offered(LocalNetwork network) =>
+    private static string[] Offered(LocalNetwork network, bool offersLinkLocal = false) =>
         [.. new HostCandidates(new() { ListInterfaces = () => network }, UdpAddress.From(IPAddress.IPv6Any, 5_000), _ => { })
-            .Current(0).Select(host => host.Address.ToIP().ToString())];
+            { OffersLinkLocal = offersLinkLocal }.Current(0).Select(host => host.Address.ToIP().ToString())];
 }

@@ -154,7 +154,7 @@ internal static class StorageProtocol
     /// <summary>Entries, each with the call that re-encrypts it if this peer may.</summary>
     public sealed record Stale(ImmutableArray<(StaleEntry Entry, Rewrite? Call)> All);
 
-    /// <summary>Reports whether this peer is the only member of the home network, according to the hub, or else to LAN discovery.</summary>
+    /// <summary>Reports whether this peer is the only member of the home network, according to the hub and LAN discovery.</summary>
     public sealed record HomeCounted(bool IsAlone)
     {
         public static HomeCounted Of(FallbackProtocol.Assessed assessed) =>

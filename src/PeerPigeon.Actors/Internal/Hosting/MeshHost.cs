@@ -190,6 +190,8 @@ internal sealed class MeshHost
             // Disposed later than the rest of the mesh's state, because relayed links need it until they have all closed.
             system.RegisterOnTermination(traversal.Dispose);
             Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
+            if (settings.Lan is not null)
+                links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.EndpointsOf(Mesh.PeerId)?.OfferLinkLocal();
             var ports = new MeshPorts
             {
                 Networks = _view.Networks,

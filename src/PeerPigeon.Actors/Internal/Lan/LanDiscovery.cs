@@ -15,13 +15,15 @@ internal sealed class LanDiscovery(
 {
     private const string QueryTimer = "query";
 
-    // §5.2 and §6: at most one query and one response a second, and queries that back off to an hour.
-    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1), MaxQueryInterval = TimeSpan.FromHours(1);
+    // §5.2 and §6: at most one query and one response a second.
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, DateTimeOffset> _announcedAt = new(StringComparer.Ordinal);
     private LanService _service = newService();
     private TokenBucket _unicastReplies = new(perSecond: 10, burst: 20);
     private DateTimeOffset _queriedAt = DateTimeOffset.MinValue;
+    private DateTimeOffset _searchingSince;
+    private TimeSpan _queryInterval;
 
     public ImmutableArray<LanInterface> Interfaces { get; private set; } = [];
 
@@ -52,19 +54,26 @@ internal sealed class LanDiscovery(
         {
             case LanDatagram.Response response:
                 return response.Advertisements;
-            case LanDatagram.Query:
+            case LanDatagram.Query query:
+                // Everybody sees the responses, so one member's periodic query serves all (§7.3).
+                if (query.IsForMembers && _queryInterval >= LanBackoff.PromptCap && Interfaces.Length == 1)
+                    clock.Once(QueryTimer, _queryInterval + Jitter(), Query);
                 Announce(datagram.Interface.Name, Jitter());
                 break;
-            case LanDatagram.UnicastQuery query when _unicastReplies.TryTake(clock.Now):
-                sockets.Send(datagram.Interface, query.Reply, datagram.From);
+            case LanDatagram.UnicastQuery unicast when _unicastReplies.TryTake(clock.Now):
+                sockets.Send(datagram.Interface, unicast.Reply, datagram.From);
                 break;
         }
 
         return [];
     }
 
-    /// <summary>Queries soon, and then at doubling intervals.</summary>
-    public void RestartQueries() => clock.Once(QueryTimer, Later(Jitter(), _queriedAt), () => Query(next: MinInterval));
+    /// <summary>Queries soon, and then at doubling intervals, up to those of <see cref="LanBackoff"/>.</summary>
+    public void RestartQueries()
+    {
+        (_searchingSince, _queryInterval) = (clock.Now, MinInterval / 2);
+        clock.Once(QueryTimer, Later(Jitter(), _queriedAt), Query);
+    }
 
     public void SendGoodbye() => SendGoodbye(Interfaces);
 
@@ -74,14 +83,17 @@ internal sealed class LanDiscovery(
             sockets.Send(nic, _service.Goodbye(nic));
     }
 
-    private void Query(TimeSpan next)
+    private void Query()
     {
         _queriedAt = clock.Now;
         sockets.Refresh();
         byte[] query = LanService.Query(known());
         foreach (LanInterface nic in Interfaces)
             sockets.Send(nic, query);
-        clock.Once(QueryTimer, next, () => Query(next * 2 < MaxQueryInterval ? next * 2 : MaxQueryInterval));
+        _queryInterval = Min(_queryInterval * 2, LanBackoff.CapAfter(clock.Now - _searchingSince));
+        clock.Once(QueryTimer, _queryInterval, Query);
+
+        static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
     }
 
     private void AnnounceEverywhere()

@@ -15,7 +15,7 @@ internal sealed class LanListener(LanInstance instance, ImmutableArray<IPAddress
     /// <summary>The member behind it; null until a session has proven that in this run.</summary>
     public PeerId? Peer { get; init; }
 
-    /// <summary>When it last had a session; null if it never had one, in this run or an earlier one.</summary>
+    /// <summary>When it last had a session: the greatest time while it has one, the least for an earlier run, and null for never.</summary>
     public DateTimeOffset? MetAt { get; set; }
 
     public bool IsDialing { get; set; }
@@ -38,14 +38,17 @@ internal sealed class LanListeners
 {
     private const int Successors = 3, Capacity = 512, MaxAddresses = 8, MaxRemembered = 16;
 
-    private static readonly TimeSpan MinRetry = TimeSpan.FromSeconds(1), PromptRetryCap = TimeSpan.FromMinutes(1), IdleRetry = TimeSpan.FromHours(1);
-    private static readonly TimeSpan PromptFor = TimeSpan.FromDays(1), UnmetAge = TimeSpan.FromMinutes(10), MetAge = TimeSpan.FromDays(7);
+    private static readonly TimeSpan MinRetry = TimeSpan.FromSeconds(1), UnmetAge = TimeSpan.FromMinutes(10), MetAge = TimeSpan.FromDays(7);
 
     private readonly List<LanListener> _all;
 
     /// <summary>Starts with the listeners of an earlier run.</summary>
     public LanListeners(ImmutableArray<RememberedListener> remembered, DateTimeOffset now) =>
-        _all = [.. remembered.Select(one => new LanListener(one.Instance, one.Addresses) { MetAt = now, WaitingSince = now })];
+        _all = [.. remembered.Select(one => new LanListener(one.Instance, one.Addresses)
+        {
+            MetAt = DateTimeOffset.MinValue,
+            WaitingSince = now,
+        })];
 
     /// <summary>The listeners to keep for the next run: those that had a session most recently.</summary>
     public ImmutableArray<RememberedListener> ToRemember() =>
@@ -65,7 +68,7 @@ internal sealed class LanListeners
         else if (advertisement.IsGoodbye)
         {
             // It stays known, in case it returns at the same port while multicast is filtered.
-            (known.Failures, known.RetryAt) = (known.Failures + 1, now + PromptRetryCap);
+            (known.Failures, known.RetryAt) = (known.Failures + 1, now + LanBackoff.PromptCap);
             if (known.MetAt is null)
                 _all.Remove(known);
         }
@@ -85,7 +88,7 @@ internal sealed class LanListeners
         ImmutableArray<IPAddress> addresses = [.. others.Prepend(remote).Distinct().Take(MaxAddresses)];
         _all.RemoveAll(one => one.Peer == hello.Peer || one.Instance.Name == hello.Instance.Name
             || (one.Instance.Port == hello.Instance.Port && one.Addresses.Contains(remote)));
-        Add(new(hello.Instance, addresses) { Peer = hello.Peer, MetAt = now }, ownName);
+        Add(new(hello.Instance, addresses) { Peer = hello.Peer, MetAt = DateTimeOffset.MaxValue }, ownName);
     }
 
     /// <summary>Records that the last session with a member has closed.</summary>
@@ -103,8 +106,7 @@ internal sealed class LanListeners
     {
         TimeSpan waited = now - listener.WaitingSince;
         listener.Failures++;
-        var pause = TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 8, MinRetry.Ticks, PromptRetryCap.Ticks));
-        listener.RetryAt = now + (waited > PromptFor ? IdleRetry : pause);
+        listener.RetryAt = now + TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 8, MinRetry.Ticks, LanBackoff.CapAfter(waited).Ticks));
         if (waited > (listener.MetAt is null ? UnmetAge : MetAge))
             _all.Remove(listener);
     }

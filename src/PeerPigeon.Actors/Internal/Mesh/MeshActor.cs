@@ -33,6 +33,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly RecordSubscriptions _subscriptions;
     private readonly List<IActorRef> _disconnectAskers = [];
     private bool _leaving;
+    private bool _isAloneAtHub;
     private bool _isRestarting;
     private bool _isRecovering;
     private long _allowRequested;     // number of the last Allow sent to the fallback supervisor
@@ -98,7 +99,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SendBytes m: _networks.Forward(new NetworkProtocol.SendBinaryTo(Status.NetworkName, m.To, m.Bytes)); break;
             case MeetNewcomers m: _networks.Forward(new NetworkProtocol.MeetNewcomers(Status.OriginalNetworkName, m.Hub)); break;
             case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(m.Network ?? Status.NetworkName, m.To, m.Stream)); break;
-            case FallbackProtocol.Assessed m when IsConnected: _report.On(m); _storage.Tell(StorageProtocol.HomeCounted.Of(m)); break;
+            case FallbackProtocol.Assessed m when IsConnected: OnAssessed(m); break;
             case FallbackProtocol.Assessed: break;
             case FallbackProtocol.Switched m: OnSwitched(m); break;
             case FallbackProtocol.Allowed m when Sender.Equals(_fallback): OnAllowed(m.Number); break;
@@ -337,18 +338,27 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         return _leaving ? new(MeshErrors.Busy, "the mesh is disconnecting; connect again when that is done") : null;
     }
 
-    // Only the store needs to know that a peer without a hub is alone. The fallback never sees what LAN discovery finds, only the links.
+    private void OnAssessed(FallbackProtocol.Assessed assessed)
+    {
+        _report.On(assessed);
+        _isAloneAtHub = StorageProtocol.HomeCounted.Of(assessed).IsAlone;
+        CountHome();
+    }
+
+    // The fallback never sees what LAN discovery finds, only the links that result.
     private void OnLanCounted(LanProtocol.Counted counted)
     {
         _view.ExpectsLanPeers = counted.IsSearching || counted.Peers > 0;
         _report.On(counted);
-        if (Status.IsLanOnly)
-            _storage.Tell(new StorageProtocol.HomeCounted(IsAlone: !_view.ExpectsLanPeers && Status.ConnectedCount == 0));
+        CountHome();
     }
+
+    private void CountHome() => _storage.Tell(
+        new StorageProtocol.HomeCounted(IsAlone: !_view.ExpectsLanPeers && (Status.IsLanOnly ? Status.ConnectedCount == 0 : _isAloneAtHub)));
 
     private void JoinHome()
     {
-        _view.ExpectsLanPeers = _mesh.Ports.Lan is not null;
+        (_view.ExpectsLanPeers, _isAloneAtHub) = (_mesh.Ports.Lan is not null, false);
         _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
         _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
     }
@@ -363,7 +373,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (hub is null)
         {
-            _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: true));
+            _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: true) { IsNone = true });
             return;
         }
 

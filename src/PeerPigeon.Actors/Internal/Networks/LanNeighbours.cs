@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -9,6 +10,7 @@ internal sealed class LanNeighbours(NetworkName network, NetworkTopology topolog
 {
     private readonly SortedDictionary<PeerId, Neighbour> _neighbours = [];
     private bool _hasHub = true;
+    private bool _isLanOnly;
 
     public void OnFound(LanProtocol.Found found)
     {
@@ -32,7 +34,7 @@ internal sealed class LanNeighbours(NetworkName network, NetworkTopology topolog
 
     public void OnHub(NetworkProtocol.HubAvailability hub)
     {
-        _hasHub = !hub.IsGone;
+        (_hasHub, _isLanOnly) = (!hub.IsGone, hub.IsNone);
         foreach (Neighbour neighbour in _neighbours.Values)
             neighbour.IsAtHub &= _hasHub;
         Reintroduce();
@@ -51,6 +53,16 @@ internal sealed class LanNeighbours(NetworkName network, NetworkTopology topolog
             return;
         neighbour.IsAtHub = message.Kind is not (SignalKind.PeerDisconnected or SignalKind.Goodbye);
         Reintroduce();
+    }
+
+    /// <summary>A leaf that has a server refuses links, and forwards no signals to that server either.</summary>
+    public void OnHandshakeFailed(RemotePeerProtocol.HandshakeFailed failed)
+    {
+        if (_isLanOnly && failed.Reason == LinkReasons.Leaf && !topology.Links.Any() && !failed.Try.Any(_neighbours.ContainsKey))
+        {
+            lan.Tell(new LanCallbacks.Trouble(
+                "this peer has no hub, and the members in its LAN are leaves, which carry nothing for others; give it the hub's URL"));
+        }
     }
 
     /// <summary>A neighbour that is no longer a member may be in another component now, or have lost power.</summary>

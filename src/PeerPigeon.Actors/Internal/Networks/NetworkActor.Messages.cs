@@ -45,6 +45,9 @@ public static class NetworkProtocol
     {
         /// <summary>Whether it is a member's hub, which knows only newcomers. Members then carry the signaling for all other peers.</summary>
         public bool IsMember { get; init; }
+
+        /// <summary>Whether the mesh has no hub at all, and relies on LAN discovery.</summary>
+        public bool IsNone { get; init; }
     }
 
     /// <summary>Also accepts newcomers through this hub connection; answered with <see cref="MeshProtocol.Done"/>.</summary>

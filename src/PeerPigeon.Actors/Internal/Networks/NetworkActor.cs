@@ -243,6 +243,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _signals.NotifyFailed(failed.Peer, failed.Reason);
         if (failed.Reason == LinkReasons.SameComponent)
             _newcomers.Remove(failed.Peer);
+        _lan?.OnHandshakeFailed(failed);
         _failures.Add(failed);
         _topology.Failed(failed.Peer, failed.Reason, failed.Try);
         OnPeerDone(failed.Peer);
