@@ -47,6 +47,19 @@ public sealed class StreamWindowTests
         Assert.Equal(_content.Length, _bench.Link.Sent.Where(frame => frame.IsBinary).Sum(frame => frame.Payload.Length));
     }
 
+    [Theory]
+    [InlineData(5_000_000, 10_000)]
+    [InlineData(40_000_000, 1_000_000)]
+    public void Only_a_fast_link_keeps_a_reserve_for_pauses_of_the_host(long bytesPerSecond, long expected)
+    {
+        StreamWindow window = new();
+        window.Begin(sent: 0, _bench.Clock.Now);
+
+        window.Update(bytesPerSecond, _bench.Clock.Now.AddSeconds(1));
+
+        Assert.Equal(expected, window.Bytes);
+    }
+
     [Fact]
     public void New_link_does_not_wait_for_the_low_water_mark_of_the_old_one()
     {

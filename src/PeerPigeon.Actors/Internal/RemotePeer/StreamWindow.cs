@@ -4,13 +4,17 @@ namespace PeerPigeon.Actors;
 
 /// <summary>
 /// The limit on a link's unsent bytes for streams, and the size of their chunks. A message cannot overtake what the link has accepted, so both are
-/// about 2 ms of its throughput. That is less than a polling interval, and so needs a link that reports its low-water mark.
+/// about 2 ms of a slow line. That is less than a polling interval, and so needs a link that reports its low-water mark.
 /// </summary>
 internal sealed class StreamWindow
 {
     // One acknowledgement releases two packets.
     private const long MinBytes = 2_560, InitialBytes = 16 * 1024, MaxBytes = 2 << 20;
     private static readonly TimeSpan Queue = TimeSpan.FromMilliseconds(2), Interval = TimeSpan.FromMilliseconds(50);
+
+    // At the speed of a LAN the hosts limit the throughput, and the queue must outlast their pauses.
+    private const long FastBytesPerSecond = 8_000_000;
+    private static readonly TimeSpan FastQueue = TimeSpan.FromMilliseconds(25);
 
     private DateTimeOffset _measuredAt;
     private long _sentBefore;
@@ -36,7 +40,8 @@ internal sealed class StreamWindow
         if (elapsed < Interval)
             return;
 
-        Bytes = Math.Clamp((long)((sent - _sentBefore) * (Queue / elapsed)), Math.Max(MinBytes, Bytes / 2), MaxBytes);
+        double rate = (sent - _sentBefore) / elapsed.TotalSeconds;
+        Bytes = Math.Clamp((long)(rate * (rate < FastBytesPerSecond ? Queue : FastQueue).TotalSeconds), Math.Max(MinBytes, Bytes / 2), MaxBytes);
         Begin(sent, now);
     }
 }
