@@ -25,7 +25,7 @@ internal sealed class MeshSystem(ActorSystem system)
     /// <param name="isUnlisted">Whether hubs omit its network from their listings.</param>
     /// <param name="watch">Called with the mesh before it starts.</param>
     public (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) Start(
-        MeshOptions options, MeshSettings settings, PeerId self, Uri hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
+        MeshOptions options, MeshSettings settings, PeerId self, Uri? hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
         Action<PeerPigeonMesh>? watch = null)
     {
         NetworkName network = NetworkName.Parse(options.NetworkName);

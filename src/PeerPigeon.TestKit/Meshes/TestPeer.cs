@@ -23,12 +23,12 @@ public sealed class TestPeer
     private PeerPigeonMesh _mesh = null!;
     private MeshPubSub? _pubSub;
 
-    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan)
+    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub)
     {
         _world = world;
         _options = options;
         _key = key;
-        (Hub, Lan) = (hub, lan);
+        (Hub, Lan, UsesHub) = (hub, lan, usesHub);
         if (options.StatePath is not null)
             State = new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action)));
         Id = key?.Id ?? PeerId.Parse(options.PeerId!);
@@ -52,6 +52,9 @@ public sealed class TestPeer
 
     /// <summary>The name of the peer's LAN.</summary>
     internal string Lan { get; }
+
+    /// <summary>Whether the peer is given the address of <see cref="Hub"/>.</summary>
+    internal bool UsesHub { get; }
 
     /// <summary>The simulated state directory; null without <see cref="MeshOptions.StatePath"/>.</summary>
     internal TestState? State { get; }

@@ -132,7 +132,8 @@ public sealed class TestWorld : IDisposable
     /// Peers that are added without a name are in <c>lan</c>.
     /// </param>
     /// <param name="configure">Sets the peer's options.</param>
-    public TestPeer AddPeerInLan(string lan, Action<MeshOptions> configure)
+    /// <param name="usesHub">False for a peer that has no hub URL, and relies on LAN discovery.</param>
+    public TestPeer AddPeerInLan(string lan, Action<MeshOptions> configure, bool usesHub = true)
     {
         ArgumentException.ThrowIfNullOrEmpty(lan);
         ArgumentNullException.ThrowIfNull(configure);
@@ -141,7 +142,7 @@ public sealed class TestWorld : IDisposable
         options.Validate();
         TestHub hub = options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
             ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
-        var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub, lan);
+        var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub, lan, usesHub);
         _peers.Add(peer);
         return peer;
     }
@@ -205,7 +206,7 @@ public sealed class TestWorld : IDisposable
             WallClock = peer.ClockOffset is null ? null : () => Time.GetUtcNow() + peer.ClockOffset.GetValueOrDefault(),
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
-            options, settings, peer.Id, peer.Hub.Address, peer.State?.Attach(ports) ?? ports, formerIds: [],
+            options, settings, peer.Id, peer.UsesHub ? peer.Hub.Address : null, peer.State?.Attach(ports) ?? ports, formerIds: [],
             options.IsUnlisted(options.AllowGlobalFallback));
         return (mesh, actor);
     }

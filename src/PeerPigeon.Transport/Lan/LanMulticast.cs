@@ -8,12 +8,16 @@ namespace PeerPigeon.Transport;
 /// <summary>The mDNS sockets of LAN discovery, which follow the interfaces of this machine. Thread-safe.</summary>
 internal sealed class LanMulticast : IDisposable
 {
+    // Linux reports no event when a cable is plugged into an interface that keeps its address.
+    private static readonly TimeSpan OfflinePoll = TimeSpan.FromSeconds(2), OnlinePoll = TimeSpan.FromSeconds(30);
+
     private readonly Lock _refreshing = new();
     private readonly ImmutableArray<string> _names;
     private readonly NetworkMonitor _monitor;
     private readonly ILanReceiver _receiver;
     private readonly ITimer _timer;
     private volatile Link[]? _links;
+    private volatile bool _isRefreshDue;
     private volatile bool _isDisposed;
 
     /// <param name="names">The interfaces to use; empty for all that support multicast.</param>
@@ -42,7 +46,11 @@ internal sealed class LanMulticast : IDisposable
     public bool IsOnLink(IPAddress address) => _links?.Any(link => link.Interface.OnLink(address) is not null) == true;
 
     /// <inheritdoc cref="ILanEndpoint.Refresh" />
-    public void Refresh() => _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+    public void Refresh()
+    {
+        _isRefreshDue = true;
+        _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+    }
 
     /// <inheritdoc cref="ILanEndpoint.Send" />
     public void Send(LanInterface nic, ReadOnlySpan<byte> datagram, IPEndPoint? to)
@@ -72,11 +80,15 @@ internal sealed class LanMulticast : IDisposable
     {
         lock (_refreshing)
         {
+            _isRefreshDue = false;
             LocalNetwork network = LocalNetwork.List();
             Link[]? before = _links;
-            Link[] now = [.. Select(network, _names).Select(nic => Keep(before ?? [], nic) ?? Open(nic))];
+            LocalInterface[] chosen = [.. Select(network, _names)];
+            Link[] now = [.. chosen.Select(nic => Keep(before ?? [], nic) ?? Open(nic))];
             _links = now;
             Close(before?.Except(now) ?? []);
+            TimeSpan poll = chosen.Any(nic => nic.Rank < InterfaceRank.Virtual) ? OnlinePoll : OfflinePoll;
+            _timer.Change(_isRefreshDue ? TimeSpan.Zero : poll, Timeout.InfiniteTimeSpan);
             if (_isDisposed)
             {
                 Close(now);
@@ -97,7 +109,9 @@ internal sealed class LanMulticast : IDisposable
 
     // An adapter that is plugged in again keeps its name and addresses, but gets another index.
     private static Link? Keep(Link[] links, LocalInterface nic) => Array.Find(
-        links, link => !link.Sockets.IsEmpty && link.Index == (nic.IPv4Index ?? nic.IPv6Index) && link.Interface.IsSame(Describe(nic)));
+        links,
+        link => link.Sockets.Length == MdnsSocket.FamiliesOf(nic).Count() && link.Index == (nic.IPv4Index ?? nic.IPv6Index)
+            && link.Interface.IsSame(Describe(nic)));
 
     private Link Open(LocalInterface local)
     {
@@ -116,7 +130,7 @@ internal sealed class LanMulticast : IDisposable
             }
         }
 
-        if (sockets.Count == 0 && fault is not null)
+        if (fault is not null && (sockets.Count == 0 || fault.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied))
         {
             _receiver.OnTrouble($"UDP port {MdnsSocket.Port} cannot be used on '{nic.Name}': {fault.Message}; "
                 + "let the machine's mDNS responder share it (in Avahi, disallow-other-stacks=no)");

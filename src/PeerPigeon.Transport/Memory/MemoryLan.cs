@@ -19,7 +19,7 @@ internal sealed class MemoryLan(InMemoryNetwork network)
     /// <summary>Whether multicast is delivered. Some access points and switches filter it.</summary>
     public bool PassesMulticast { get; set; } = true;
 
-    /// <summary>Raised for everything that is sent on the segment, as a packet capture would show it.</summary>
+    /// <summary>Raised for everything that is sent on the segment, as a packet capture would show it. A dial has no bytes.</summary>
     public event Action<ReadOnlyMemory<byte>>? Sent;
 
     /// <summary>The number of open connections.</summary>

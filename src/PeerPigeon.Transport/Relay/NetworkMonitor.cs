@@ -20,6 +20,7 @@ internal sealed class NetworkMonitor : IDisposable
         try
         {
             NetworkChange.NetworkAddressChanged += OnNotified;
+            NetworkChange.NetworkAvailabilityChanged += OnNotified;      // a cable, where the address stays
         }
         catch (Exception e) when (LocalNetwork.IsUnavailable(e))
         {
@@ -36,6 +37,7 @@ internal sealed class NetworkMonitor : IDisposable
     public void Dispose()
     {
         NetworkChange.NetworkAddressChanged -= OnNotified;
+        NetworkChange.NetworkAvailabilityChanged -= OnNotified;
         _timer.Dispose();
     }
 

@@ -25,16 +25,46 @@ public sealed class LanDiscoveryTests
     public void First_read_of_a_new_till_waits_for_the_documents_of_its_neighbour(bool isAloneAtHub)
     {
         using LanWorld lan = new();
-        TestHub stopped = lan.World.AddHub("stopped");
-        stopped.Crash();
-        TestPeer first = lan.Till(mesh => mesh.SignalingUrl = stopped.Address);
+        TestPeer first = lan.Till(usesHub: false);
         lan.World.Run(() => first.Mesh.Storage.StoreAsync("price", 7, new() { Space = DocumentSpace.Shared }));
         lan.World.Advance(Minute);
 
-        TestPeer second = lan.Till(mesh => mesh.SignalingUrl = isAloneAtHub ? null : stopped.Address);
+        TestPeer second = lan.Till(usesHub: isAloneAtHub);
         lan.World.WaitUntil(() => second.Mesh.GetStatus().IsActive);
 
         Assert.Equal(7, lan.World.Run(() => second.Mesh.Storage.GetAsync<int>("price")));
+    }
+
+    [Fact]
+    public void Till_without_a_hub_is_alone_without_a_fallback_and_then_reaches_the_office_through_a_neighbour()
+    {
+        using LanWorld lan = new();
+        TestPeer till = lan.Till(usesHub: false);
+        Assert.Equal(CatchUpState.Alone, lan.World.Run(() => till.Mesh.Storage.WaitUntilCaughtUpAsync(5 * Second)));
+        lan.World.Advance(10 * Minute);
+        Assert.Equal((true, false, null), (till.Mesh.GetStatus().IsActive, till.Mesh.IsUsingGlobalFallback, till.Mesh.GetStatus().SignalingUrl));
+
+        lan.WaitUntilConnected(10 * Second, lan.World.AddPeer("chain"), lan.Till(), till);
+    }
+
+    [Fact]
+    public void Departed_visitors_cause_a_bounded_number_of_dials()
+    {
+        using LanWorld lan = new();
+        lan.Till(usesHub: false);
+        for (var visitors = 0; visitors < 30; visitors++)
+        {
+            TestPeer visitor = lan.Till(usesHub: false);
+            lan.World.Advance(Second);
+            visitor.Leave();
+        }
+
+        lan.World.Advance(15 * Minute);
+        var dials = 0;
+        lan.World.Segment("lan").Sent += bytes => dials += bytes.IsEmpty ? 1 : 0;
+        lan.World.Advance(10 * Minute);
+
+        Assert.InRange(dials, 1, 16 * 10);
     }
 
     [Theory, InlineData(true), InlineData(false)]

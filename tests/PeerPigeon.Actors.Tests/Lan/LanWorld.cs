@@ -9,11 +9,14 @@ internal sealed class LanWorld(ulong seed = 1, string settings = "") : IDisposab
 
     public TestWorld World { get; } = new(seed, settings);
 
-    public TestPeer Till(Action<MeshOptions>? configure = null, string lan = "lan") => World.AddPeerInLan(lan, mesh =>
-    {
-        (mesh.NetworkName, mesh.LanDiscovery) = ("chain", true);
-        configure?.Invoke(mesh);
-    });
+    public TestPeer Till(Action<MeshOptions>? configure = null, string lan = "lan", bool usesHub = true) => World.AddPeerInLan(
+        lan,
+        mesh =>
+        {
+            (mesh.NetworkName, mesh.LanDiscovery) = ("chain", true);
+            configure?.Invoke(mesh);
+        },
+        usesHub);
 
     public TestPeer[] Tills(int count, Action<MeshOptions>? configure = null, string lan = "lan") =>
         [.. Enumerable.Range(0, count).Select(_ => Till(configure, lan))];

@@ -99,6 +99,11 @@ internal sealed class LanListeners
         (lost.MetAt, lost.WaitingSince) = (now, now);
         if (lost.RetryAt < now + MinRetry)
             lost.RetryAt = now + MinRetry;
+
+        // A peer without a state directory never returns at its port. An address that has left many listeners behind gives one up first.
+        LanListener[] absent = [.. _all.Where(one => one.MetAt < DateTimeOffset.MaxValue)];
+        if (absent.Length > MaxRemembered)
+            _all.Remove(absent.MinBy(one => (-absent.Count(other => other.Addresses.Intersect(one.Addresses).Any()), one.MetAt))!);
     }
 
     /// <summary>Records a failed dial. The pause grows with the outage, so that it ends within a fraction of the time that it has lasted.</summary>

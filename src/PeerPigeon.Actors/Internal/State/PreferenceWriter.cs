@@ -45,7 +45,7 @@ internal sealed class PreferenceWriter
     public void OnStatus(MeshStatusChanged change)
     {
         Uri? hub = change.Status.SignalingUrl is { } shown ? _tokens.Restore(shown) : null;
-        if (change.Change == MeshStatusChange.Connected)
+        if (change is { Change: MeshStatusChange.Connected } or { Change: MeshStatusChange.Connecting, Status.IsLanOnly: true })
             Change(before => before.WithUse(
                 change.Status.OriginalNetworkName, hub is not null && _hubs.Contains(hub) ? _hubs[0] : hub, _clock.GetUtcNow()));
     }
