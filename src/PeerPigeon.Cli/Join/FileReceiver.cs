@@ -132,7 +132,7 @@ internal sealed partial class FileReceiver : IDisposable
         if (isKept)
             stream.Confirm();
         else
-            stream.Abort($"the receiver could not write the file to disk, or the file exceeds {MaxFileBytes >> 30} GiB");
+            stream.Abort($"the receiver could not write the file to disk, or it exceeds {MaxFileBytes >> 30} GiB; once there is room, send it again");
     }
 
     // Abort an earlier stream that has stalled because its sender restarted. One that still progresses is another file of the same name and size.

@@ -26,6 +26,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
     private HubSession _session = null!;
     private List<byte[]>? _batch;
     private HubMemory.LargeBuffer? _large;
+    private bool _hasMediumBuffer;
     private int _unhandledBytes;
     private int? _closeCode;
     private string _closeReason = "disconnected";
@@ -139,9 +140,11 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
             var length = 0;
             while (!read.EndOfMessage)
             {
-                if (length >= HubMemory.SmallBytes && (_large ??= gate.Memory.TryReserve(lease.Address)) is null)
+                if (!TryMakeRoom(length))
                 {
-                    late ??= StartMessageTimer();
+                    // The wait is the hub's, so it does not count against the client.
+                    late?.Dispose();
+                    late = null;
                     FlushBatch();
                     await ThrottleAsync(ReserveAsync);
                     length = Take(length);
@@ -161,6 +164,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
         finally
         {
             late?.Dispose();
+            ReleaseMediumBuffer();
             ArrayPool<byte>.Shared.Return(buffer);
         }
     }
@@ -168,7 +172,44 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
     private ITimer StartMessageTimer() =>
         time.CreateTimer(static session => ((IHubSession)session!).OnTooSlow(), _session, _messageTime, Timeout.InfiniteTimeSpan);
 
-    private async ValueTask ReserveAsync() => _large = await gate.Memory.ReserveAsync(lease.Address, _http.RequestAborted);
+    // Large buffers are few, so a message that fits the room of a throttled client takes that instead.
+    private bool TryMakeRoom(int length)
+    {
+        if (length < HubMemory.SmallBytes || _large is not null)
+            return true;
+        if (length < HubMemory.MediumBytes && (_hasMediumBuffer = _hasMediumBuffer || gate.Memory.TryBeginThrottle()))
+            return true;
+        ReleaseMediumBuffer();
+        return (_large = gate.Memory.TryReserve(lease.Address)) is not null;
+    }
+
+    private async ValueTask ReserveAsync()
+    {
+        using CancellationTokenSource timeout = new(_messageTime, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _http.RequestAborted);
+        try
+        {
+            _large = await gate.Memory.ReserveAsync(lease.Address, either.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            CloseForLackOfMemory();
+        }
+    }
+
+    private void ReleaseMediumBuffer()
+    {
+        if (_hasMediumBuffer)
+            gate.Memory.EndThrottle();
+        _hasMediumBuffer = false;
+    }
+
+    private void CloseForLackOfMemory()
+    {
+        _discarding = true;
+        gate.Counters.Refuse(Refusal.Memory);
+        socket.Close(HubMemory.OverloadedCode, HubMemory.OverloadedReason);
+    }
 
     private void ReleaseLargeBuffer()
     {
@@ -181,9 +222,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Con
     {
         if (!gate.Memory.TryBeginThrottle())
         {
-            _discarding = true;
-            gate.Counters.Refuse(Refusal.Memory);
-            socket.Close(HubMemory.OverloadedCode, HubMemory.OverloadedReason);
+            CloseForLackOfMemory();
             return;
         }
 

@@ -9,10 +9,13 @@ internal sealed class HubMemory
     /// <summary>Try Again Later, from IANA's registry of WebSocket close codes.</summary>
     public const int OverloadedCode = 1013;
 
-    public const string OverloadedReason = "Too many clients are being throttled (limits.memory)";
+    public const string OverloadedReason = "The hub is short of buffers (limits.memory)";
 
-    /// <summary>The size up to which a message needs no <see cref="LargeBuffer"/>.</summary>
+    /// <summary>The size up to which a message needs no room of its own.</summary>
     public const int SmallBytes = 16 << 10;
+
+    /// <summary>The size up to which a message fits the room of a throttled client, and needs no <see cref="LargeBuffer"/>.</summary>
+    public const int MediumBytes = 64 << 10;
 
     // The web server's read-ahead, the hub's own, and the messages that wait.
     private const int ThrottledBytes = 128 << 10;

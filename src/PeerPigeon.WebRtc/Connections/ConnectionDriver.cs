@@ -18,7 +18,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     private PeerSession? _session;
     private volatile PathStatus? _path;
     private bool _hasOpened;
-    private string? _warnedRemedy;
+    private ImmutableArray<string> _warnedRemedies = [];
     private string _mid = "";
     private int _mLineIndex;
     private int _released;
@@ -280,11 +280,12 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         if (_path is not { } path || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes, path.Fault)
             != (ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault))
             _path = new(ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault);
-        if (!_hasOpened || fault?.Remedy == _warnedRemedy)
+
+        // Once for each kind, because the other side can report faults too, as often as it likes.
+        if (!_hasOpened || fault is null || _warnedRemedies.Contains(fault.Remedy))
             return;
-        _warnedRemedy = fault?.Remedy;
-        if (fault is not null)
-            _engine.Warnings.ReportAgain($"link to {RemoteName ?? ice.Selected.ToString()}: {fault.Cause}; {fault.Remedy}");
+        _warnedRemedies = _warnedRemedies.Add(fault.Remedy);
+        _engine.Warnings.ReportAgain($"link to {RemoteName ?? ice.Selected.ToString()}: {fault.Cause}; {fault.Remedy}");
     }
 
     private void ApplyRelease(long now)

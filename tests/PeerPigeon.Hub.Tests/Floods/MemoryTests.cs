@@ -46,6 +46,8 @@ public sealed class MemoryTests
             sending = large.SendAsync(LargePing);
             await UntilAsync(() => hub.Gate.Memory.Throttled == 1);
             await small.PingAsync();
+            await small.SendAsync($$"""{"type":"ping"{{new string(' ', 20_000)}}}""");
+            await small.ExpectAsync("pong");
         }
 
         await sending;
@@ -65,10 +67,10 @@ public sealed class MemoryTests
         Assert.True(hub.Gate.Memory.TryBeginThrottle() && hub.Gate.Memory.TryBeginThrottle());
         Assert.Equal(1013, await CloseCodeAfterLargeMessageAsync(hub, 1));
         hub.Gate.Memory.EndThrottle();
-        Assert.Equal(1008, await CloseCodeAfterLargeMessageAsync(hub, 2));
+        Assert.Equal(1013, await CloseCodeAfterLargeMessageAsync(hub, 2));
 
         await UntilAsync(() => hub.Gate.Memory.Throttled == 1);
-        Assert.Equal((1, 1), (hub.Gate.Counters.Of(Refusal.Memory), hub.Gate.Counters.Of(Refusal.MessageTime)));
+        Assert.Equal((2, 0), (hub.Gate.Counters.Of(Refusal.Memory), hub.Gate.Counters.Of(Refusal.MessageTime)));
     }
 
     [Fact]
@@ -76,7 +78,7 @@ public sealed class MemoryTests
     {
         await using HubServer hub = await TestHub.StartAsync(Small);
         await using RawWebSocketClient client = await RawWebSocketClient.ConnectAsync(hub, HubClient.Name(1));
-        await client.SendFrameAsync(0x01, new byte[20_000]);
+        await client.SendFrameAsync(0x01, new byte[70_000]);
         await client.SendFrameAsync(0x89, []);
         await client.ReadFrameAsync(0x8A);
         Assert.Null(hub.Gate.Memory.TryReserve(Loopback));
@@ -160,7 +162,7 @@ public sealed class MemoryTests
     private static async Task<int> CloseCodeAfterLargeMessageAsync(HubServer hub, int id)
     {
         await using RawWebSocketClient client = await RawWebSocketClient.ConnectAsync(hub, HubClient.Name(id));
-        await client.SendFrameAsync(0x81, Encoding.UTF8.GetBytes(LargePing[..20_000]));
+        await client.SendFrameAsync(0x81, Encoding.UTF8.GetBytes(LargePing[..70_000]));
         return await client.ReadCloseAsync();
     }
 
