@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>
 /// Divides <c>limits.memory</c> among the buffers that clients can fill. A limit per connection is not enough, because it is multiplied by
 /// thousands of connections. Thread-safe.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore holds no handle unless its wait handle is requested.")]
 internal sealed class HubMemory
 {
     /// <summary>Try Again Later, from IANA's registry of WebSocket close codes.</summary>

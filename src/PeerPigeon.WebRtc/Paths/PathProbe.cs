@@ -50,7 +50,7 @@ internal readonly record struct PathProbe(uint Id, int PacketBytes, PathFault? F
         BinaryPrimitives.WriteUInt32BigEndian(body[12..], Id);
         BinaryPrimitives.WriteUInt16BigEndian(body[16..], (ushort)PacketBytes);
         BinaryPrimitives.WriteUInt16BigEndian(body[18..], (ushort)(Fault?.PacketBytes ?? 0));
-        body[20] = (byte)(Fault?.Kind ?? 0);
+        body[20] = (byte?)Fault?.Kind ?? 0;
         if (writer.Remaining > 0)
             writer.Chunk(ChunkType.Pad, 0, writer.Remaining - 4).Clear();
     }

@@ -36,7 +36,7 @@ public sealed class LanTests : IDisposable
         string url = $"ws://{machines.AddressOf("hub")}:3000";
 
         // The third till has no hub URL at all.
-        await using PigeonProcess hub = PigeonProcess.StartIn(machines, "hub", "hub", "--listen", "http://0.0.0.0:3000");
+        await using PigeonProcess hub = Start("hub", "hub", "--listen", "http://0.0.0.0:3000");
         await using PigeonProcess office = Join("office", url), first = Join("till-1", "--lan", url), second = Join("till-2", url, "--lan");
         await using PigeonProcess third = Join("till-3", "--lan");
         await Task.WhenAll(new[] { first, second, third }.Select(async till =>
@@ -51,7 +51,7 @@ public sealed class LanTests : IDisposable
         await third.EventAsync("document-changed", line => (int?)line["document"]!["value"] == 7, TestTimeouts.Mesh);
         Assert.DoesNotContain(first.Events, line => (string?)line["event"] == "status" && (bool)line["status"]!["connected"]!);
 
-        await using PigeonProcess doctor = PigeonProcess.StartIn(machines, "till-3", "doctor", "--lan", "--json");
+        await using PigeonProcess doctor = Start("till-3", "doctor", "--lan", "--json");
         JObject finding = await doctor.EventAsync("finding", line => (string?)line["check"] == "lan", TestTimeouts.Start);
         Assert.Equal("3 peers of any network found and reached on eth0", (string?)finding["message"]);
 
@@ -62,8 +62,11 @@ public sealed class LanTests : IDisposable
         await AskAsync(third, office, "office");
         Assert.Equal("", third.Errors);
 
-        PigeonProcess Join(string name, params string[] options) => PigeonProcess.StartIn(
-            machines, name,
+        PigeonProcess Start(string name, params string[] arguments) =>
+            PigeonProcess.StartWith(start => machines.RunInMachine(name, start), arguments);
+
+        PigeonProcess Join(string name, params string[] options) => Start(
+            name,
             ["join", .. options, "--network", "chain", "--network-key-file", key, "--name", name, "--state", Path.Combine(_directory, name), "--json"]);
     }
 

@@ -72,9 +72,9 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public static PigeonProcess StartAfter(string shellCommand, params IEnumerable<string> arguments) =>
         Start("sh", ["-c", $"{shellCommand} && exec dotnet \"$@\"", "sh", Dll], [], arguments);
 
-    /// <summary>Starts one on the lab machine that runs the named process.</summary>
-    public static PigeonProcess StartIn(PeerPigeon.Lab.Machines.LabMachines machines, string process, params IEnumerable<string> arguments) =>
-        Start("dotnet", [Dll], [], arguments, start => machines.RunInMachine(process, start));
+    /// <summary>Starts one after changing how it is launched, for example to run it on a lab machine.</summary>
+    public static PigeonProcess StartWith(Action<ProcessStartInfo> adjust, params IEnumerable<string> arguments) =>
+        Start("dotnet", [Dll], [], arguments, adjust);
 
     private static PigeonProcess Start(
         string program, string[] launch, IReadOnlyList<(string Name, string Value)> environment, IEnumerable<string> arguments,

@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
-using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
