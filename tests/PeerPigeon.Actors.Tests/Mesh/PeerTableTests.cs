@@ -11,7 +11,7 @@ public sealed class PeerTableTests
     private static readonly string[] KeyedByAddress =
     [
         // Neighbours and hub sessions.
-        "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LeafFeeds", "LegacyRequests", "LinkTable", "MemberLinks", "Neighbours",
+        "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LanNeighbours", "LeafFeeds", "LegacyRequests", "LinkTable", "MemberLinks", "Neighbours",
         "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "ServedLeaves", "SignalPaths",
         "TopologyState", "Uplinks", "Yield",
         // Peers that this one chose to address; another spelling matches nothing and gets nothing.

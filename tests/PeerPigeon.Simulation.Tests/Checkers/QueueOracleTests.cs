@@ -57,6 +57,7 @@ public sealed class QueueOracleTests : CheckerBench
     private TrackedMessage Accept()
     {
         TrackedMessage message = _oracle.Add(new(_oracle.Messages.Count, _sender, _addressee, QueueMember.Orders));
+        message.ExpiresAt = DateTimeOffset.MaxValue;
         _oracle.Accepted(message, $"{message.Number}");
         return message;
     }

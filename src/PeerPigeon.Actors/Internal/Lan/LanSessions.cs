@@ -36,7 +36,7 @@ internal sealed class LanSessions
     private const int MaxAccepted = 512, MaxHandshakes = 64, MaxHandshakesPerAddress = 16;
 
     private readonly SortedDictionary<int, LanSessionEntry> _entries = [];
-    private readonly SortedDictionary<PeerId, List<LanSessionEntry>> _byPeer = [];
+    private readonly SortedDictionary<PeerIdentity, List<LanSessionEntry>> _byPeer = [];
 
     public IEnumerable<LanSessionEntry> All => _entries.Values;
 
