@@ -136,6 +136,23 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
     }
 
+    /// <summary>The networks that have entries in a file which is not in use. A missing file is not created.</summary>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    internal static IReadOnlyList<NetworkName> ListNetworksIn(string file)
+    {
+        if (!File.Exists(file))
+            return [];
+        SqliteDocumentStorage storage = new(file, new(), static _ => { });
+        try
+        {
+            return storage.ReadNow(open => open.ListNetworks());
+        }
+        finally
+        {
+            storage._file?.Dispose();
+        }
+    }
+
     // Takes only the file's own lock: the gate may be held by a task that waits for the thread of this caller.
     private T ReadNow<T>(Func<DocumentFile, T> read)
     {

@@ -17,6 +17,7 @@ internal static class Suite
         new("records", "records of the DHT put and got, in memory and on SQLite; beside a dictionary and plain SQLite", RecordsBenchmark.RunAsync),
         new("documents", "start-up time and memory with 50,000 and 500,000 documents, in 1 and 100 buckets", DocumentsBenchmark.RunAsync),
         new("secrecy", "messages encrypted for a private network and for one addressee", EncryptionBenchmark.RunAsync),
+        new("managed", "loading a large roster, and requests under a policy; beside a private network", ManagedBenchmark.RunAsync),
         new("mesh", "broadcasts between real meshes over loopback sockets, end to end", MeshBenchmark.RunAsync),
         new("hub", "joins, relays and idle sessions; beside a bare Kestrel WebSocket relay", HubBenchmark.RunAsync),
         new("simulation", "virtual seconds per second of the mesh scenario", SimulationBenchmark.RunAsync),

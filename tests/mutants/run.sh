@@ -28,6 +28,7 @@ scenarios() {
     no-damping | no-dwell) echo flapping soak ;;
     renewal-is-a-write) echo cut-off soak ;;
     misses-are-not-reported | slowest-sets-the-pace) echo slow ;;
+    managed-*) echo managed ;;
     private-in-clear) echo private ;;
     any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
     own-documents-are-not-loaded | told-is-taken | owner-is-not-checked | revoked-reader-stays | documents-of-any-network) echo storage ;;

@@ -142,6 +142,12 @@ public static class MeshErrors
     /// <summary>This peer does not keep the bucket. Add it to <see cref="MeshOptions.Buckets"/>.</summary>
     public const string BucketNotKept = "bucket_not_kept";
 
+    /// <summary>The roster or the policy of a managed network does not allow it.</summary>
+    public const string Forbidden = "forbidden";
+
+    /// <summary>The operation needs a managed network.</summary>
+    public const string NotManaged = "not_managed";
+
     /// <summary>An unexpected internal error occurred.</summary>
     public const string Internal = "internal";
 
@@ -193,6 +199,8 @@ public static class MeshErrors
         (Cancelled, "the durable message was cancelled by its sender"),
         (Dead, "the durable message reached its attempt limit, and became a dead letter"),
         (BucketNotKept, "this peer does not keep the bucket; add it to the peer's buckets"),
+        (Forbidden, "the roster or the policy of the managed network does not allow it; the message names the missing rule"),
+        (NotManaged, "the operation needs a managed network; create one with `pigeon init`"),
         (Internal, "an internal error occurred; please report it"),
     ];
 }

@@ -22,8 +22,11 @@ public sealed record MeshMembers(NetworkName NetworkName, ImmutableArray<MeshMem
 public sealed record MeshMember(
     PeerId PeerId, NetworkName NetworkName, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool Verified)
 {
-    /// <summary>The name that the member claims, or null. Several members can claim the same name.</summary>
+    /// <summary>The name that the member claims, or null. In a managed network it is proven; elsewhere several can claim one.</summary>
     public string? Name { get; init; }
+
+    /// <summary>In a managed network, the member's roles.</summary>
+    public IReadOnlyList<string> Roles { get; init; } = [];
 
     /// <summary>The tags that the member claims.</summary>
     public IReadOnlyDictionary<string, string> Tags { get; init; } = MemberProfile.NoTags;

@@ -61,6 +61,12 @@ public sealed class MeshOptions
     public string? NetworkKey { get; set; }
 
     /// <summary>
+    /// An admin's invitation to a managed network, which also gives the hubs, the network and this peer's name. It needs a <see cref="StatePath"/>,
+    /// and is ignored once that directory has been admitted. The default is null. It is never logged.
+    /// </summary>
+    public string? Invitation { get; set; }
+
+    /// <summary>
     /// Whether hubs omit the home network from their lists. The default is true if the mesh is strict or has a <see cref="NetworkKey"/>.
     /// </summary>
     public bool? Unlisted { get; set; }
@@ -171,6 +177,10 @@ public sealed class MeshOptions
             throw new ValidationException($"Buckets: {badBuckets}");
         if (PeerId is not null && (Name is not null || Tags.Count > 0))
             throw new ValidationException("Name and Tags are signed, and a peer with an explicit PeerId has no key; omit PeerId");
+        if (!string.IsNullOrWhiteSpace(Invitation) && ManagedSetup.ValidateInvitation(Invitation) is { } badInvitation)
+            throw new ValidationException($"Invitation: {badInvitation}");
+        if (!string.IsNullOrWhiteSpace(Invitation) && (StatePath is null || PeerId is not null))
+            throw new ValidationException("Invitation: it admits one identity key, which has to be kept; set StatePath, and omit PeerId");
         if (NetworkSecret is { Length: 0 })
             throw new ValidationException("NetworkSecret is empty; omit it, or give the members of the network a secret that cannot be guessed");
         if (LanDiscovery == true && LanSettings.Validate(this) is { } badLan)
@@ -184,11 +194,16 @@ public sealed class MeshOptions
     /// <summary>Whether the program connects the mesh itself, once it is ready to display events.</summary>
     internal bool ProgramConnects { get; set; }
 
+    /// <summary>Whether the home network is managed, by an invitation or by the state directory.</summary>
+    internal bool IsManaged => !string.IsNullOrWhiteSpace(Invitation) || RosterFiles.ExistIn(StatePath);
+
     /// <summary>All configured hubs, the preferred one first.</summary>
     internal ImmutableArray<Uri> Hubs => [.. (SignalingUrl is null ? SignalingUrls : SignalingUrls.Prepend(SignalingUrl)).Distinct()];
 
     /// <summary><see cref="Unlisted"/>, or its default for a mesh that starts with or without the fallback.</summary>
     internal bool IsUnlisted(bool allowsFallback) => Unlisted ?? (NetworkKey is not null || !allowsFallback);
+
+    internal MeshOptions Copy() => (MeshOptions)MemberwiseClone();
 
     internal string? GivenNetworkName { get; private set; }
 

@@ -21,6 +21,7 @@ internal sealed class MeshCommands : IDisposable
         _time = time;
         Messaging = new(mesh);
         Queue = new(mesh, time);
+        Roster = new(mesh);
     }
 
     /// <summary>Topics and requests.</summary>
@@ -29,6 +30,8 @@ internal sealed class MeshCommands : IDisposable
     /// <summary>Durable messages.</summary>
     public QueueCommands Queue { get; }
 
+    public RosterCommands Roster { get; }
+
     /// <summary>The documents of the home network.</summary>
     public IMeshStorage Storage => _mesh.Storage;
 
@@ -36,7 +39,9 @@ internal sealed class MeshCommands : IDisposable
 
     public JArray Peers(bool includeOnDemand) => new(ListedLink.Of(_mesh, includeOnDemand).Select(row => MeshJson.Of(row.Peer, row.Member)));
 
-    public JObject Members(string? search) => MeshJson.Of(_mesh.GetMembers(), ListedMember.Search(_mesh, search));
+    public JObject Members(string? search) =>
+        MeshJson.Of(_mesh.GetMembers(), ListedMember.Search(_mesh, search), isManaged: _mesh.FindRoster() is not null
+            && !_mesh.IsUsingGlobalFallback);
 
     /// <inheritdoc cref="CommandFields.WithNamesOf" />
     public CommandFields WithNames(CommandFields fields) => fields.WithNamesOf(_mesh);

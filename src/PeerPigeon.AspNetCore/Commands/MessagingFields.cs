@@ -37,12 +37,17 @@ internal static class MessagingFields
     public static CallOptions WithHeaders(IReadOnlyDictionary<string, string> headers) =>
         Checked(MeshErrors.BadCommand, () => Calling with { Headers = headers });
 
-    /// <summary><c>to</c> or <c>tag</c>. Without <c>to</c>, a field that is not among the <paramref name="known"/> ones is refused.</summary>
+    /// <summary>
+    /// <c>to</c>, <c>tag</c> or <c>role</c>. Without <c>to</c>, a field that is not among the <paramref name="known"/> ones is refused.
+    /// </summary>
     public static To Selection(CommandFields fields, params IReadOnlyList<string> known)
     {
-        if (fields.OptionalText("to") is { } to)
-            return fields.Has("tag") ? throw new MeshException(MeshErrors.BadCommand, "'to' and 'tag' are both given; use only one") : To.Parse(to);
-        return fields.WithOnly(["to", "tag", .. known]).OptionalText("tag") is { } tag ? Tagged(tag) : To.Any;
+        if (Array.FindAll<string>(["to", "tag", "role"], fields.Has) is [var one, var other, ..])
+            throw new MeshException(MeshErrors.BadCommand, $"'{one}' and '{other}' are both given; use only one");
+        return fields.OptionalText("to") is { } to ? To.Parse(to)
+            : fields.WithOnly(["to", "tag", "role", .. known]).OptionalText("tag") is { } tag ? Tagged(tag)
+            : fields.OptionalText("role") is { } role ? To.Role(role)
+            : To.Any;
     }
 
     /// <summary>Selects the members with a tag, given as <c>KEY=VALUE</c>.</summary>

@@ -31,7 +31,7 @@ internal static class QueueFields
     /// <summary>One of <c>to</c>, <c>tag</c> and <c>anyWorker</c>, and <c>state</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
-        To = Filter(fields.WithOnly(["to", "tag", "anyWorker", "state", "after", "limit"])),
+        To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "state", "after", "limit"])),
         State = fields.OptionalText("state") is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
             : null,
@@ -42,24 +42,23 @@ internal static class QueueFields
     /// <summary>Selects dead letters: one by its id, those of an addressee or, only with <c>all</c>, all of them.</summary>
     public static (string? MessageId, To? To) DeadLetters(CommandFields fields)
     {
-        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "anyWorker", "all"]));
+        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "role", "anyWorker", "all"]));
         string? id = fields.OptionalText("messageId");
         return (id, to, fields.OptionalFlag("all")) is (not null, null, false) or (null, not null, false) or (null, null, true)
             ? (id, to)
-            : throw Bad("give exactly one of 'messageId', 'to', 'tag', 'anyWorker' and 'all'");
+            : throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker' and 'all'");
     }
 
     private static To? Filter(CommandFields fields) =>
-        Filter(fields.OptionalText("to"), fields.OptionalText("tag"), fields.OptionalFlag("anyWorker"));
-
-    private static To? Filter(string? to, string? tag, bool isAnyWorker) => (to, tag, isAnyWorker) switch
-    {
-        (null, null, false) => default(To?),
-        (not null, null, false) => To.Parse(to),
-        (null, not null, false) => MessagingFields.Tagged(tag),
-        (null, null, true) => To.Any,
-        _ => throw Bad("give only one of 'to', 'tag' and 'anyWorker'"),
-    };
+        (fields.OptionalText("to"), fields.OptionalText("tag"), fields.OptionalText("role"), fields.OptionalFlag("anyWorker")) switch
+        {
+            (null, null, null, false) => default(To?),
+            ({ } to, null, null, false) => To.Parse(to),
+            (null, { } tag, null, false) => MessagingFields.Tagged(tag),
+            (null, null, { } role, false) => To.Role(role),
+            (null, null, null, true) => To.Any,
+            _ => throw Bad("give only one of 'to', 'tag', 'role' and 'anyWorker'"),
+        };
 
     private static MeshException Bad(string message) => new(MeshErrors.BadCommand, message);
 }

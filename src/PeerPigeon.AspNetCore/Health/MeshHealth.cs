@@ -70,6 +70,8 @@ internal sealed class MeshHealth
         // Other implementations of the mesh may have no storage.
         if (detail is "ready" or "grace" && _mesh is PeerPigeonMesh { IsCatchingUp: true })
             detail = "syncing";
+        if (_mesh.FindRoster() is { State: not MeshRoster.Admission.Member } && status.IsActive)
+            detail = "waiting";
         return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
         {
             StorageShortage = MeshProbe.StorageShortageOf(_mesh),

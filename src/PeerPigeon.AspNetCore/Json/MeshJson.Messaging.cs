@@ -28,6 +28,7 @@ internal static partial class MeshJson
         ("topic", message.Topic),
         ("from", message.From.ToString()),
         ("fromName", message.FromName),
+        ("fromRoles", new JArray(message.FromRoles)),
         ("content", message.Value),
         ("headers", Of(message.Headers)),
         ("group", group),

@@ -95,11 +95,12 @@ internal static partial class MeshJson
         ["pathRemedy"] = peer.PathRemedy,
     };
 
-    public static JObject Of(MeshMembers members, IEnumerable<ListedMember> listed) => new()
+    public static JObject Of(MeshMembers members, IEnumerable<ListedMember> listed, bool isManaged = false) => new()
     {
         ["networkName"] = members.NetworkName.Value,
         ["estimate"] = members.Estimate,
         ["members"] = new JArray(listed.Select(row => Of(row.Member, row.Path))),
+        ["managed"] = isManaged,
     };
 
     public static JObject Of(MeshMember member, string path) => new()
@@ -107,6 +108,7 @@ internal static partial class MeshJson
         ["peerId"] = member.PeerId.ToString(),
         ["name"] = member.Name,
         ["tags"] = Of(member.Tags),
+        ["roles"] = new JArray(member.Roles),
         ["nodeType"] = member.NodeType.ToText(),
         ["path"] = path,
         ["lastSeen"] = member.LastSeen?.ToUnixTimeMilliseconds(),

@@ -27,7 +27,8 @@ internal sealed record ListedMember(MeshMember Member, string Path)
         [
             .. mesh.FindMembers(To.All)
                 .Select(member => new ListedMember(member, paths[(member.PeerId, member.NetworkName)].FirstOrDefault(Forwarded)))
-                .Where(row => Matches(search, row.Member.PeerId, [row.Member.Name, row.Path, row.Member.NodeType.ToText(), .. row.Tags]))
+                .Where(row =>
+                    Matches(search, row.Member.PeerId, [row.Member.Name, row.Path, row.Member.NodeType.ToText(), .. row.Tags, .. row.Member.Roles]))
                 .OrderBy(row => row.Member.Name is null).ThenBy(row => row.Member.Name, StringComparer.OrdinalIgnoreCase),
         ];
     }

@@ -10,6 +10,9 @@ internal static class MemberNames
     // A name is looked up for every message, so each immutable member list is indexed once.
     private static readonly ConditionalWeakTable<MeshMembers, ILookup<PeerId, MeshMember>> Indexes = [];
 
+    /// <summary>The roster of a peer; null unless its home network is managed.</summary>
+    public static MeshRoster? FindRoster(this IPeerPigeonMesh mesh) => mesh is PeerPigeonMesh { Roster: { IsManaged: true } roster } ? roster : null;
+
     /// <summary>The name that a peer claims, or null.</summary>
     public static string? NameOf(this IPeerPigeonMesh mesh, PeerId id) => id == mesh.PeerId ? mesh.GetStatus().Name : mesh.MemberOf(id)?.Name;
 

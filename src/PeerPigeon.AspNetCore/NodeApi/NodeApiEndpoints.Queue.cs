@@ -29,6 +29,7 @@ internal sealed partial class NodeApiEndpoints
             [
                 ("to", "string", "Only the messages to this name or id."),
                 ("tag", "string", "Only the work that was enqueued with this tag, as KEY=VALUE."),
+                ("role", "string", "Only the work that was enqueued for this role."),
                 ("anyWorker", "boolean", "Only the work that was enqueued without `to` and `tag`."),
                 ("state", "string", $"Only the messages in this state: {string.Join(", ", QueueStateNames.All)}."),
                 ("after", "string", "The `next` of the previous page."),

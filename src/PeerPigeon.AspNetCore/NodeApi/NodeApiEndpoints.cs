@@ -17,6 +17,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     private readonly EventStream _events;
     private readonly ServerSentEvents _streams;
     private readonly MeshEventLines _eventLines;
+    private readonly NodeAccess _access;
     private readonly RequestGuard _guard;
     private readonly HealthEndpoints _health;
     private readonly MetricReader _metrics = new();
@@ -35,9 +36,9 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         _streams = new(time, _history.Fault);
         _events = new(_history, _streams);
         _eventLines = events;
-        NodeAccess access = new((options ?? new()).Checked().Token);
-        _guard = new(access);
-        _health = new(MeshHealth.Of(mesh, time), access);
+        _access = new((options ?? new()).Checked().Token);
+        _guard = new(_access);
+        _health = new(MeshHealth.Of(mesh, time), _access);
     }
 
     public void Map(IEndpointRouteBuilder host)

@@ -34,9 +34,9 @@ internal static class Problems
         MeshErrors.ConnectedAlready
             or MeshErrors.NotConnected or MeshErrors.NoSignalingUrl or MeshErrors.HomeAway or MeshErrors.Conflict or MeshErrors.Frozen
             or MeshErrors.NotEncrypted or MeshErrors.NotReadable or MeshErrors.AmbiguousName or MeshErrors.KeyMissing
-            or MeshErrors.NoState or MeshErrors.NameChanged or MeshErrors.BucketNotKept or MeshErrors.Cancelled =>
+            or MeshErrors.NoState or MeshErrors.NameChanged or MeshErrors.BucketNotKept or MeshErrors.Cancelled or MeshErrors.NotManaged =>
             StatusCodes.Status409Conflict,
-        MeshErrors.NotOwner => StatusCodes.Status403Forbidden,
+        MeshErrors.NotOwner or MeshErrors.Forbidden => StatusCodes.Status403Forbidden,
         MeshErrors.StoreFull => StatusCodes.Status507InsufficientStorage,
         MeshErrors.TooLarge => StatusCodes.Status413PayloadTooLarge,
         MeshErrors.OutboxFull or MeshErrors.LinkFull or MeshErrors.Busy or MeshErrors.PeerUnreachable => StatusCodes.Status503ServiceUnavailable,

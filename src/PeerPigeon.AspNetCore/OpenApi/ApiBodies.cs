@@ -89,6 +89,7 @@ internal sealed record PeerBody(
 
 [Description("The members of the active network, including those without a link to this peer.")]
 internal sealed record MembersBody(
+    [property: Description("Whether the network is managed. `/api/roster` then also has the members that are offline.")] bool Managed,
     [property: Description("The network.")] string NetworkName,
     [property: Description("The estimated member count, including this peer. It can exceed the list in a large network.")] int Estimate,
     [property: Description("The known members that match the search, sorted by name. A leaf knows the servers and the members that it has used.")] MemberBody[] Members);
@@ -98,6 +99,7 @@ internal sealed record MemberBody(
     [property: Description("Its id.")] string PeerId,
     [property: Description("The name that it claims; null if it has none.")] string? Name,
     [property: Description("The tags that it claims.")] Dictionary<string, string> Tags,
+    [property: Description("Its roles, in a managed network.")] string[] Roles,
     [property: Description("member, server or leaf.")] string NodeType,
     [property: Description("direct or relay if there is a link to it; forwarded if it is reached through other members.")] string Path,
     [property: Description("When it was last known to be alive, ms since the Unix epoch, by this peer's clock.")] long? LastSeen,

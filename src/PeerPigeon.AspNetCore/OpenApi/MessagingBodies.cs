@@ -22,7 +22,8 @@ internal sealed record PublishedBody([property: Description("Its topic.")] strin
 [Description("The members that must know. Without `to` and `tag`, all of them.")]
 internal sealed record WaitUntilKnownRequest(
     [property: Description("The name or id of one member.")] string? To = null,
-    [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null);
+    [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
+    [property: Description("Selects the members with this role, in a managed network.")] string? Role = null);
 
 [Description("The selected members know this peer's subscriptions and handlers.")]
 internal sealed record KnownBody([property: Description("Always true.")] bool Known);
@@ -33,6 +34,7 @@ internal sealed record AskRequest(
     [property: Description("Any JSON value.")] JsonNode? Content,
     [property: Description("The name or id of one member.")] string? To = null,
     [property: Description("Selects the members with this tag, as KEY=VALUE.")] string? Tag = null,
+    [property: Description("Selects the members with this role, in a managed network.")] string? Role = null,
     [property: Description("How long to wait for a reply, 1 to 86400.")] int TimeoutSeconds = 10,
     [property: Description("Whether another member may be tried although the request may have run.")] bool Idempotent = false,
     [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);

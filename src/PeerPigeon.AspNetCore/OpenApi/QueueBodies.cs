@@ -12,6 +12,7 @@ internal sealed record EnqueueRequest(
     [property: Description("How long it may wait, from 1 second to 365 days.")] int ExpiresInSeconds,
     [property: Description("The name or id of a member that this peer has seen.")] string? To = null,
     [property: Description("Makes it work for one of the members with this tag, as KEY=VALUE.")] string? Tag = null,
+    [property: Description("Makes it work for one of the members with this role, in a managed network.")] string? Role = null,
     [property: Description("A repeated call with this key, addressee and topic returns the earlier message, until 24 hours after that has finished.")]
     string? DedupKey = null,
     [property: Description("How often it may fail before it becomes a dead letter. By default it is retried until it expires.")]
@@ -91,6 +92,7 @@ internal sealed record PurgeRequest(
     [property: Description("The id of one dead letter.")] string? MessageId = null,
     [property: Description("Those to this name or id.")] string? To = null,
     [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
+    [property: Description("Those of the work for this role.")] string? Role = null,
     [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
     [property: Description("All of them.")] bool All = false);
 

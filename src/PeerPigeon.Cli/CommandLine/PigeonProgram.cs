@@ -11,6 +11,7 @@ using PeerPigeon.Cli.Keys;
 using PeerPigeon.Cli.Lab;
 using PeerPigeon.Cli.Networks;
 using PeerPigeon.Cli.Remote;
+using PeerPigeon.Cli.Roster;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.ShellCompletion;
 using PeerPigeon.Cli.Sim;
@@ -28,6 +29,8 @@ internal static class PigeonProgram
         ("members", MembersCommand.Create), ("pub", PublishCommand.Create), ("sub", SubscribeCommand.Create), ("ask", AskCommand.Create),
         ("queue", QueueCommand.Create),
         ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
+        ("init", InitCommand.Create), ("invite", InviteCommand.Create), ("roles", MemberCommands.CreateRoles), ("policy", PolicyCommand.Create),
+        ("remove", MemberCommands.CreateRemove), ("roster", MemberCommands.CreateRoster), ("recover", InitCommand.CreateRecover),
         ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), (ClientsVerb.Name, ClientsCommand.Create),
         ("bench", BenchCommand.Create), ("doctor", DoctorCommand.Create),
     ];

@@ -130,6 +130,7 @@ internal sealed class TopicCommands(MessagingCommands messaging, MeshEventLines 
         {
             events.Emit(
                 "request", ("requestId", id), ("topic", request.Topic), ("from", request.From.ToString()), ("fromName", request.FromName),
+                ("fromRoles", new JArray(request.FromRoles)),
                 ("content", request.Value), ("headers", MeshJson.Of(request.Headers)), ("networkName", request.NetworkName.Value),
                 ("timeLeftMs", (long?)request.TimeLeft?.TotalMilliseconds), ("messageId", request.MessageId),
                 ("attempt", MeshJson.AttemptOf(request)));

@@ -20,7 +20,14 @@ internal sealed record JoinArguments
     /// <summary>Provides the hub's access token; null if none is needed.</summary>
     public Func<CancellationToken, ValueTask<string?>>? HubToken { get; init; }
 
-    public required NetworkName Network { get; init; }
+    /// <summary>Null if the state directory or the invitation names it.</summary>
+    public required NetworkName? Network { get; init; }
+
+    /// <summary>The invitation to a managed network, or null.</summary>
+    public string? Invitation { get; init; }
+
+    /// <summary>Whether the network is managed, by the invitation or by the state directory.</summary>
+    public bool IsManaged { get; init; }
 
     /// <summary>False forbids the fallback. True uses the choice saved in the state directory, and otherwise allows it.</summary>
     public bool AllowFallback { get; init; } = true;

@@ -19,7 +19,7 @@ internal static class JoinCommand
 
     private static readonly Argument<Uri?> Hub = new("HUB-URL")
     {
-        Description = "The hub, for example ws://127.0.0.1:3000 (ws, wss, http or https); optional with --lan",
+        Description = "The hub, for example ws://127.0.0.1:3000 (ws, wss, http or https); optional with --lan, and in a managed network",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = CliOptions.ParseHub,
     };
@@ -34,7 +34,12 @@ internal static class JoinCommand
 
     private static readonly Option<Uri[]> OtherHubs = CliOptions.OtherHubs();
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
-    private static readonly Option<NetworkName> Network = CliOptions.Network();
+    private static readonly Option<NetworkName?> Network = CliOptions.OptionalNetwork(
+        "The home network: 1 to 64 characters, no ':' and no control characters; required, except in a managed network");
+
+    private static readonly Option<FileInfo?> InvitationFile = CliOptions.File(
+        "--invitation-file", "File with the output of `pigeon invite`, which names the hub, the managed network and this peer; needs --state");
+
     private static readonly Option<bool> NoFallback = new("--no-fallback") { Description = "Never fall back to the global network, and stay unlisted" };
     private static readonly Option<bool> Unlisted = new("--unlisted") { Description = "Ask hubs to leave the network out of their lists" };
     private static readonly Option<int?> MaxPeers = CliOptions.Number(
@@ -138,7 +143,8 @@ internal static class JoinCommand
         {
             Hub, OtherHubs, HubToken, Lan, LanPort, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, BucketOption.Kept,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
-            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, Key, Secret,
+            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, InvitationFile, Key,
+            Secret,
             Config, Json, Verbose,
         };
         verb.Sections = Sections();
@@ -148,6 +154,12 @@ internal static class JoinCommand
 
     internal static JoinArguments Read(ParseResult parsed)
     {
+        string? invitation = InvitationOf(parsed);
+        bool isManaged = invitation is not null || RosterFiles.ExistIn(parsed.GetValue(State) is { } state ? UserPath.ExpandHome(state) : null);
+        if (isManaged && parsed.GetValue(Key) is not null)
+            throw Usage.Error("join", "a managed network has keys of its own; omit --network-key-file");
+        if (!isManaged && parsed.GetValue(Network) is null)
+            throw Usage.Error("join", "option '--network' is required; give the network's name, or --invitation-file or --state for a managed network");
         int maxPeers = parsed.GetValue(MaxPeers) ?? DefaultMaxPeers;
         if (parsed.GetValue(MinPeers) is { } minPeers && minPeers > maxPeers)
             throw Usage.Error("join", $"--min-peers {minPeers} exceeds --max-peers {maxPeers}; lower the minimum or raise the maximum");
@@ -174,6 +186,8 @@ internal static class JoinCommand
             OtherHubs = parsed.GetValue(OtherHubs) ?? [],
             HubToken = HubTokenFile.ReaderOf("join", parsed.GetValue(HubToken)),
             Network = parsed.GetValue(Network),
+            Invitation = invitation,
+            IsManaged = isManaged,
             AllowFallback = !parsed.GetValue(NoFallback),
             Unlisted = parsed.GetValue(Unlisted) ? true : null,
             NodeType = NodeTypeNames.Parse(parsed.GetValue(Type)),
@@ -212,26 +226,38 @@ internal static class JoinCommand
     /// <summary>Checks the arguments that depend on LAN discovery, which the settings can turn on too.</summary>
     internal static void CheckLan(JoinArguments arguments, bool usesLan)
     {
-        if (!usesLan && arguments.Hub is null)
+        if (!usesLan && arguments is { Hub: null, IsManaged: false })
             throw Usage.Error("join", "<HUB-URL> is missing; give a hub such as ws://127.0.0.1:3000, or --lan to find members in the LAN");
-        if (!usesLan && arguments.Link.LanPort is not null)
+        if (!usesLan && arguments is { Link.LanPort: not null } and ({ IsManaged: false } or { Hub: not null }))
             throw Usage.Error("join", "--lan-port requires --lan");
         if (usesLan && arguments.PeerId is not null)
             throw Usage.Error("join", "--lan and --peer-id cannot be used together: members must prove their ids, and an explicit id has no key");
         bool hasToken = arguments.HubToken is not null || arguments.NewcomerToken is not null
             || arguments.OtherHubs.Prepend(arguments.Hub).Any(hub => hub is not null && LanSettings.HasToken(hub));
-        if (usesLan && hasToken && arguments is { NetworkKey: null, NetworkSecret: null })
+        if (usesLan && hasToken && arguments is { NetworkKey: null, NetworkSecret: null, IsManaged: false })
         {
             throw Usage.Error("join", "--lan would admit anyone in the LAN who knows the network's name, without the token; "
                 + "give the members --network-key-file or --network-secret-file");
         }
     }
 
+    private static string? InvitationOf(ParseResult parsed)
+    {
+        if (parsed.GetValue(InvitationFile) is not { } file)
+            return null;
+        if (parsed.GetValue(State) is null || parsed.GetValue(PeerIdText) is not null)
+            throw Usage.Error("join", "an invitation admits one identity key, which has to be kept; give --state DIR, and no --peer-id");
+        string text = SecretFile.Read("join", "--invitation-file", file);
+        return ManagedSetup.ValidateInvitation(text) is not { } error
+            ? text
+            : throw new CliException(ExitCodes.UsageError, $"pigeon join: --invitation-file '{CliOptions.Shown(file.Name)}': {error}");
+    }
+
     private static NetworkKey? KeyOf(ParseResult parsed)
     {
         if (parsed.GetValue(Key) is not { } file)
             return null;
-        if (parsed.GetValue(Network).IsGlobal)
+        if (parsed.GetValue(Network) is { IsGlobal: true })
             throw Usage.Error("join", "--network-key-file makes a network private, and 'global' is public; choose another with --network");
         if (parsed.GetValue(PeerIdText) is not null)
             throw Usage.Error("join", "--network-key-file and --peer-id cannot be used together: members must prove their ids, and an explicit id has no key");
@@ -255,6 +281,7 @@ internal static class JoinCommand
             "pigeon join ws://127.0.0.1:3000 --network work --no-fallback --state ~/.pigeon/work",
             "pigeon join ws://127.0.0.1:3000 --network fleet --name edge-1 --tag role=edge --node-type leaf",
             "pigeon join ws://127.0.0.1:3000 --network family --network-key-file family.key",
+            "pigeon join --invitation-file shop-31.txt --state shop      (a managed network; afterwards --state is enough)",
             "pigeon join --lan --network shop --network-key-file shop.key      (members in one LAN: no hub is needed)",
             "pigeon join ws://127.0.0.1:3000 --network gaming --json --http 8080",
             "pigeon join http://127.0.0.1:8080 --network gaming      (the address of a member with --http: no hub is needed)",
@@ -274,14 +301,15 @@ internal static class JoinCommand
             "member-joined      peerId, networkName, name, tags, nodeType, verified; member-left without the last three",
             "message            from, content, networkName, messageId, hops, direct, encrypted (for this peer or a group), verified,",
             "                   fromName if the sender has a name, and bridged if a bridge forwarded it;",
-            "                   after subscribe also topic, headers, group, missed (messages lost before this one) and attempt",
-            "request            requestId, topic, from, fromName, content, headers, networkName, timeLeftMs: after serve; reply with answer;",
+            "                   after subscribe also topic, fromRoles, headers, group, missed (messages lost before this one) and attempt",
+            "request            requestId, topic, from, fromName, fromRoles, content, headers, networkName, timeLeftMs: after serve; reply with answer;",
             "                   messageId and attempt are null unless it is a durable message",
             "receipt            messageId, ok, error: when an enqueued message is handled, rejected, expired, cancelled or dead",
             "messages-missed    origin, networkName, count",
             "binary, stream     from, size, sha256; streams have additional fields",
             "dht-changed        key, found: after dhtSubscribe",
             "document-changed   name, document (null: deleted, or not readable), isDeleted, bucket (if one was named): after storeWatch",
+            "admission          state (waiting, member, refused or removed) and reason, in a managed network",
             "error              code, message",
             "reply              id, ok, result or error: one for each command",
             $"Standard input: {{\"id\":1,\"cmd\":NAME,…}}; NAME is one of {string.Join(", ", JsonCommandLoop.Names)}.",
@@ -291,7 +319,7 @@ internal static class JoinCommand
             "network            name",
             "fallback           allow: true or false",
             "dhtPut             key, value; dhtGet, dhtDelete and dhtSubscribe need only key",
-            "docs/cli.md lists the fields of the commands for topics, durable messages, documents and streams.",
+            "docs/cli.md lists the fields of the commands for topics, durable messages, documents, streams and managed networks.",
             $"A line holds at most {JsonCommandLoop.MaxLineBytes} bytes; {JsonCommandLoop.MaxRunning} commands may be in progress at once.",
             $"In addition, {JsonCommandLoop.MaxAsking} ask commands may wait for their replies.",
             "The peer keeps running after standard input ends, until quit, SIGINT or SIGTERM.",

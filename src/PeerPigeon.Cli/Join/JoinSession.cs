@@ -87,11 +87,30 @@ internal sealed class JoinSession
             : StartText(commands, output, prompt, http, quit, connecting.Task, stopping);
         await _mesh.ConnectAsync(_arguments.Hub, CancellationToken.None);
         connecting.SetResult();
+        _ = FollowAsync(FollowAdmissionAsync(events, output, reading.Token), quit);
         await VerbLifetime.FirstAsync(output, quit.Task, stopping);
         await FinishRequestsAsync(commands.Messaging, script, input);
         await reading.CancelAsync();
         await Task.WhenAny(_mesh.DisconnectAsync(CancellationToken.None), Task.Delay(DisconnectTimeout, _env.Time, CancellationToken.None));
         return quit.Task.IsCompletedSuccessfully;
+    }
+
+    // A removed member keeps running, because the recovery key can void its removal.
+    private async Task<bool> FollowAdmissionAsync(MeshEventLines events, LineWriter output, CancellationToken stop)
+    {
+        for (MeshRoster? roster = _mesh.FindRoster(); roster is not null;)
+        {
+            (MeshRoster.Admission state, string? reason) = (roster.State, roster.Reason);
+            if (_arguments.Json)
+                events.Emit("admission", ("state", RosterCommands.TextOf(state)), ("reason", reason));
+            else
+                output.Write(Printable.Of(reason ?? $"member of the managed network, with {(roster.Roles.Count == 0 ? "no role" : string.Join(", ", roster.Roles))}"));
+            if (state == MeshRoster.Admission.Refused)
+                throw new CliException(ExitCodes.Failed, Printable.Of($"pigeon join: {reason}"));
+            await roster.WaitWhileAsync(now => now == state, stop);
+        }
+
+        return false;
     }
 
     // Withdraws the handlers, and waits for the requests in both directions.
@@ -144,7 +163,7 @@ internal sealed class JoinSession
         TaskCompletionSource quit, Task connecting, CancellationToken stopping)
     {
         output.Write($"{_mesh.LabelOf(_mesh.PeerId)} in {NameSpelling.Visible(_mesh.NetworkName)}{(_mesh.NetworkName.IsPrivate ? " (private)" : "")}"
-            + (_arguments.Hub is { } hub ? $", hub {Printable.Of(HubAddress.WithoutToken(hub).OriginalString)}" : "")
+            + ((_arguments.IsManaged ? _mesh.GetStatus().SignalingUrl : _arguments.Hub) is { } hub ? $", hub {Printable.Of(HubAddress.WithoutToken(hub).OriginalString)}" : "")
             + (_mesh.GetStatus().LanPeerCount is null ? "" : ", LAN discovery")
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
         if (_env.InIsTerminal)
@@ -163,7 +182,7 @@ internal sealed class JoinSession
     }
 
     private History OpenHistory() =>
-        _arguments is { StatePath: { } state, NetworkKey: null } && Directory.Exists(state)
+        _arguments is { StatePath: { } state, NetworkKey: null, IsManaged: false } && Directory.Exists(state)
             ? History.Open(Path.Combine(state, "history"))
             : History.InMemory();
 

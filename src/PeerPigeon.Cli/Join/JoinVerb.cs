@@ -23,7 +23,9 @@ internal static class JoinVerb
             overlay = HoconConfig.Parse($"peerpigeon.stream.max-rate = {limit}").WithFallback(overlay);
         await using PeerHost host = await PeerHost.StartAsync("join", arguments.Config, overlay, log, mesh =>
         {
-            mesh.NetworkName = arguments.Network.Value;
+            if (arguments.Network is { } network)
+                mesh.NetworkName = network.Value;
+            mesh.Invitation = arguments.Invitation;
             mesh.ProgramConnects = true;
             mesh.SignalingUrl = arguments.Hub;
             mesh.LanDiscovery = arguments.Lan;

@@ -13,6 +13,7 @@ internal static class AskCommand
     private static readonly Argument<string> Topic = new("TOPIC") { Description = "The topic of the handler, such as ping" };
     private static readonly Option<string?> Member = new("--to") { Description = "Ask the member with this name, id or id prefix", HelpName = "ID" };
     private static readonly Option<string?> Tag = new("--tag") { Description = "Ask only members with this tag", HelpName = "KEY=VALUE" };
+    private static readonly Option<string?> Role = new("--role") { Description = "Ask only members with this role", HelpName = "ROLE" };
     private static readonly Option<bool> All = new("--all") { Description = "Ask every member that handles the topic, instead of any one" };
     private static readonly Option<int?> Timeout = CliOptions.Number("--timeout", 1, 60, "seconds", "Seconds to wait, 1 to 60 [default: 10]");
     private static readonly Option<bool> Idempotent = new("--idempotent")
@@ -24,8 +25,8 @@ internal static class AskCommand
     {
         Verb verb = new("ask", "Send a request through a running peer, and print the reply.")
         {
-            Topic, ValueInput.Text, Member, Tag, All, Timeout, Idempotent, HeaderOption.Option, ValueInput.File, ValueInput.AsText, NodeUrl.Option,
-            NodeUrl.Json,
+            Topic, ValueInput.Text, Member, Tag, Role, All, Timeout, Idempotent, HeaderOption.Option, ValueInput.File, ValueInput.AsText,
+            NodeUrl.Option, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             ["pigeon ask ping '{}' --to edge-1 --node http://127.0.0.1:8080", "pigeon ask ping '{}' --all --tag role=edge"],
@@ -57,6 +58,7 @@ internal static class AskCommand
             // The peer resolves names itself, and can wait for a member list that is still arriving. It does not know id prefixes.
             ["to"] = member is not null && IdPrefix.IsPossible(member) ? (await node.FindAsync(member)).ToString() : member,
             ["tag"] = tag,
+            ["role"] = parsed.GetValue(Role),
             ["timeoutSeconds"] = parsed.GetValue(Timeout),
             ["idempotent"] = parsed.GetValue(Idempotent),
         };

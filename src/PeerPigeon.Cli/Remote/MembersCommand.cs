@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
-using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Roster;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -27,6 +28,12 @@ internal static class MembersCommand
                 "path       direct or relay if there is a link to it; forwarded if it is reached through other members",
                 "last seen  when it was last known to be alive",
             ]),
+            ("In a managed network",
+            [
+                "The whole roster is listed, with roles and who admitted each member. The path can also be self or offline.",
+                "At an admin, roster is latest if the member has confirmed every statement, and otherwise not seen.",
+                "With --json these are roles, admittedBy, admittedAt, conflict and hasLatestRoster.",
+            ]),
             ("On a leaf", ["Only the servers and the members that the leaf has used are listed. Ask a server for the whole network."]),
             ("With --json",
             [
@@ -42,30 +49,53 @@ internal static class MembersCommand
         string search = parsed.GetValue(Search) ?? "";
         JObject list = await node.GetAsync($"api/members?search={Uri.EscapeDataString(search)}", ("members", JTokenType.Array));
         JObject[] members = [.. NodeJson.Objects(list["members"])];
-        if (parsed.GetValue(NodeUrl.Json))
+        string empty = search.Length == 0 ? "no other members yet" : $"no member matches '{CliOptions.Shown(search)}'";
+        string[] columns = ["name", "peer", "type", "path", "last seen", "tags"];
+        if (!NodeJson.Flag(list["managed"]))
         {
-            foreach (JObject member in members)
-                env.WriteEvent("member-listed", member);
+            MemberCommands.WriteList(members, "member-listed", empty, columns, member => Row(member, env.Time), parsed, env);
+            return;
         }
-        else if (members.Length == 0)
-        {
-            env.Out.WriteLine(search.Length == 0 ? "no other members yet" : $"no member matches '{CliOptions.Shown(search)}'");
-        }
-        else
-        {
-            string[] lines = TextTable.Lines(
-                [["name", "peer", "type", "path", "last seen", "tags"], .. members.Select(member => Row(member, env.Time))]);
-            env.Out.WriteLine(env.Colors.Dim(lines[0]));
-            foreach (string line in lines.Skip(1))
-                env.Out.WriteLine(line);
-        }
+
+        MemberCommands.WriteList(
+            await AddRosterAsync(node, members, search), "member-listed", empty, [.. columns[..2], "roles", "admitted by", "roster", .. columns[2..]],
+            member => [.. Row(member, env.Time)[..2], .. RosterColumns(member), .. Row(member, env.Time)[2..]], parsed, env);
     }
+
+    // The roster also has the members that are offline, and the node itself.
+    private static async Task<JObject[]> AddRosterAsync(NodeClient node, JObject[] online, string search)
+    {
+        JObject roster = await node.GetAsync("api/roster?poll=true", ("members", JTokenType.Array));
+        ILookup<PeerId?, JObject> matching = online.ToLookup(member => NodeJson.Peer(member["peerId"]));
+        ILookup<PeerId?, JObject> all = search.Length == 0 ? matching
+            : NodeJson.Objects((await node.GetAsync("api/members"))["members"]).ToLookup(member => NodeJson.Peer(member["peerId"]));
+        PeerId? self = NodeJson.Peer((await node.GetAsync("api/status"))["peerId"]);
+        List<JObject> rows = [];
+        foreach (JObject member in NodeJson.Objects(roster["members"]))
+        {
+            PeerId? id = NodeJson.Peer(member["peerId"]);
+            JObject row = all[id].FirstOrDefault() ?? new() { ["path"] = id == self ? "self" : "offline" };
+            row.Merge(member, new() { MergeArrayHandling = MergeArrayHandling.Replace, MergeNullValueHandling = MergeNullValueHandling.Merge });
+            string?[] texts = [NodeJson.Raw(row["name"]), NodeJson.Raw(row["path"]), MemberCommands.RolesOf(row)];
+            if (matching.Contains(id) || ListedMember.Matches(search, id ?? default, texts))
+                rows.Add(row);
+        }
+
+        return [.. rows];
+    }
+
+    private static string[] RosterColumns(JObject member) =>
+    [
+        MemberCommands.RolesOf(member) + (NodeJson.Flag(member["conflict"]) ? " (conflict)" : ""),
+        NodeJson.Text(member["admittedBy"]),
+        member["hasLatestRoster"] is JValue { Value: bool hasLatest } ? hasLatest ? "latest" : "not seen" : "-",
+    ];
 
     private static string[] Row(JObject member, TimeProvider time) =>
     [
         NodeJson.Text(member["name"]) is { Length: > 0 } name ? name : "-",
         NodeJson.Text(member["peerId"]),
-        NodeJson.Text(member["nodeType"]) is { Length: > 0 } type ? type : "member",      // older versions have only members
+        NodeJson.Text(member["nodeType"]) is { Length: > 0 } type ? type : member["agent"] is null && member["roles"] is not null ? "-" : "member",
         NodeJson.Text(member["path"]),
         Age(NodeJson.Number(member["lastSeen"]), time) + (NodeJson.Flag(member["suspected"]) ? ", may be offline" : ""),
         NodeJson.Tags(member["tags"]),

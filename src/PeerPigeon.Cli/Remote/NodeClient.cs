@@ -233,7 +233,9 @@ internal sealed class NodeClient : IDisposable
             if (JsonText.Parse(text) is JObject problem && NodeJson.Raw(problem["code"]) is { } code)
             {
                 return code == MeshErrors.Unauthorized
-                    ? Failed($"{Node} requires a valid token; set it in {NodeUrl.TokenVariable} ({code})")
+                    ? Failed(path.StartsWith("api/roster/", StringComparison.Ordinal)
+                        ? $"administration needs a token: run {Node} with --http-token-file, and set that token in {NodeUrl.TokenVariable} ({code})"
+                        : $"{Node} requires a valid token; set it in {NodeUrl.TokenVariable} ({code})")
                     : Failed($"{Printable.Of(NodeJson.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})", code);
             }
         }

@@ -50,7 +50,7 @@ internal static partial class QueueCommand
         NodeVerb.Sub(
             "queue", "add", "Send a durable message to a member or a work queue, and print its id.", env, AddAsync, [Topic, ValueInput.Text],
             [
-                Member, Tag, AnyWorker, ExpiresIn, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, AcceptChangedId, Wait, HeaderOption.Option,
+                Member, Tag, Role, AnyWorker, ExpiresIn, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, AcceptChangedId, Wait, HeaderOption.Option,
                 ValueInput.File, ValueInput.AsText,
             ],
             [
@@ -68,7 +68,7 @@ internal static partial class QueueCommand
             ["One message-changed line for each: messageId, state."]),
         NodeVerb.Sub(
             "queue", "purge", "Delete dead letters: by id, those of one addressee, or all.", env, PurgeAsync, [DeadIds],
-            [Member, Tag, AnyWorker, All],
+            [Member, Tag, Role, AnyWorker, All],
             ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all"], ["One purged line: count."]),
     ];
 

@@ -18,6 +18,7 @@ internal static partial class QueueCommand
 
     private static readonly Option<string?> Member = new("--to") { Description = "The addressee: its name or whole id", HelpName = "NAME" };
 
+    private static readonly Option<string?> Role = new("--role") { Description = "The work queue of members with this role", HelpName = "ROLE" };
     private static readonly Option<string?> Tag = new("--tag") { Description = "The work queue of members with this tag", HelpName = "KEY=VALUE" };
 
     private static readonly Option<bool> AnyWorker = new("--any-worker") { Description = "The work queue of all members that handle the topic" };
@@ -39,7 +40,7 @@ internal static partial class QueueCommand
             NodeUrl.Json,
             NodeVerb.Sub(
                 "queue", "list", "List waiting messages, dead letters and recently finished messages, oldest first.", env, ListAsync, [],
-                [Member, Tag, AnyWorker, State, Limit], ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json"],
+                [Member, Tag, Role, AnyWorker, State, Limit], ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json"],
                 ["One message-listed line for each:", MessageFields]),
             NodeVerb.Sub(
                 "queue", "show", "Show one message, or wait for its outcome.", env, ShowAsync, [Id], [Wait],
@@ -157,9 +158,11 @@ internal static partial class QueueCommand
             fields["tag"] = tag;
         }
 
+        if (parsed.GetValue(Role) is { } role)
+            fields["role"] = role;
         if (parsed.GetValue(AnyWorker))
             fields["anyWorker"] = true;
-        return fields.Count <= 1 ? fields : throw Usage.Error(verb, "give only one of --to, --tag and --any-worker");
+        return fields.Count <= 1 ? fields : throw Usage.Error(verb, "give only one of --to, --tag, --role and --any-worker");
     }
 
     private static void WriteMessages(JObject[] messages, ParseResult parsed, CliEnvironment env)

@@ -51,6 +51,9 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     /// <summary>Whether this peer can vouch for the member to a neighbour.</summary>
     public bool IsSound(DateTimeOffset now) => IsConfirmed && Suspicion is null && ExpiresAt > now;
 
+    /// <summary>Replaces the profile, because the roster has changed the member's roles.</summary>
+    public void SetProfile(MemberProfile profile) => (Announcement, _fact) = (Announcement with { Profile = profile }, null);
+
     /// <summary>Records that this peer is cut off.</summary>
     public void Unconfirm(DateTimeOffset now) => (_cutOffAt, _fact) = (_cutOffAt ?? now, null);
 

@@ -38,7 +38,8 @@ public sealed record DocumentMessage(
 
     private static readonly JsonFieldNames Names = new(
         "step", "places", "numbers", "entries", "causal", "more", "without", "now", "forgotten", "settled", "request", "bucket", "session",
-        "position", "versions", "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending");
+        "position", "versions", "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending",
+        "bucketName");
 
     private static readonly string[] Steps =
     [
@@ -106,6 +107,9 @@ public sealed record DocumentMessage(
     /// <summary>Whether the sender refuses entries, because it is full or blocks an owner.</summary>
     internal bool IsPartial { get; init; }
 
+    /// <summary>In a managed network, the name of the bucket if the sender knows it. The policy's rules refer to names.</summary>
+    internal string? BucketName { get; init; }
+
     /// <summary>Whether the sender holds only durable messages.</summary>
     internal bool IsQueuesOnly { get; init; }
 
@@ -151,6 +155,7 @@ public sealed record DocumentMessage(
         output.Boolean("partial"u8, IsPartial ? true : null);
         output.Boolean("queues"u8, IsQueuesOnly ? true : null);
         output.Boolean("pending"u8, HasPending ? true : null);
+        output.Text("bucketName"u8, BucketName);
         output.Close('}');
         return new(output.ToArray());
     }
@@ -184,6 +189,7 @@ public sealed record DocumentMessage(
             Interest = fields.OptionalInt("interest", 0, 2), Limit = fields.OptionalInt("limit"), Room = fields.OptionalInteger("room", 0),
             Answered = fields.OptionalInt("answered"), Peers = fields.Peers("peers", MaxPeers), IsEager = fields.OptionalBoolean("eager"),
             IsPartial = fields.IsTrue("partial"), IsQueuesOnly = fields.IsTrue("queues"), HasPending = fields.IsTrue("pending"),
+            BucketName = fields.OptionalText("bucketName", ProtocolLimits.MaxNameLength),
         };
         return fields.Done(ref message, out rejection);
     }

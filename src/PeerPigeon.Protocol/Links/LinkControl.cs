@@ -155,6 +155,17 @@ public abstract partial record LinkControl
         }
     }
 
+    /// <summary>A <see cref="RosterMessage"/>, in a managed network.</summary>
+    internal sealed record Roster(RawJson Content) : LinkControl
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            output.Text("kind"u8, "roster");
+            output.Name("content"u8);
+            output.Raw(Content.Utf8.Span);
+        }
+    }
+
     /// <summary>The frame.</summary>
     public byte[] Encode()
     {
@@ -199,6 +210,7 @@ public abstract partial record LinkControl
             "wake" => new Wake(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "announcements" => new Announcements(fields.HandedAnnouncements("announcements")),
             "records" => new Records(fields.Raw("content")),
+            "roster" => new Roster(fields.Raw("content")),
             "behind" => new Behind(),
             "skipped" => ReadSkipped(ref fields),
             var other => ReadTransfer(other, ref fields),

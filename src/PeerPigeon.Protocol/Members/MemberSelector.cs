@@ -8,7 +8,7 @@ internal sealed record MemberSelector
 
     public const ulong AnyBucket = AnnouncedBuckets.MaxId + 1;
 
-    private static readonly JsonFieldNames Names = new("peer", "name", "tag", "subscribes", "handles", "bucket");
+    private static readonly JsonFieldNames Names = new("peer", "name", "tag", "subscribes", "handles", "bucket", "role");
 
     public static MemberSelector All { get; } = new();
 
@@ -17,6 +17,8 @@ internal sealed record MemberSelector
     public string? Name { get; init; }
 
     public KeyValuePair<string, string>? Tag { get; init; }
+
+    public string? Role { get; init; }
 
     /// <summary>A topic or pattern that overlaps one of the member's subscriptions.</summary>
     public string? Subscribes { get; init; }
@@ -37,6 +39,7 @@ internal sealed record MemberSelector
             Id = fields.OptionalPeer("peer"),
             Name = fields.OptionalText("name", Labels.MaxNameLength),
             Tag = tag is [var key, var value] ? new(key, value) : null,
+            Role = fields.OptionalText("role", Labels.MaxNameLength),
             Subscribes = fields.OptionalText("subscribes", ProtocolLimits.MaxTextLength),
             Handles = fields.OptionalText("handles", ProtocolLimits.MaxTextLength),
             Bucket = (ulong?)fields.OptionalInteger("bucket", 0),
@@ -48,6 +51,7 @@ internal sealed record MemberSelector
         (Id is null || Id == id)
         && (Name is null || Labels.NameComparer.Equals(Name, profile?.Name))
         && (Tag is not var (key, value) || Labels.HasTag(profile?.Tags ?? MemberProfile.NoTags, key, value))
+        && (Role is null || profile?.Roles.Contains(Role) == true)
         && (Subscribes is null || profile?.Subscriptions.Any(interest => Topics.Overlap(interest.Pattern, Subscribes)) == true)
         && (Handles is null || profile?.Handlers.Any(interest => Topics.Overlap(interest.Pattern, Handles)) == true);
 
@@ -62,7 +66,7 @@ internal sealed record MemberSelector
     /// <summary>Whether this selector matches every member that another one matches. The other one must name topics, not patterns.</summary>
     public bool Covers(MemberSelector other) =>
         (Id is null || Id == other.Id) && (Name is null || Name == other.Name) && (Tag is null || Tag.Equals(other.Tag))
-        && Covers(Subscribes, other.Subscribes) && Covers(Handles, other.Handles)
+        && (Role is null || Role == other.Role) && Covers(Subscribes, other.Subscribes) && Covers(Handles, other.Handles)
         && (Bucket is null || Bucket == other.Bucket || (Bucket == AnyBucket && other.Bucket > 0));
 
     /// <inheritdoc cref="Topics.Widen" />
@@ -79,6 +83,7 @@ internal sealed record MemberSelector
             output.Peer("peer"u8, id.Id);
         output.Text("name"u8, Name);
         output.Text("tag"u8, Tag is var (key, value) ? $"{key}={value}" : null);
+        output.Text("role"u8, Role);
         output.Text("subscribes"u8, Subscribes);
         output.Text("handles"u8, Handles);
         output.Integer("bucket"u8, (long?)Bucket);

@@ -22,6 +22,9 @@ internal sealed record MemberProfile(long Run, long Version)
 
     public string? Name { get; init; }
 
+    /// <summary>In a managed network, its roles. They are taken from the roster, and never sent.</summary>
+    public ImmutableArray<string> Roles { get; init; } = [];
+
     /// <summary>Whether the member has a state directory, and so can receive durable messages.</summary>
     public bool HasState { get; init; }
 

@@ -23,6 +23,9 @@ internal enum ReplyStatus
 
     /// <summary>The handler was cancelled, and may have run in part.</summary>
     Cancelled,
+
+    /// <summary>The policy does not allow the request, which did not run. The body has the reason.</summary>
+    Forbidden,
 }
 
 /// <summary>A message in a session (docs/protocol.md, "Sessions").</summary>

@@ -93,6 +93,10 @@ internal static class Topics
         return !tokens.MoveNext();
     }
 
+    /// <summary>Whether every topic that matches <paramref name="inner"/> also matches <paramref name="outer"/>.</summary>
+    public static bool Covers(string outer, string inner) =>
+        Matches(outer, inner) && (!inner.EndsWith('>') || outer.EndsWith('>'));
+
     /// <summary>Replaces all tokens after the first <paramref name="depth"/> with <c>&gt;</c>. The result matches a superset.</summary>
     public static string Widen(string pattern, int depth) =>
         pattern.Split('.') is var tokens && tokens.Length > depth ? string.Join('.', tokens.Take(depth).Append(">")) : pattern;

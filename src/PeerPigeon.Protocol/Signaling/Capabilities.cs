@@ -107,6 +107,9 @@ public static class Capabilities
     /// <summary>To a hub: needs exact <c>network-counts</c> only while its home network is small.</summary>
     internal const string CoarseCounts = "coarse-counts/1";
 
+    /// <summary>Its home network is managed, and it enforces the roster.</summary>
+    internal const string Roster = "roster/1";
+
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,

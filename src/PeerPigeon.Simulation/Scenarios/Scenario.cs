@@ -142,6 +142,11 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             Plans = DurableScenario.Plans,
         },
         new(
+            "managed",
+            "a managed network with two admins, partitions, restored backups, wrong clocks and stolen members that ignore the rules; removals hold", 9,
+            ManagedScenario.Run),
+        new("removal", "measures how long a removal takes to reach every member of a managed network, and what it costs", 100, ManagedScenario.RunRemoval),
+        new(
             "fleet", "two servers and their leaves on slow lines, with churn and a restart of each server; leaves are served, and stay quiet", 50,
             FleetScenario.Run),
         new(

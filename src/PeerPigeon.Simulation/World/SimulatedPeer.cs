@@ -4,6 +4,7 @@ using Akka.Actor;
 using PeerPigeon.Actors;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
@@ -85,6 +86,15 @@ public sealed class SimulatedPeer : Participant
 
     /// <summary>Its documents, over all its runs.</summary>
     internal SimulatedDisk Disk { get; }
+
+    internal IPeerKey Key => _key;
+
+    internal MeshOptions Options => _options;
+
+    internal VirtualRosterStore Roster { get; } = new();
+
+    /// <summary>Whether its software sends and accepts what its managed network's policy forbids, from its next start on.</summary>
+    internal bool IgnoresRules { get; set; }
 
     /// <summary>Whether its next run uses <see cref="Disk"/>. Otherwise its documents are lost when the run ends.</summary>
     internal bool HasDisk { get; set; } = true;

@@ -244,8 +244,11 @@ public sealed partial class SimulatedWorld : IDisposable
     internal (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) StartMesh(
         SimulatedPeer peer, IPeerKey key, MeshOptions options, ILinkTransport transport)
     {
-        MeshSettings settings = MeshSettings.Parse(_system.Settings.Config, options);
         Func<Random> newRandom = peer.Host.NewRandom(_random);
+        (ManagedNetwork? managed, options) = peer.Roster.Open(options, key, peer.Host.Verifier, newRandom);
+        if (peer.IgnoresRules)
+            managed?.Access = new RogueAccess(managed);
+        MeshSettings settings = MeshSettings.Parse(_system.Settings.Config, options);
         SeededRandom? repeated = peer.StorageSeed is { } seed ? new(seed) : null;
         var ports = new MeshPorts
         {
@@ -254,6 +257,7 @@ public sealed partial class SimulatedWorld : IDisposable
             Key = key,
             Cipher = peer.SavedCipher ?? new([], save: null, peer.Host.NewRandom(_random)()),
             Verifier = peer.Host.Verifier,
+            Managed = managed,
             Documents = peer.Memory ?? peer.Disk.Open(),
             StandIn = peer.StandIn,
             WallClock = () => peer.Host.Runtime.Now + peer.ClockSkew,

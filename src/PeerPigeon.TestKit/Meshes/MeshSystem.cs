@@ -31,7 +31,8 @@ internal sealed class MeshSystem(ActorSystem system)
         NetworkName network = NetworkName.Parse(options.NetworkName);
         if (options.NetworkKey is not null)
         {
-            ports = ports with { Networks = new(NetworkKey.Parse(options.NetworkKey), ports.NewRandom, Runtime.TimeProvider) };
+            ports =
+                ports with { Networks = new(NetworkKey.Parse(options.NetworkKey), ports.NewRandom, Runtime.TimeProvider) { Ring = ports.Managed } };
             network = ports.Networks.NameOf(network);
         }
 
@@ -51,6 +52,7 @@ internal sealed class MeshSystem(ActorSystem system)
         }))
         {
             Networks = ports.Networks,
+            Managed = ports.Managed,
             Serializer = MeshSerializer.Of(options.Serializer),
         };
         var context = new MeshContext(self, ports, settings, new())

@@ -23,14 +23,15 @@ public sealed class TestPeer
     private PeerPigeonMesh _mesh = null!;
     private MeshPubSub? _pubSub;
 
-    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub)
+    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub, VirtualRosterStore roster)
     {
         _world = world;
         _options = options;
         _key = key;
         (Hub, Lan, UsesHub) = (hub, lan, usesHub);
         if (options.StatePath is not null)
-            State = new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action)));
+            State =
+                new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action))) { Roster = roster };
         Id = key?.Id ?? PeerId.Parse(options.PeerId!);
         Begin();
     }
@@ -49,6 +50,9 @@ public sealed class TestPeer
 
     /// <summary>Whether the peer's simulated process is running.</summary>
     public bool IsRunning { get; private set; }
+
+    /// <summary>Its identity key; null if it has an explicit id.</summary>
+    internal IPeerKey? Key => _key;
 
     /// <summary>The name of the peer's LAN.</summary>
     internal string Lan { get; }

@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The simulated state directory of a <see cref="TestPeer"/>: its documents, records, encryption keys and LAN neighbours.</summary>
+/// <summary>The simulated state directory of a <see cref="TestPeer"/>: its documents, records, roster, encryption keys and LAN neighbours.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The record storage holds only managed memory.")]
 internal sealed class TestState(VirtualDisk disk)
 {
@@ -14,6 +14,8 @@ internal sealed class TestState(VirtualDisk disk)
     private MessageCipher? _cipher;
 
     public VirtualDisk Disk => disk;
+
+    public required VirtualRosterStore Roster { get; init; }
 
     /// <summary>Replaces the volatile storage of a new run with what earlier runs have left.</summary>
     public MeshPorts Attach(MeshPorts ports) =>

@@ -133,7 +133,19 @@ public sealed class TestWorld : IDisposable
     /// </param>
     /// <param name="configure">Sets the peer's options.</param>
     /// <param name="usesHub">False for a peer that has no hub URL, and relies on LAN discovery.</param>
-    public TestPeer AddPeerInLan(string lan, Action<MeshOptions> configure, bool usesHub = true)
+    public TestPeer AddPeerInLan(string lan, Action<MeshOptions> configure, bool usesHub = true) => Add(lan, configure, usesHub, recoveryKey: null);
+
+    /// <summary>Creates a managed network, and starts its first admin. Add members with <see cref="MeshOptions.Invitation"/>.</summary>
+    /// <param name="configure">Sets the options of <see cref="MeshRoster.CreateNetwork"/>. The hub is optional.</param>
+    /// <exception cref="ValidationException">An option is missing or invalid.</exception>
+    public TestPeer AddFirstAdmin(Action<MeshOptions> configure) => Add("lan", configure, usesHub: true, RecoveryKey);
+
+    /// <summary>The recovery key of this world's managed networks.</summary>
+    internal IPeerKey RecoveryKey => field ??= _keys.Create();
+
+    internal ISignatureVerifier Verifier => _keys;
+
+    private TestPeer Add(string lan, Action<MeshOptions> configure, bool usesHub, IPeerKey? recoveryKey)
     {
         ArgumentException.ThrowIfNullOrEmpty(lan);
         ArgumentNullException.ThrowIfNull(configure);
@@ -142,7 +154,15 @@ public sealed class TestWorld : IDisposable
         options.Validate();
         TestHub hub = options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
             ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
-        var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub, lan, usesHub);
+        (IPeerKey? key, VirtualRosterStore roster) = (options.PeerId is null ? _keys.Create() : null, new());
+        if (recoveryKey is not null)
+        {
+            options.SignalingUrl = hub.Address;
+            ManagedSetup.ValidateFounder(options);
+            ManagedSetup.Create(options, roster, (key!, recoveryKey, _keys), _random.Fork(), Time.GetUtcNow());
+        }
+
+        var peer = new TestPeer(this, options, key, hub, lan, usesHub, roster);
         _peers.Add(peer);
         return peer;
     }
@@ -192,6 +212,8 @@ public sealed class TestWorld : IDisposable
 
     internal (PeerPigeonMesh Mesh, IActorRef Actor) Begin(TestPeer peer, MeshOptions options, IPeerKey? key, ILinkTransport links)
     {
+        (ManagedNetwork? managed, options) =
+            key is null || peer.State is null ? (null, options) : peer.State.Roster.Open(options, key, _keys, _random.Fork);
         MeshSettings settings = MeshSettings.Parse(_config, options);
         var ports = new MeshPorts
         {
@@ -200,6 +222,7 @@ public sealed class TestWorld : IDisposable
             Key = key,
             Cipher = key is null ? null : new([], save: null, _random.Fork()),
             Verifier = _keys,
+            Managed = managed,
             NewRandom = _random.Fork,
             StandIn = peer.StandIn,
             Lan = settings.Lan is null ? null : Segment(peer.Lan).PortOf(peer.Id),

@@ -35,7 +35,8 @@ public sealed class NetworkCipher : IDisposable
     private readonly TimeProvider _time;
     private readonly byte[] _recordNameKey;
     private readonly Dictionary<UInt128, DerivedKey> _decryptionKeys = [];
-    private MessageSecret? _current;
+    private readonly byte[] _networkSalt;
+    private ReadOnlyMemory<byte> _current;
     private DerivedKey? _encryptionKey;
     private long _number;
     private bool _disposed;
@@ -54,8 +55,8 @@ public sealed class NetworkCipher : IDisposable
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(random);
         (_random, _time) = (random, time);
-        byte[] salt = Encoding.UTF8.GetBytes($"peerpigeon-network/1\n{network.WireName}");
-        _secrets = [.. key.Messages.Select(message => message with { Secret = HKDF.Extract(HashAlgorithmName.SHA256, message.Secret, salt) })];
+        _networkSalt = Encoding.UTF8.GetBytes($"peerpigeon-network/1\n{network.WireName}");
+        _secrets = [.. key.Messages.Select(message => message with { Secret = Extract(message.Secret) })];
         // Independent of the network name, so that subscriptions survive a change of the home network.
         _recordNameKey = HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Meeting, KeyBytes, "peerpigeon-network/1"u8.ToArray(), "record names"u8.ToArray());
     }
@@ -63,23 +64,29 @@ public sealed class NetworkCipher : IDisposable
     /// <summary>What encryption adds to a message, in bytes.</summary>
     public static int Overhead => HeadBytes + TagBytes;
 
+    /// <summary>In a managed network, the keys that encrypt and decrypt. Those of the network key then serve only for proofs.</summary>
+    internal IMessageKeys? Ring { private get; init; }
+
     /// <summary>Encrypts a message.</summary>
     /// <param name="message">The plaintext.</param>
     /// <param name="bound">Associated data, authenticated but not encrypted: the sender, location and purpose of the message.</param>
     public byte[] Seal(ReadOnlySpan<byte> message, string bound)
     {
         DateTimeOffset now = _time.GetUtcNow();
+        (uint Hint, ReadOnlyMemory<byte> Secret)? managed = Ring?.Current();
+        ReadOnlyMemory<byte> secret = managed?.Secret ?? (_secrets.FirstOrDefault(one => one.From <= now) ?? _secrets[^1]).Secret;
         byte[] result = new byte[HeadBytes + message.Length + TagBytes];
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
-            MessageSecret secret = _secrets.FirstOrDefault(one => one.From <= now) ?? _secrets[^1];
-            if (_encryptionKey is null || secret != _current)
+            if (_encryptionKey is null || !secret.Equals(_current))
             {
                 Span<byte> salt = stackalloc byte[SaltBytes];
                 _random.NextBytes(salt);
+                if (managed is { Hint: var hint })
+                    BinaryPrimitives.WriteUInt32BigEndian(salt, hint);
                 _encryptionKey?.Dispose();
-                (_encryptionKey, _current, _number) = (new DerivedKey(secret.Secret, salt), secret, 0);
+                (_encryptionKey, _current, _number) = (new DerivedKey(managed is null ? secret.ToArray() : Extract(secret), salt), secret, 0);
             }
 
             Span<byte> head = result.AsSpan(0, HeadBytes);
@@ -149,6 +156,8 @@ public sealed class NetworkCipher : IDisposable
     /// <summary>Whether JSON was encrypted with the newest message key, and so stays readable when the others are dropped.</summary>
     internal bool UsesNewestKey(RawJson encrypted)
     {
+        if (Ring is not null)
+            return true;      // a managed network drops no key
         if (encrypted.Base64UrlField("sealed") is not { } bytes || bytes.Length < Overhead)
             return false;
         using DerivedKey derived = new(_secrets[0].Secret, bytes.AsSpan(0, SaltBytes));
@@ -207,9 +216,9 @@ public sealed class NetworkCipher : IDisposable
         UInt128 name = BinaryPrimitives.ReadUInt128BigEndian(commitment);
         if (_decryptionKeys.TryGetValue(name, out DerivedKey? known))
             return CryptographicOperations.FixedTimeEquals(known.Head, head[..^NumberBytes]) ? known : null;
-        foreach (MessageSecret secret in _secrets)
+        foreach (byte[] secret in Ring?.Candidates(BinaryPrimitives.ReadUInt32BigEndian(salt)).Select(Extract) ?? _secrets.Select(one => one.Secret))
         {
-            var derived = new DerivedKey(secret.Secret, salt);
+            var derived = new DerivedKey(secret, salt);
             if (!CryptographicOperations.FixedTimeEquals(derived.Head, head[..^NumberBytes]))
             {
                 derived.Dispose();
@@ -223,6 +232,8 @@ public sealed class NetworkCipher : IDisposable
 
         return null;
     }
+
+    private byte[] Extract(ReadOnlyMemory<byte> secret) => HKDF.Extract(HashAlgorithmName.SHA256, secret.ToArray(), _networkSalt);
 
     private void ClearCache()
     {

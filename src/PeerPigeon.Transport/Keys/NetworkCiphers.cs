@@ -16,6 +16,9 @@ public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeP
     /// <summary>The meeting secret, which survives the rotation of message keys.</summary>
     internal byte[] Meeting => key.Meeting;
 
+    /// <inheritdoc cref="NetworkCipher.Ring" />
+    internal IMessageKeys? Ring { private get; init; }
+
     /// <summary>Maps a user-chosen name to the private network's name.</summary>
     public NetworkName NameOf(NetworkName chosen) => key.NameOf(chosen);
 
@@ -28,7 +31,7 @@ public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeP
         lock (_gate)
         {
             if (!_ciphers.TryGetValue(network, out NetworkCipher? cipher))
-                _ciphers[network] = cipher = new(key, network, newRandom(), time);
+                _ciphers[network] = cipher = new(key, network, newRandom(), time) { Ring = Ring };
             return cipher;
         }
     }
@@ -39,7 +42,7 @@ public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeP
     /// </summary>
     public NetworkCipher? FindForHandshakes(NetworkName network)
     {
-        if (!network.IsPrivate || key.MessageKeyCount == 1)
+        if (!network.IsPrivate || (key.MessageKeyCount == 1 && Ring is null))
             return null;
         lock (_gate)
         {

@@ -136,6 +136,14 @@ public sealed class NetworkKey
     /// <exception cref="FormatException">The text is not a valid key. The message gives the reason and never quotes the text.</exception>
     public static NetworkKey Parse(string? text) => TryParse(text, out NetworkKey? key, out string? error) ? key : throw new FormatException(error);
 
+    /// <summary>A key with these secrets, of which the first encrypts.</summary>
+    internal static NetworkKey Of(ReadOnlyMemory<byte> meeting, params IEnumerable<ReadOnlyMemory<byte>> messages) =>
+        new(meeting.ToArray(), [.. messages.Select(secret => new MessageSecret(secret.ToArray(), DateTimeOffset.MinValue))]);
+
+    /// <summary>The key of a managed network's signals and link handshakes, which needs only the meeting secret.</summary>
+    internal static NetworkKey ForRoster(ReadOnlyMemory<byte> meeting) =>
+        Of(meeting, HKDF.DeriveKey(HashAlgorithmName.SHA256, meeting.ToArray(), SecretBytes, [], "peerpigeon-roster/1 links"u8.ToArray()));
+
     /// <summary>A copy for link handshakes that encrypts with the oldest message key, which members without the latest key file also have.</summary>
     internal NetworkKey ForHandshakes() => new(Meeting, [.. Messages.Reverse().Select(message => message with { From = DateTimeOffset.MinValue })]);
 

@@ -34,7 +34,7 @@ public sealed class NodeApiTests : IAsyncLifetime
             NetworkName.Global, [new(Other, NetworkName.Global, ["members/1"], "ours/1", IsSuspected: false, Verified: true)], Estimate: 2);
 
         Assert.Equal(
-            $$"""{"networkName":"global","estimate":2,"members":[{"peerId":"{{Other}}","name":null,"tags":{},"nodeType":"member","path":"forwarded","lastSeen":null,"networkName":"global","agent":"ours/1","capabilities":["members/1"],"suspected":false,"verified":true}]}""",
+            $$"""{"networkName":"global","estimate":2,"members":[{"peerId":"{{Other}}","name":null,"tags":{},"roles":[],"nodeType":"member","path":"forwarded","lastSeen":null,"networkName":"global","agent":"ours/1","capabilities":["members/1"],"suspected":false,"verified":true}],"managed":false}""",
             JsonText.Of((await _api.SendAsync("GET", "/api/members", 200)).Body));
     }
 

@@ -44,7 +44,7 @@ public sealed partial class ShellExampleTests
     [Theory]
     [InlineData("pigeon hub --token-file missing.token --lisen x")]
     [InlineData("date | pigeon stor put a -")]
-    [InlineData("NO_COLOR=1 dotnet artifacts/pigeon/pigeon.dll join > log")]
+    [InlineData("NO_COLOR=1 dotnet artifacts/pigeon/pigeon.dll init > log")]
     [InlineData("dotnet run --project src/PeerPigeon.Cli -c Release -- dmeo")]
     public void Invalid_command_is_reported(string command) => Assert.Single(ErrorsOf(command));
 

@@ -71,17 +71,19 @@ internal sealed class DashboardRig : IAsyncDisposable
     }
 
     /// <summary>Starts another peer and joins it to a network.</summary>
-    public async Task<JoinedPeer> JoinAsync(string network, bool isUnlisted = false, string? key = null, string? name = null)
+    public Task<JoinedPeer> JoinAsync(string network, bool isUnlisted = false, string? key = null, string? name = null) => JoinAsync(mesh =>
+    {
+        (mesh.NetworkName, mesh.Unlisted, mesh.NetworkKey) = (network, isUnlisted, key);
+        if (name is not null)
+            (mesh.Name, mesh.Tags["role"]) = (name, "player");
+        mesh.SignalingUrl = SocketOf(HubUrl);
+    });
+
+    public async Task<JoinedPeer> JoinAsync(Action<MeshOptions> configure)
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddPeerPigeon();
-        builder.Services.AddAkka("friend", akka => akka.AddHocon(Settings(Direct), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
-        {
-            (mesh.NetworkName, mesh.Unlisted, mesh.NetworkKey) = (network, isUnlisted, key);
-            if (name is not null)
-                (mesh.Name, mesh.Tags["role"]) = (name, "player");
-            mesh.SignalingUrl = SocketOf(HubUrl);
-        }));
+        builder.Services.AddAkka("friend", akka => akka.AddHocon(Settings(Direct), HoconAddMode.Prepend).WithPeerPigeon(configure));
         IHost host = builder.Build();
         await host.StartAsync();
         JoinedPeer friend = new(host);

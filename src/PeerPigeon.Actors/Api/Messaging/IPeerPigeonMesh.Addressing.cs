@@ -7,6 +7,9 @@ namespace PeerPigeon.Actors;
 // The low priority leaves every call that fits an overload with PeerId and JToken bound to that overload.
 public partial interface IPeerPigeonMesh
 {
+    /// <summary>The members, invitations and policy, if the home network is managed.</summary>
+    MeshRoster Roster => throw NoMessaging();
+
     /// <summary>Sends any value as JSON to a member selected by name or id. Read it with <see cref="MeshMessage.GetContent{T}"/>.</summary>
     /// <exception cref="MeshException">As for <see cref="ResolveAsync"/> and the overload that takes an id.</exception>
     [OverloadResolutionPriority(-1)]

@@ -3,10 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Selects members by name, id or tag. A <see cref="PeerId"/> converts to it implicitly.</summary>
+/// <summary>Selects members by name, id, tag or role. A <see cref="PeerId"/> converts to it implicitly.</summary>
 [SuppressMessage("Naming", "CA1716", Justification = "It is named for how calls read: AskAsync(To.Name(…), …).")]
 public readonly record struct To
 {
+    private const string RolePrefix = "role:";
+
     /// <summary>Any member: a request goes to one that handles its topic.</summary>
     public static To Any => default;
 
@@ -20,8 +22,11 @@ public readonly record struct To
     /// <summary>Whether the selection means one particular member.</summary>
     internal bool IsSingle => MemberName is not null || MemberId is not null;
 
-    /// <summary>The name, id or tag (<c>key=value</c>) as queues list it, or <c>*</c> for any member.</summary>
-    internal string Label => MemberName ?? MemberId?.ToString() ?? (RequiredTag is var (key, value) ? $"{key}={value}" : "*");
+    /// <summary>The name, id, tag (<c>key=value</c>) or role (<c>role:name</c>) as queues list it, or <c>*</c> for any member.</summary>
+    internal string Label => MemberName ?? MemberId?.ToString()
+        ?? (RequiredTag is var (key, value) ? $"{key}={value}" : RequiredRole is { } role ? RolePrefix + role : "*");
+
+    private string? RequiredRole { get; init; }
 
     private (string Key, string Value)? RequiredTag { get; init; }
 
@@ -31,7 +36,7 @@ public readonly record struct To
     /// <summary>The member with this id.</summary>
     public static To Peer(PeerId id) => new() { MemberId = id };
 
-    /// <summary>The member that announces this name, which is case-sensitive. Any member can claim any name; only ids are proven.</summary>
+    /// <summary>The member that announces this name, which is case-sensitive. Names are proven only in a managed network.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
     public static To Name(string name) =>
         Labels.ValidateName(name) is { } error ? throw new MeshException(MeshErrors.BadName, error) : new() { MemberName = name };
@@ -42,6 +47,12 @@ public readonly record struct To
         ? throw new MeshException(MeshErrors.BadName, error)
         : new() { RequiredTag = (key, value) };
 
+    /// <summary>The members that have this role in a managed network. Elsewhere it selects none.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
+    public static To Role(string role) => RosterNames.ValidateRole(role) is { } error
+        ? throw new MeshException(MeshErrors.BadName, error)
+        : new() { RequiredRole = Labels.NormalizeName(role) };
+
     /// <summary>Reads 40 hexadecimal characters as an id, and any other text as a name.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadName"/>.</exception>
     public static To Parse(string nameOrId) => PeerId.TryParse(nameOrId, out PeerId id) ? Peer(id) : Name(nameOrId);
@@ -50,20 +61,32 @@ public readonly record struct To
     public override string ToString() => MemberName is { } name ? $"member named '{name}'"
         : MemberId is { } id ? $"member {id}"
         : RequiredTag is var (key, value) ? $"member with tag {key}={value}"
+        : RequiredRole is { } role ? $"member with role '{role}'"
         : "member";
+
+    /// <summary>Reads the <see cref="Label"/> of a selection that is not one member.</summary>
+    internal static To ParseGroup(string label) => label.Split('=', 2) is [var key, var value] ? Tag(key, value)
+        : label.StartsWith(RolePrefix, StringComparison.Ordinal) ? Role(label[RolePrefix.Length..])
+        : Any;
 
     /// <inheritdoc cref="Labels.NormalizeName" />
     internal static string? NormalizeName(string? name) => name is null ? null : Labels.NormalizeName(name);
 
     /// <summary>The members that a leaf has to learn in order to make this selection.</summary>
     /// <param name="topic">The topic that they handle, or null. It is ignored for one member, whose missing handler must be reported.</param>
-    internal MemberSelector ToSelector(string? topic = null) =>
-        new() { Id = MemberId, Name = MemberName, Tag = RequiredTag is var (key, value) ? new(key, value) : null, Handles = IsSingle ? null : topic };
+    internal MemberSelector ToSelector(string? topic = null) => new()
+    {
+        Id = MemberId, Name = MemberName, Tag = RequiredTag is var (key, value) ? new(key, value) : null, Role = RequiredRole,
+        Handles = IsSingle ? null : topic,
+    };
 
-    internal bool Matches(MeshMember member) => Matches(member.PeerId, member.Name, member.Tags);
+    internal bool Matches(MeshMember member) => Matches(member.PeerId, member.Name, member.Tags, member.Roles);
 
-    internal bool Matches(PeerId id, string? name, IReadOnlyDictionary<string, string> tags) =>
+    internal bool Matches(PeerId id, MemberProfile? profile) => Matches(id, profile?.Name, profile?.Tags ?? MemberProfile.NoTags, profile?.Roles);
+
+    internal bool Matches(PeerId id, string? name, IReadOnlyDictionary<string, string> tags, IReadOnlyList<string>? roles = null) =>
         MemberName is not null ? Labels.NameComparer.Equals(MemberName, name)
         : MemberId is { } wanted ? wanted.SameBytes(id)
+        : RequiredRole is { } role ? roles?.Contains(role) == true
         : RequiredTag is not var (key, value) || Labels.HasTag(tags, key, value);
 }

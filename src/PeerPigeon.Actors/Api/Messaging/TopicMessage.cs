@@ -9,8 +9,11 @@ namespace PeerPigeon.Actors;
 /// <param name="NetworkName">The network in which the message arrived.</param>
 public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, NetworkName NetworkName)
 {
-    /// <summary>The name that the sender claims, or null if it has none.</summary>
+    /// <summary>The name that the sender claims, or null if it has none. In a managed network it is proven.</summary>
     public string? FromName { get; init; }
+
+    /// <summary>In a managed network, the sender's roles.</summary>
+    public IReadOnlyList<string> FromRoles { get; init; } = [];
 
     /// <summary>The sender's <see cref="CallOptions.Headers"/>.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = MessageHeaders.None;

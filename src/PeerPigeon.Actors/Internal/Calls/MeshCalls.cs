@@ -63,6 +63,8 @@ internal sealed class MeshCalls(MeshView view)
     public async Task<T> PublishAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         await _actor.Task.WaitAsync(cancellationToken);
+        if (view.Managed?.Admission is { IsPending: true } admission)
+            await admission.FirstAttempt.Task.WaitAsync(cancellationToken);
         if (Interlocked.Increment(ref _inFlight) > _maxInFlight)
         {
             OnPublicationEnded();

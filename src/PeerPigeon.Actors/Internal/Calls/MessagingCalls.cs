@@ -26,7 +26,8 @@ internal sealed class MessagingCalls
 
     private bool NeedsFlush => (_isUsed || _view.Endpoints.Listener is not null) && !_hasFlushedFinally;
 
-    private bool HasStarted => _calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted;
+    private bool HasStarted =>
+        _calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted && _view.Managed is not { Admission.IsPending: true };
 
     public async Task PublishAsync(string topic, object? value, CallOptions options, CancellationToken cancellationToken)
     {
@@ -49,12 +50,14 @@ internal sealed class MessagingCalls
     public IAsyncEnumerable<TopicMessage<T>> Subscribe<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken)
     {
         RequireKey();
-        return new SubscriptionReader<T>(_view, Payloads.CheckTopic(topic, allowsWildcards: true), options, cancellationToken);
+        RequireRule(Permission.Subscribe, Payloads.CheckTopic(topic, allowsWildcards: true), options);
+        return new SubscriptionReader<T>(_view, topic, options, cancellationToken);
     }
 
     public IAsyncDisposable Register(RequestHandler handler)
     {
         RequireKey();
+        RequireRule(Permission.Serve, handler.Pattern, handler.Options);
         _view.Endpoints.Add(handler);
         return handler;
     }
@@ -242,6 +245,8 @@ internal sealed class MessagingCalls
         {
             await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await _calls.Actor;
+            if (_view.Managed?.Admission is { IsPending: true } admission)
+                await admission.FirstAttempt.Task;
             Submit(call, options, cancellationToken);
         }
     }
@@ -258,7 +263,33 @@ internal sealed class MessagingCalls
         call.Network = !status.IsInFallbackMode || options.InGlobal ? status.NetworkName : throw new MeshException(
             MeshErrors.HomeAway,
             $"the peer is in 'global' because '{status.OriginalNetworkName}' is empty; try again after it has returned, or enqueue the message");
+        if (call.Network.IsPrivate && _view.Managed is { } managed)
+            Authorize(call, managed);
         Send(call);
+    }
+
+    private static void Authorize(INetworkCall call, ManagedNetwork managed)
+    {
+        (To to, string? topic) = call switch
+        {
+            OutgoingCall request => (request.To, request.Payload.Topic),
+            Lookup lookup => (lookup.To, lookup.Topic),
+            _ => (To.Any, null),
+        };
+        if (call is Publication publication)
+            managed.Access.Require(Permission.Publish, publication.Payload.Topic);
+        if (topic is not null)
+            managed.Access.Require(Permission.Call, topic);
+        if (to.IsSingle && managed.Admission.Error is null && managed.Access.Resolve(to) is var member && topic is not null
+            && managed.Access.Deny(member.Id, Permission.Serve, topic) is { } denied)
+            throw denied;
+    }
+
+    // A policy that this peer has not compared yet may be out of date. Failing on it could end the host before it has received the new one.
+    private void RequireRule(Permission permission, string pattern, ReceiveOptions options)
+    {
+        if (_view.Managed is { } managed && managed.Access.DenyPattern(permission, pattern) is { } denied && managed.HasCompared && !options.InGlobal)
+            throw denied;
     }
 
     private void RequireKey()

@@ -44,6 +44,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _records = new(_calls, view, _messaging);
         _streams = new(_calls, view);
         _storage = new(_calls, view, _messaging);
+        Roster = new(view, _calls);
         view.StatusChanged += change => StatusChanged.Raise(this, change);
         view.MessageReceived += message => MessageReceived.Raise(this, message);
         view.BinaryReceived += binary => BinaryReceived.Raise(this, binary);
@@ -190,6 +191,8 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     {
         if (!NetworkName.TryParse(name, out NetworkName network, out string? error))
             throw new MeshException(MeshErrors.BadNetworkName, error);
+        if (_view.Managed is { Profile.Network: var home } && network != home)
+            throw new MeshException(MeshErrors.BadNetworkName, $"this peer belongs to the managed network '{home}'; use another state directory for '{name}'");
         if (_view.Networks is { } key)
         {
             if (network.IsGlobal)
@@ -322,6 +325,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     /// <inheritdoc />
     public IMeshStorage Storage => _storage;
+
+    /// <inheritdoc />
+    public MeshRoster Roster { get; }
 
     /// <inheritdoc />
     public ImmutableArray<long> GetShards() => _records.GetShards();

@@ -22,6 +22,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private readonly List<DhtKey> _recentlyChanged = [];
     private IRecordStore? _store;
     private ShardCommits? _commits;
+    private RosterWatch? _watch;
+    private Roster? _roster;
     private int _held;
     private long _lastRequest;
 
@@ -62,7 +64,11 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         Context.Parent.Tell(new Restarted(_lastRequest));
     }
 
-    protected override void PostStop() => _mesh.Counters.Dht.AddHeld(-_held, _slice, _settings.Shards);
+    protected override void PostStop()
+    {
+        _watch?.Stop();
+        _mesh.Counters.Dht.AddHeld(-_held, _slice, _settings.Shards);
+    }
 
     protected override void OnReceive(object message)
     {
@@ -87,6 +93,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             case HeldBy m: OnHeldBy(m); break;
             case PeerRestarted m: _replication.Forget(m.Peer); break;
             case Watch m: _watchers.Watch(m.Key.Stored, m.Peer, m.Until, Now); break;
+            case RosterProtocol.Changed: DropForbidden(); break;
             case ShardCommits.Committed m: Commits.OnCommitted(m); break;
             default: Unhandled(message); break;
         }
@@ -96,10 +103,31 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     {
         _store = opened.Store;
         _commits = new(opened.Store, Self, Context.Parent);
+        _watch = RosterWatch.Start(_mesh.ManagedIn(_network), Self);
+        DropForbidden();
         CountHeld();
         Become(Serving);
         _commits.Flush();      // commits the removal of records that expired while the store was closed
         Stash.UnstashAll();
+    }
+
+    // Other members refuse these records, so one that stayed here would win over every later write of its key.
+    // An unknown publisher is spared, because the roster may still be arriving.
+    private void DropForbidden()
+    {
+        if (_mesh.ManagedIn(_network)?.Roster is not { } roster || roster == _roster)
+            return;
+        _roster = roster;
+        foreach (DhtRecord record in Store.Records().Select(held => held.Record).ToArray())
+        {
+            if (roster.RemovalOf(record.Publisher) is null && roster.Find(record.Publisher)?.Allows(Permission.Use, Features.Records) != false)
+                continue;
+            Store.Remove(record.Key);
+            _replication.Remove(record.StoredKey);
+        }
+
+        CountHeld();
+        Commits.Flush();
     }
 
     private void OnWrite(Write write)

@@ -35,7 +35,7 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     {
         if (!DhtRecord.TryRead(json, out record, out _))
             OnMalformed(originator);
-        else if (IsOfThisNetwork(record.Network))
+        else if (IsOfThisNetwork(record.Network) && IsPermitted(record))
             return true;
         record = null;
         return false;
@@ -57,6 +57,8 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     /// <returns>The record, or null if it is rejected.</returns>
     public ProvenRecord? Accept(DhtRecord record, ProvenRecord? held, PeerId? originator)
     {
+        if (!IsPermitted(record))
+            return null;
         ProvenRecord proven = Prove(record);
         RecordVerdict verdict = _rules.Judge(proven, held, clock.Now);
         if (verdict == RecordVerdict.Accept)
@@ -89,6 +91,17 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     {
         if (verdict == RecordVerdict.Forged)
             Penalize(originator, Misbehaviour.ForgedSignature);
+    }
+
+    // The signature itself is verified later. Records that outlive their publisher's right are not a denial of anything that it does now.
+    private bool IsPermitted(DhtRecord record)
+    {
+        if (mesh.ManagedIn(network) is not { } managed || (record.Signature?.Key is { } key
+            && managed.Roster.Find(record.Publisher) is { } publisher && publisher.Allows(Permission.Use, Features.Records)
+            && key == publisher.Admission.Statement.SubjectKeyText))
+            return true;
+        mesh.Counters.Drop(DropReason.Forbidden);
+        return false;
     }
 
     private ProvenRecord Prove(DhtRecord record) => new(record, mesh.Ports.Verifier.Prove(record));

@@ -135,4 +135,7 @@ public enum DropReason
 
     /// <summary>A message or signal was encrypted with a key that this peer does not have, or modified in transit.</summary>
     NotOpened,
+
+    /// <summary>The roster or the policy of a managed network has denied a message, a call or a link.</summary>
+    Forbidden,
 }

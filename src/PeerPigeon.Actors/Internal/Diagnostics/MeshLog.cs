@@ -301,6 +301,28 @@ public static class MeshLog
         new(1741, nameof(SerializerNotJson)), LogLevel.WarningLevel,
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
+    /// <summary>A statement was added to the roster of the managed network.</summary>
+    /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>
+    public static readonly LogLine RosterChanged = new(new(1801, nameof(RosterChanged)), LogLevel.InfoLevel, "Roster statement {Statement}: {Change}");
+
+    /// <summary>The roster or the policy has denied something, at this peer's request or another's; logged at a limited rate.</summary>
+    /// <remarks>Change the policy or the member's roles if it should be allowed. `pigeon policy check` explains a decision.</remarks>
+    public static readonly LogLine AccessDenied = new(new(1802, nameof(AccessDenied)), LogLevel.WarningLevel, "Denied: {Reason}");
+
+    /// <summary>This peer is not a member of its managed network: it waits, was refused, or has been removed.</summary>
+    /// <remarks>The reason names the remedy.</remarks>
+    public static readonly LogLine NotAdmitted = new(new(1803, nameof(NotAdmitted)), LogLevel.WarningLevel, "Not a member: {Reason}");
+
+    /// <summary>Two members share a name or an invitation, because admins worked apart or one was restored from a backup.</summary>
+    /// <remarks>Remove the one that does not belong.</remarks>
+    public static readonly LogLine RosterConflict = new(
+        new(1804, nameof(RosterConflict)), LogLevel.WarningLevel, "Member {Member} has a conflict: {Reason}");
+
+    /// <summary>Changes of the roster are in force, but not on the disk. The write is repeated.</summary>
+    /// <remarks>Free disk space. After a restart, other members supply them again.</remarks>
+    public static readonly LogLine RosterNotSaved = new(
+        new(1805, nameof(RosterNotSaved)), LogLevel.WarningLevel, "The roster cannot be written: {Reason}");
+
     /// <summary>All events, ordered by id.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
@@ -316,5 +338,6 @@ public static class MeshLog
         DurableMessageFailed,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
+        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved,
     ];
 }

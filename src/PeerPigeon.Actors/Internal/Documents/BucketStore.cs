@@ -106,6 +106,9 @@ internal sealed class BucketStore
 
     public DocumentTable Table => _table;
 
+    /// <inheritdoc cref="StorageContext.Access" />
+    public BucketAccess? Access => _context.Access;
+
     public bool IsLoaded { get; private set; }
 
     /// <summary>Whether it takes part in replication.</summary>

@@ -27,11 +27,15 @@ internal sealed class DocumentEncryption
         _cipher = mesh.Ports.Networks?.Find(network);
         _readers = mesh.Ports.Key is { } key ? new(key, mesh.Ports.NewRandom()) : null;
         _self = mesh.Ports.Key?.Id;
+        MayGetKeys = mesh.Ports.Managed is not null;
         KeysId = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
     }
 
     /// <summary>Changes when this peer's key or the network's keys do, and with them what it can read.</summary>
     public ulong KeysId { get; }
+
+    /// <summary>Whether keys arrive without a change of <see cref="KeysId"/>, so that an unreadable entry has to be tried again.</summary>
+    public bool MayGetKeys { get; }
 
     /// <inheritdoc cref="NetworkCipher.NewestKeyDue" />
     public DateTimeOffset? NewestKeyDue => _cipher?.NewestKeyDue;

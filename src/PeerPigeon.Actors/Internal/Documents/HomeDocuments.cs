@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
@@ -16,11 +17,13 @@ internal sealed class HomeDocuments
     private readonly StoreOperations _operations;
     private ulong _storedIds;      // changes with the set of buckets that have entries
     private bool _hasCaughtUp;
+    private Roster? _roster;
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
         _clock = new(context.Clock);
-        (_context, Network) = (context = context with { Transport = new(context, network) }, network);
+        LateWrites? lateWrites = context.Mesh.Ports.Managed is { } managed ? new(managed, context.Memory, _clock) : null;
+        (_context, Network) = (context = context with { Transport = new(context, network), LateWrites = lateWrites }, network);
         DocumentSettings settings = context.Mesh.Settings.Documents;
         (_run, _capacity) = (new(context.Mesh, context.Clock, context.Random), new(settings.Store, context.Mesh.Self));
         Buckets = new(context, network, new(_run, _capacity, new(settings.CacheBytes), PublishCounts));
@@ -89,8 +92,26 @@ internal sealed class HomeDocuments
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
         else if (message.Step == DocumentStep.Buckets)
             _lists?.On(received.From, message);
-        else if (Buckets.Offer(message.Bucket) is { IsActive: true } store)
+        else if (Buckets.Offer(message.Bucket) is { IsActive: true } store && (store.Access is null || Admits(store, received.From, message)))
             store.Sync.OnMessage(received.From, message);
+    }
+
+    /// <summary>The members, roles, policy or keys of the managed network have changed.</summary>
+    public void OnRosterChanged(Roster roster)
+    {
+        if (roster != _roster)
+        {
+            _roster = roster;
+            OnMembers(isAnyNew: false);
+            Queues.OnRosterChanged(roster);
+        }
+
+
+        foreach (BucketStore store in Active.Where(store => store.Access!.HasRefused))
+        {
+            store.Access!.HasRefused = false;
+            store.Sync.Resync();
+        }
     }
 
     /// <summary>The members or links have changed.</summary>
@@ -99,6 +120,7 @@ internal sealed class HomeDocuments
         _keepers.Update();
         foreach (BucketStore store in Active)
             _keepers.Feed(store, isAnyNew);
+        _context.LateWrites?.ReviewSoon();
         Queues.OnMembers();
         if (_lists is null)
             return;
@@ -148,7 +170,41 @@ internal sealed class HomeDocuments
             store.End(reason);
     }
 
-    private BucketStore StoreOf(MeshProtocol.UseStorage call) => call.BucketId is not { } id
-        ? Buckets.Use(call.Bucket)
-        : Buckets.Find(id) ?? throw new MeshException(MeshErrors.Busy, "the buckets of this peer have changed during the call; try again");
+    // Ids are short enough for a member to find a permitted name with the same id, so the names have to match too.
+    private bool Admits(BucketStore store, PeerId from, DocumentMessage message)
+    {
+        Bucket bucket = store.Bucket;
+        BucketName? claimed = BucketName.Validate(message.BucketName) is null ? BucketName.Parse(message.BucketName!) : null;
+        if (bucket.Name is null && claimed is not null && Buckets.IdOf(claimed) == bucket.Id)
+        {
+            bucket.Name = claimed;
+            _keepers.Feed(store, isAnyNew: false);
+        }
+
+        if (store.Access!.BothRead(from) ? claimed is null || claimed == bucket.Name : bucket.Name is null && store.Table.Entries.Count == 0)
+            return message.Step > DocumentStep.Entries;      // the earlier steps are those of released members
+
+        // With the name, the member sees for itself that the two may not share the bucket.
+        if (claimed is null && bucket.Name is { } name && message.Step == DocumentStep.Compare)
+            _context.Transport.Send(from, new(DocumentStep.Close, [], [], []) { Bucket = bucket.Id, BucketName = name.Value });
+        return false;
+    }
+
+    private BucketStore StoreOf(MeshProtocol.UseStorage call)
+    {
+        if (call.BucketId is null)
+            Authorize(call.Command, call.Bucket.Value);
+        BucketStore store = call.BucketId is not { } id
+            ? Buckets.Use(call.Bucket)
+            : Buckets.Find(id) ?? throw new MeshException(MeshErrors.Busy, "the buckets of this peer have changed during the call; try again");
+        if (call is { BucketId: not null, Command: IWrite })
+            Authorize(call.Command, store.Bucket.Name?.Value ?? BucketName.Wildcard);
+        return store;
+    }
+
+    private void Authorize(ICommand command, string bucket)
+    {
+        if (command is not AwaitCatchUp)
+            _context.Mesh.Ports.Managed?.Access.Require(command is IWrite ? Permission.Write : Permission.Read, bucket);
+    }
 }

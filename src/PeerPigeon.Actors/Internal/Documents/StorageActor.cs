@@ -17,6 +17,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private readonly StorageContext _context;
     private readonly RequestRateLimiter _rateLimiter;
+    private readonly RosterWatch? _watch;
+    private int? _keysAtStart;       // null once the roster has been compared
     private bool _isLoaded;
     private bool _isListed;
     private string? _fault;
@@ -28,6 +30,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _context = new(
             mesh, view, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
+        (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);
         _home = new(_context, view.Status.OriginalNetworkName);
     }
 
@@ -40,7 +43,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view)
     {
-        StorageMemory memory = new();
+        StorageMemory memory = new() { IgnoresReleased = mesh.Ports.Managed is not null };
         return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, memory));
     }
 
@@ -60,7 +63,11 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => _home.End("the call was interrupted by an internal error or by the shutdown of the mesh");
+    protected override void PostStop()
+    {
+        _watch?.Stop();
+        _home.End("the call was interrupted by an internal error or by the shutdown of the mesh");
+    }
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
@@ -81,6 +88,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MeshProtocol.UseStorage when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case MeshProtocol.UseStorage when !_isLoaded: Stash.Stash(); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
+            case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
@@ -157,6 +165,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             _isLoaded = true;
             home.Start();
             Stash.UnstashAll();
+            if (_watch is not null)
+                Self.Tell(RosterProtocol.Changed.Instance);
             return null;
         }
 
@@ -202,9 +212,26 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         if (home == _home.Network)
             return;
-        _home.End("the mesh has changed its home network");
         RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again"));
         _context.Memory.Clear();
+        Reload(home, "the mesh has changed its home network");
+    }
+
+    // The documents of an adopted network, or of a peer that has lost its roster, were loaded before their keys arrived.
+    private void OnRosterChanged()
+    {
+        ManagedNetwork managed = _context.Mesh.Ports.Managed!;
+        bool hasNewKeys = managed.HasCompared && managed.KeyCount > _keysAtStart;
+        _keysAtStart = managed.HasCompared ? null : _keysAtStart;
+        if (hasNewKeys && _home.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0))
+            Reload(_home.Network, "the keys of the documents have arrived");
+        else
+            _home.OnRosterChanged(managed.Roster);
+    }
+
+    private void Reload(NetworkName home, string reason)
+    {
+        _home.End(reason);
         (_isLoaded, _isListed) = (false, false);
         _home = new(_context, home);
         Load();

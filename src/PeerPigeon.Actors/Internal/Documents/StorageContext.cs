@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -20,4 +21,13 @@ internal sealed record StorageContext(
 
     /// <summary>Shared by all buckets of the home network.</summary>
     public SyncTransport Transport { get; init; } = null!;
+
+    /// <summary>The policy for <see cref="Bucket"/>; null unless the network is managed.</summary>
+    public BucketAccess? Access { get; init; }
+
+    /// <summary>Shared by all buckets; null unless the network is managed.</summary>
+    public LateWrites? LateWrites { get; init; }
+
+    /// <summary>Whether a member may prune the documents of departed ones.</summary>
+    public bool IsOperator(PeerId member) => Mesh.Settings.Documents.Operators.Contains(member) || Mesh.Ports.Managed?.Roster.IsAdmin(member) == true;
 }

@@ -11,6 +11,9 @@ internal sealed class StorageMemory
 {
     private Dictionary<PeerIdentity, Keeper>? _keepers;
 
+    /// <summary>Set in a managed network, where only a liar would announce a released version.</summary>
+    public bool IgnoresReleased { get; init; }
+
     /// <summary>The known members of the home network.</summary>
     public ImmutableArray<MemberFact> Members { get; private set; } = [];
 
@@ -78,7 +81,7 @@ internal sealed class StorageMemory
         (PeerId Id, bool IsCurrent, ImmutableArray<string> Capabilities)[] holders = [.. Members.Select(member => (member.Id, member.Capabilities))
             .Concat(Links.Entries.Values.Select(link => (Id: link.Peer, Capabilities: link.Capabilities ?? [])))
             .Select(peer => (peer.Id, IsCurrent: peer.Capabilities.Contains(Capabilities.DocumentFeeds), peer.Capabilities))
-            .Where(peer => peer.IsCurrent || peer.Capabilities.Contains(Capabilities.Documents))];
+            .Where(peer => peer.IsCurrent || (!IgnoresReleased && peer.Capabilities.Contains(Capabilities.Documents)))];
         Holders = before.Clear().SetItems(
             holders.Select(peer => KeyValuePair.Create(peer.Id, peer.IsCurrent || peer.Capabilities.Contains(Capabilities.CausalDocuments))));
         (HasLegacyHolder, HasReleasedHolder, _keepers) = (Holders.ContainsValue(false), Array.Exists(holders, peer => !peer.IsCurrent), null);

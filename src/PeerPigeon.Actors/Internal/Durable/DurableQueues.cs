@@ -130,6 +130,19 @@ internal sealed class DurableQueues
         _dispatcher.OnSessionLost(member);
     }
 
+    /// <summary>Gives up what can no longer be delivered. Only a removal counts, because a roster that is still arriving lacks members.</summary>
+    public void OnRosterChanged(Roster roster)
+    {
+        if (!_isStarted)
+            return;
+        _held.DropOf(IsRemoved);
+        _inbox.DropRemoved(IsRemoved);
+        _outbox.OnRosterChanged(IsRemoved);
+        _dispatcher.OnWorkersChanged();
+
+        bool IsRemoved(PeerId member) => member != _context.Self && roster.RemovalOf(member) is not null;
+    }
+
     public void DropBlocked()
     {
         foreach (PeerId sender in _blocked.Owners)

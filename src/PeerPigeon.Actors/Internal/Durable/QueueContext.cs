@@ -37,6 +37,9 @@ internal sealed class QueueContext
 
     public NetworkName Network { get; }
 
+    /// <summary>Null unless the network is managed.</summary>
+    public ManagedNetwork? Managed => Mesh.Ports.Managed;
+
     public PeerId Self { get; }
 
     public BucketClock Clock { get; }
@@ -83,6 +86,9 @@ internal sealed class QueueContext
     }
 
     public void Tell(QueueSessions.ICommand command) => View.Queue.Messaging?.Tell(command, ActorRefs.NoSender);
+
+    /// <summary>Whether both ends of an item are members, or the network has no roster.</summary>
+    public bool IsAmongMembers(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.From) && roster.IsMember(key.To));
 
     /// <summary>Logs a failed message. The rate is limited, because a whole backlog can expire at once.</summary>
     public void Warn(DurableId id, string reason)

@@ -37,7 +37,7 @@ internal sealed class MeshHost
     private readonly IDisposable _traced;
     private IDisposable? _metered;
 
-    private MeshHost(MeshOptions options, PeerId self, PeerState? state, EcdsaPeerKey? key, EffectiveMeshOptions choices)
+    private MeshHost(MeshOptions options, PeerId self, PeerState? state, EcdsaPeerKey? key, EffectiveMeshOptions choices, ManagedNetwork? managed)
     {
         _options = options;
         _state = state;
@@ -67,7 +67,8 @@ internal sealed class MeshHost
             Serializer = MeshSerializer.Of(options.Serializer),
             Networks = options.NetworkKey is null
                 ? null
-                : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),
+                : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System) { Ring = managed },
+            Managed = managed,
         };
         _traced = MeshTracer.Watch(_view);
         if (state is not null)
@@ -87,6 +88,8 @@ internal sealed class MeshHost
     /// <summary>The mediator, whose mailbox may hold the last messages of the user's actors.</summary>
     public IActorRef? Mediator { get; set; }
 
+    private string? RosterWarning { get; init; }
+
     public static MeshHost Create(MeshOptions options)
     {
         options.Validate();
@@ -97,11 +100,15 @@ internal sealed class MeshHost
         {
             EcdsaPeerKey? key = options.PeerId is null ? state?.Key ?? EcdsaPeerKey.Create() : null;
             PeerId self = key?.Id ?? given;
+            RosterFiles? files = state is null ? null : new(options.StatePath!);
+            (ManagedNetwork? managed, options) = files is null
+                ? (null, options)
+                : ManagedSetup.Open(options, files, state!.Key, new EcdsaSignatureVerifier(), new SecureRandom());
             EffectiveMeshOptions choices = EffectiveMeshOptions.Of(options, state?.Preferences ?? PeerPreferences.Empty);
             // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
                 state.Save(state.Preferences.WithId(self));
-            return new(options, self, state, key, choices);
+            return new(options, self, state, key, choices, managed) { RosterWarning = files?.Warning };
         }
         catch
         {
@@ -149,7 +156,7 @@ internal sealed class MeshHost
                 UnstartedStateDirectories.Start(_options.StatePath!, _state);
             UndeliveredMessages.Watch(system);
             ILoggingAdapter log = Logging.GetLogger(system, typeof(MeshHost));
-            if (_state?.Warning is { } warning)
+            foreach (string warning in new[] { _state?.Warning, RosterWarning }.OfType<string>())
                 MeshLog.StateDamaged.To(log, warning);
             if (_keeper is not null)
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
@@ -195,6 +202,7 @@ internal sealed class MeshHost
             var ports = new MeshPorts
             {
                 Networks = _view.Networks,
+                Managed = _view.Managed,
                 Cipher = _cipher,
                 Signaling = signaling,
                 Traversal = traversal,

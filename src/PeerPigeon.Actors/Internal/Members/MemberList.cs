@@ -117,7 +117,8 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
             clock.Once("tell", _settings.TellAfter, Publish);
     }
 
-    private void Invalidate()
+    /// <summary>Schedules a notification for a change that the view does not count.</summary>
+    public void Invalidate()
     {
         _publishedVersion = -1;
         SchedulePublish();

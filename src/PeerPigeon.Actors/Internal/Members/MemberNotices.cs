@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class MemberNotices(
     MeshContext mesh, MemberList members, OwnPresence own, MemberLinks links, LeafFeeds leaves, RollCalls rollCalls, DirectoryProgress progress,
-    ProfileEncryption profiles, IActorRef router, IActorRef network, IActorClock clock)
+    ProfileEncryption profiles, ManagedNetwork? managed, IActorRef router, IActorRef network, IActorClock clock)
 {
     // Keeps a long lease from extending the time for which a flooded announcement can be replayed.
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
@@ -47,6 +47,8 @@ internal sealed class MemberNotices(
         if (received.Frame.Utf8.Length > _settings.MaxBytes || !MemberNotice.TryRead(received.Frame.Content, out MemberNotice? notice, out _))
             return false;
 
+        if (managed?.Roster.IsMember(received.Frame.From) == false)
+            return true;
         switch (notice)
         {
             case MemberNotice.Alive alive:
@@ -118,8 +120,10 @@ internal sealed class MemberNotices(
     {
         DateTimeOffset now = clock.Now;
         int estimate = members.Estimate;
+        if (managed is not null && !announcement.IsProven)
+            return;
         if (announcement.IsProven && profiles.Read(announcement.Notice.Profile, announcement.Id) is { } profile)
-            announcement = announcement with { Profile = profile };
+            announcement = announcement with { Profile = managed?.Access.Prove(announcement.Id, profile) ?? profile };
         bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now);
         bool wasConfirmed = members.View.Find(announcement.Id) is { IsConfirmed: true };
         MemberVerdict verdict = members.View.Alive(announcement, left, now);

@@ -34,6 +34,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly LeafDirectory _uplinks;
     private readonly MembersTimer _timer;
     private readonly MemberNotices _notices;
+    private readonly RosterWatch? _watch;
     private LinkTable _links = LinkTable.Empty;
 
     /// <summary>Creates the actor, which announces nothing until the first link opens.</summary>
@@ -55,6 +56,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
         // Only a lease can expire a peer without a key, and the defence against idle links judges them by the announcements that they carry.
         MemberRules own = mesh.Ports.Key is null || mesh.Settings.Topology.RequiresRelaying ? settings.Rules.Frequent : settings.Rules;
+        ManagedNetwork? managed = mesh.ManagedIn(network);
         ProfileEncryption profiles = new(mesh.Ports.Networks?.Find(network));
         AnnouncedBuckets? buckets = mesh.IsFallbackNetwork ? null : mesh.Settings.Documents.Buckets.Announce(mesh.Ports.Networks?.Find(network));
         _own = new(mesh, own, random, _members, _health, profiles, router, _clock, scheduler, buckets);
@@ -66,7 +68,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(settings, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, () => TimeoutFactor, OnDue, _clock);
-        _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, router, Context.Parent, _clock);
+        _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, managed, router, Context.Parent, _clock);
+        _watch = RosterWatch.Start(managed, Self);
         _members.Changed += _sync.OnChanged;
         _progress.Completed += _leaves.OnDirectoryComplete;
         _rollCalls.Started += _leaves.OnRollCall;
@@ -92,6 +95,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
             case MessagingProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
+            case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
             case Terminated m: _members.Unsubscribe(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -116,6 +120,24 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Member, Self));
         _mesh.Messaging?.Tell(new MessagingProtocol.NetworkStarted(_network, _mesh.IsFallbackNetwork, _router, Self, Context.Parent));
         _progress.Review();
+    }
+
+    /// <inheritdoc />
+    protected override void PostStop() => _watch?.Stop();
+
+    // Every member learns of a removal from the roster, so none has to suspect the removed one.
+    private void OnRosterChanged(ManagedNetwork managed)
+    {
+        Roster roster = managed.Roster;
+        _members.Remove([.. _members.View.Entries.Select(member => member.Announcement.Id).Where(id => !roster.IsMember(id))]);
+        foreach (MemberEntry member in _members.View.Entries)
+        {
+            if (member.Announcement.Profile is not { } before || ReferenceEquals(managed.Access.Prove(member.Announcement.Id, before), before))
+                continue;
+            member.SetProfile(managed.Access.Prove(member.Announcement.Id, before));
+            _members.Invalidate();
+            _leaves.OnAlive(member.Announcement);
+        }
     }
 
     private void OnControl(Told received)
@@ -216,7 +238,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         // A leaf gets no floods, so the goodbye is its uplink's leave notice. A server's leaves are not among its witnesses.
         if (link.Role == LinkRole.Uplink && down.Reason == LinkReasons.LeftNetwork && !_own.IsAway)
             _members.Remove([down.Peer]);
-        else if (down.MayBeGone && !_own.IsAway)
+        else if (down.MayBeGone && !_own.IsAway && _mesh.ManagedIn(_network)?.Roster.IsMember(down.Peer) != false)
             _lost.AddLost(down.Peer, link.IsServer ? int.MaxValue : Math.Min(down.RemoteLinks, _mesh.Settings.Members.Rules.Suspecters));
         _uplinks.OnLinkDown(link);
         if (_neighbours.Count == 0)

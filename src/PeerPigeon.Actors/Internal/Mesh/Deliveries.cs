@@ -33,7 +33,10 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
             mesh.Counters.Drop(DropReason.ForgedSignature);
         else if (!verified && mesh.Ports.PeerKeys.IsProven(frame.From))
             mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
-        else if (bridged.Admit(frame, verified, now, out BridgeTrail? trail))
+        else if (mesh.ManagedIn(frame.Network) is not null && !verified)
+            mesh.Counters.Drop(DropReason.SignatureMissing);
+        else if (MayUse(frame.From, frame.Network, frame.Subtype == Subtypes.DirectMessage ? Features.Direct : Features.Broadcast)
+            && bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
             MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.NameOf(frame.Network) };
             ApplicationJson.Bind(message.Content, view.Serializer);
@@ -47,14 +50,21 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     }
 
     /// <summary>A neighbour sent bytes.</summary>
-    public void Deliver(NetworkProtocol.BinaryArrived arrived) =>
-        Raise(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
+    public void Deliver(NetworkProtocol.BinaryArrived arrived)
+    {
+        if (MayUse(arrived.Peer, arrived.Network, Features.Direct))
+            Raise(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
+        else
+            arrived.Frame.Release();
+    }
 
     /// <summary>A neighbour began a stream.</summary>
     public void Deliver(MeshStream stream)
     {
         stream.Shutdown = view.Ending;
-        if (!view.HasStreamReader)
+        if (!MayUse(stream.From, stream.NetworkName, Features.Files))
+            stream.Abort("the policy does not allow the sender to use files");
+        else if (!view.HasStreamReader)
             stream.Abort("this peer does not accept streams");
         else
             Raise(() => view.Raise(stream));
@@ -74,6 +84,9 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
             Bridged = BridgedMessages.Describe(trail),
         };
     }
+
+    private bool MayUse(PeerId sender, NetworkName network, string feature) =>
+        mesh.ManagedIn(network)?.Access.Deny(sender, Permission.Use, feature) is null;
 
     private void Dispatch(MeshMessage message, InboundFrame frame)
     {

@@ -65,7 +65,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, view.Status.OriginalNetworkName) ?? StorageActor.Props(mesh, view), "storage");
         _messaging = Context.ActorOf(MessagingActor.Props(mesh, view), "messaging");
         (view.Queue.Storage, view.Queue.Messaging) = (_storage, _messaging);
-        _mesh = mesh = mesh with { Storage = _storage, Messaging = _messaging };
+        IActorRef? roster = mesh.Ports.Managed is { } managed ? Context.ActorOf(RosterActor.Props(mesh, managed, view), "roster") : null;
+        _mesh = mesh = mesh with { Storage = _storage, Messaging = _messaging, Roster = roster };
         _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling, retained.Networks), "networks");
         _dispatch = new(_networks, Self);
         _globalRouter = Context.ActorOf(GlobalRouterActor.Props(mesh, _networks), "global-router");
@@ -80,11 +81,13 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender, Now); break;
             case MessagingProtocol.ICommand: _messaging.Forward(message); break;
             case UseStorage: _storage.Forward(message); break;
+            case RosterProtocol.Administer or RosterProtocol.PollMembers: _mesh.Roster!.Forward(message); break;
             case NetworkProtocol.ToRouter m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.ToDht m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.Located m: _dispatch.OnLocated(m); break;
             case ICommand m when MustWait(m): Stash.Stash(); break;
             case SendDirect m: OnSendDirect(m); break;
+            case ICommand m when SendRefusals.OfPolicy(m, _mesh.ManagedIn(Status.NetworkName)) is { } refused: Sender.Tell(refused); break;
             case UseDht m: OnUseDht(m); break;
             case ListNetworks: OnListNetworks(); break;
             case ConnectMesh m: OnConnect(m); break;

@@ -28,6 +28,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The <see cref="MessagingActor"/> of the mesh; null for actors that run without a mesh actor.</summary>
     internal IActorRef? Messaging { get; init; }
 
+    /// <summary>The <see cref="RosterActor"/> of the mesh; null unless its home network is managed.</summary>
+    internal IActorRef? Roster { get; init; }
+
     /// <summary>Whether the actors with this context serve "global" as the fallback of another home network.</summary>
     internal bool IsFallbackNetwork { get; init; }
 
@@ -66,6 +69,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
                 Protocol.Capabilities.Queue,
             ]
             : ImmutableArray<string>.Empty,
+        .. Ports.Managed is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Roster],
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
     ]).RemoveRange(Ports.StandIn?.Lacks ?? []);
 
@@ -76,6 +80,10 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>Returns a copy for an actor on <see cref="MonotonicTime"/>, whose timestamps must still follow the wall clock.</summary>
     internal MeshContext WithWallClock(ITimeProvider time) =>
         Ports.WallClock is null ? this with { Ports = Ports with { WallClock = () => time.Now } } : this;
+
+    /// <summary>The roster of a network; null unless it is the managed home network.</summary>
+    /// <remarks>A name that was read from a frame does not tell whether it is private, and a managed peer joins no other named network.</remarks>
+    internal ManagedNetwork? ManagedIn(NetworkName network) => network.IsGlobal ? null : Ports.Managed;
 
     /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>
     internal MeshContext WithOwnFaultFlag() => this with { Fault = new(Fault) };

@@ -23,6 +23,9 @@ public sealed record MeshPorts
     /// <summary>The ciphers derived from the network key; null if there is no key, and any peer that knows a network's name can join it.</summary>
     public NetworkCiphers? Networks { get; init; }
 
+    /// <summary>The roster and keys of the home network; null unless that is managed.</summary>
+    internal ManagedNetwork? Managed { get; init; }
+
     /// <summary>Checks the signatures of others.</summary>
     public required ISignatureVerifier Verifier { get; init; }
 

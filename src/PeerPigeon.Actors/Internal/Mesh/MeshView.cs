@@ -72,6 +72,9 @@ public sealed class MeshView
     /// <summary>The private networks of the mesh's key; null: it has none.</summary>
     public NetworkCiphers? Networks { get; init; }
 
+    /// <inheritdoc cref="MeshPorts.Managed" />
+    internal ManagedNetwork? Managed { get; init; }
+
     /// <summary>Records that each shard of the DHT holds here.</summary>
     public ImmutableArray<long> Shards => _counters?.Dht.HeldByShard ?? [];
 
@@ -176,6 +179,7 @@ public sealed class MeshView
         {
             Name = member.Profile?.Name,
             Tags = member.Profile?.Tags ?? MemberProfile.NoTags,
+            Roles = member.Profile?.Roles ?? [],
         };
 
     internal MeshMember[] FindMembers(To filter) => MembersOf(Status.NetworkName) is { } known

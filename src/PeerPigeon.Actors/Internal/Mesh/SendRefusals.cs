@@ -27,4 +27,23 @@ internal static class SendRefusals
         _ when !isConnected => new(MeshErrors.NotConnected, "the mesh is disconnected; connect first"),
         _ => null,
     };
+
+    /// <summary>Returns the reason why the policy of a managed network forbids a command, or null.</summary>
+    public static Refused? OfPolicy(ICommand command, ManagedNetwork? network)
+    {
+        if (network is null)
+            return null;
+        (string? feature, PeerId? to) = command switch
+        {
+            SendBroadcast or TellOn => (Features.Broadcast, null),
+            SendJson m => (Features.Direct, m.To),
+            SendBytes m => (Features.Direct, m.To),
+            SendStream m => (Features.Files, m.To),
+            UseDht { Command: DhtProtocol.Put or DhtProtocol.Delete } => (Features.Records, null),
+            _ => default((string?, PeerId?)),
+        };
+        MeshException? error = feature is null ? null
+            : network.Access.Deny(network.Self, Permission.Use, feature) ?? (to is { } recipient ? network.Access.DenyNonMember(recipient) : null);
+        return error is null ? null : new(error.Code, error.Message);
+    }
 }

@@ -16,6 +16,9 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
                 $"'{network.Name}' has more than one {to}: {string.Join(", ", matching.Take(16))}; use an id, or give each member its own name");
         }
 
+        if (topic is not null && directory.AnnouncedHandlersOf(topic).Where(member => member.IsPresent && member.Matches(to))
+            .Select(member => network.Access?.Deny(member.Id, Permission.Serve, topic)).FirstOrDefault() is { } denied)
+            return denied;
         bool isMember = matching.Length > 0
             || (to.MemberId is { } id && (id.SameBytes(network.Self) || directory.Facts.Any(fact => fact.Id.SameBytes(id))));
         if (topic is not null && (isMember || !to.IsSingle))

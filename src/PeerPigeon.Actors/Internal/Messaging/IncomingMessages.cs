@@ -1,3 +1,4 @@
+using System.Text;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -74,6 +75,11 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     {
         switch (message)
         {
+            case SessionMessage.Publish m when IsDenied(m.Payload.Topic): break;
+            case SessionMessage.GroupMessage m when IsDenied(m.Payload.Topic):
+                Send(new SessionMessage.GroupReceipt(m.Id, GroupOutcome.Refused, null));
+                break;
+            case SessionMessage.Skipped { Topic.Length: > 0 } m when IsDenied(m.Topic): break;
             case SessionMessage.Publish m: endpoints.Subscriptions.Deliver(m, Publisher, sentAt); break;
             case SessionMessage.Request m: OnRequest(m, sentAt); break;
             case SessionMessage.GroupMessage m: OnGroupMessage(m, sentAt); break;
@@ -96,6 +102,9 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         _queue?.OnClosed();
     }
 
+    private bool IsDenied(string topic) =>
+        network.Access?.Deny(session.Peer, Permission.Publish, network.Self, Permission.Subscribe, topic) is not null;
+
     private void OnGreeting(SessionMessage.Greeting greeting)
     {
         (_journal, _knownVersion) = (greeting.Publisher, Math.Max(greeting.KnownVersion, _knownVersion ?? 0));
@@ -111,6 +120,12 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         _lastWorkAt = session.ActiveAt;
         if (session.IsDue(deadline) || _running.ContainsKey(message.Id))
             return;
+        if (network.Access?.Deny(session.Peer, Permission.Call, network.Self, Permission.Serve, message.Payload.Topic) is { } denied)
+        {
+            Send(new SessionMessage.Reply(message.Id, ReplyStatus.Forbidden, Body: Encoding.UTF8.GetBytes(denied.Message)));
+            return;
+        }
+
         RequestHandler? handler = endpoints.FindHandler(message.Payload.Topic);
         if (handler is null || QueuedBytes > network.Context.Settings.BacklogBytes || _replies.ExpectedWait > timeout / 2)
         {

@@ -77,7 +77,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>Whether the run that the profile describes has answered since the given time.</summary>
     public bool HasAnsweredSince(TimeSpan time) => Session is { } session && session.ServerRun == Profile.Run && session.ActiveAt >= time;
 
-    public bool Matches(To to) => to.Matches(id, Profile.Name, Profile.Tags);
+    public bool Matches(To to) => to.Matches(id, Profile);
 
     /// <summary>The payload without what the member's version cannot read.</summary>
     public TopicPayload Readable(TopicPayload payload) => HasMessaging2 ? payload : payload.With(MessageHeaders.None);

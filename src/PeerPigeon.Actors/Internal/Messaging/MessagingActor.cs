@@ -20,6 +20,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     private readonly List<INetworkCall> _early = [];
     private readonly List<Flush> _flushes = [];
     private readonly Lazy<Random> _random;
+    private readonly RosterWatch? _watch;
 
     private MessagingActor(MeshContext mesh, MeshView view, SortedDictionary<NetworkName, NetworkStarted> started)
     {
@@ -28,6 +29,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         view.Endpoints.Start(_context);
         _clock = new(this, Context.System.Scheduler);
         _random = new(mesh.Ports.NewRandom);
+        _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -52,6 +54,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
 
     protected override void PostStop()
     {
+        _watch?.Stop();
         foreach (NetworkMessaging network in _networks)
             network.Stop();
         FailEarlyCalls();
@@ -80,6 +83,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case CancelAsk m: Find(m.Call.Network)?.Cancel(m.Call); break;
             case EndpointsChanged: OnEndpointsChanged(); break;
             case MembersProtocol.MembersChanged m: Find(m.Network)?.OnMembers(m); break;
+            case RosterProtocol.Changed: _networks.ForEach(network => network.OnRosterChanged()); break;
             case LinkTable m: Find(m.Network)?.OnLinks(m); break;
             case NetworkStarted m: OnStarted(m); break;
             case Terminated m: OnStopped(_started.Values.FirstOrDefault(started => started.Router.Equals(m.ActorRef))); break;

@@ -36,6 +36,9 @@ internal sealed class NetworkContext(
     /// <summary>The name that this peer uses in the network, or null.</summary>
     public string? OwnName => sessions.Transport.OwnName;
 
+    /// <summary>Null unless the network is managed.</summary>
+    public RosterAccess? Access => sessions.Transport.Managed?.Access;
+
     public TimeSpan Now => context.Now;
 
     public LinkTable Links => sessions.Transport.Links;
@@ -53,6 +56,8 @@ internal sealed class NetworkContext(
 
     /// <summary>Whether the host is stopping without a link. Calls that could only wait for one fail, so that they do not delay the stop.</summary>
     public bool IsStranded => endpoints.IsStopping && Links.Count == 0 && sessions.Transport.OnDemandLinks.IsEmpty;
+
+    public bool Allows(PeerId member, Permission permission, string topic) => Access?.Allows(member, permission, topic) != false;
 
     /// <summary>Orders members that are otherwise equal differently at each peer, so that peers do not all choose the same one first.</summary>
     public int TieBreaker(PeerId member) => member.GetHashCode() ^ Self.GetHashCode();

@@ -1,3 +1,4 @@
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MessagingProtocol;
 
@@ -14,6 +15,7 @@ internal sealed class NetworkMessaging
     private readonly OutgoingRequests _requests;
     private readonly MemberLookups _lookups;
     private readonly ProfileConfirmations _confirmations;
+    private Roster? _roster;
 
     public NetworkMessaging(NetworkContext network, MeshView view)
     {
@@ -75,9 +77,18 @@ internal sealed class NetworkMessaging
             case OutgoingCall m: _requests.Start(m); break;
             case MessagingProtocol.Lookup m: _lookups.Start(m); break;
             case ConfirmProfile m: _confirmations.Start(m); break;
+            case OpenTunnel m when Sessions.Transport.DenyTunnel(m.To) is { } denied: m.Fail(denied); break;
             case OpenTunnel m when _directory.Find(m.To) is { IsPresent: true } member: member.Open(m); break;
             case OpenTunnel m: m.Fail(_directory.Errors.Explain(m.To, topic: null)); break;
         }
+    }
+
+    public void OnRosterChanged()
+    {
+        if (Sessions.Transport.Managed?.Roster is not { } roster || roster == _roster)
+            return;
+        Sessions.OnRosterChanged(_roster = roster);
+        _directory.OnRosterChanged(roster);
     }
 
     public void Cancel(OutgoingCall call) => _requests.Cancel(call);

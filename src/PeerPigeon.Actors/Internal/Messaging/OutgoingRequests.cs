@@ -56,7 +56,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
             return;
         }
 
-        if (reply.Status is ReplyStatus.NoHandler or ReplyStatus.Busy or ReplyStatus.BadContent)
+        if (reply.Status is ReplyStatus.NoHandler or ReplyStatus.Busy or ReplyStatus.BadContent or ReplyStatus.Forbidden)
         {
             request.IsSent = false;
             request.Call.OnRefused();
@@ -74,6 +74,9 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
                 break;
             case ReplyStatus.BadContent:
                 Fail(request, new(MeshErrors.BadContent, $"{handler} refused the request: {detail}"));
+                break;
+            case ReplyStatus.Forbidden:
+                Fail(request, new(MeshErrors.Forbidden, detail));
                 break;
             case ReplyStatus.NoHandler:
                 FailOver(request, NoHandler(request));

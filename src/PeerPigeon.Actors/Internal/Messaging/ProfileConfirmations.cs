@@ -52,7 +52,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         MemberFact[] selected =
         [
             .. directory.Facts.Where(member => member.Id != network.Self && member.Capabilities.Contains(Capabilities.Messaging)
-                && call.Members.Matches(member.Id, member.Profile?.Name, member.Profile?.Tags ?? MemberProfile.NoTags)),
+                && call.Members.Matches(member.Id, member.Profile)),
         ];
         MemberFact[] unconfirmed = [.. selected.Where(member => !IsConfirmed(member, version, startedAt))];
         // Many members on slow lines take long, so the timeout starts again with each confirmation.

@@ -11,7 +11,9 @@ internal readonly record struct TopicScope(string Topic, long After, long Versio
 
 /// <summary>Works out where each of a member's subscriptions stands in this peer's sequence of publications.</summary>
 /// <param name="list">The subscriptions.</param>
-/// <param name="askedAt">When the list was requested. Counting their ages from then makes them a little older, as the member's own filter does.</param>
+/// <param name="askedAt">
+/// When the list was requested. Counting their ages from then makes them a little older, as the member's own filter does.
+/// </param>
 internal sealed class SequenceReport(SessionMessage.SubscriptionList list, TimeSpan askedAt)
 {
     private readonly TopicIndex<int> _indexes = new(list.Entries.Select((entry, index) => (entry.Pattern, index)));
@@ -32,9 +34,11 @@ internal sealed class SequenceReport(SessionMessage.SubscriptionList list, TimeS
         }
     }
 
-    public SessionMessage.Positions ToMessage(PublicationJournal journal) => new(
+    /// <param name="journal">Counts the publications.</param>
+    /// <param name="isCounted">False for a pattern with topics that the member may not read. They would count as missed.</param>
+    public SessionMessage.Positions ToMessage(PublicationJournal journal, Func<string, bool> isCounted) => new(
     [
-        .. list.Entries.Zip(_pending, (entry, pending) =>
+        .. list.Entries.Zip(_pending, (entry, pending) => !isCounted(entry.Pattern) ? (0, 0) :
             (journal.Count(entry.Pattern) - pending.All, journal.CountSince(entry.Pattern, askedAt - entry.Age) - pending.SinceOpened)),
     ]);
 }

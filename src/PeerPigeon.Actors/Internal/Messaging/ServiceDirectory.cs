@@ -80,13 +80,16 @@ internal sealed class ServiceDirectory(NetworkContext network)
         network.Sessions.Transport.LinkTo(id) is not null || Find(id) is { IsPresent: true } || _facts.Any(fact => fact.Id.SameBytes(id));
 
     /// <summary>The other members that subscribe to a topic outside a group, including absent ones.</summary>
-    public MemberQueue[] SubscribersOf(string topic) => (_subscribers ??= Index(
-        member => member.Profile.Subscriptions.Where(interest => interest.Group is null && member.Id != network.Self))).Match(topic);
+    public MemberQueue[] SubscribersOf(string topic) => Permitted(
+        (_subscribers ??= Index(member => member.Profile.Subscriptions.Where(interest => interest.Group is null && member.Id != network.Self)))
+        .Match(topic), static member => member, Permission.Subscribe, topic);
 
     /// <summary>The subscriptions in groups that match a topic, including those of absent members and of this peer.</summary>
-    public (TopicInterest Interest, MemberQueue Member)[] GroupsOf(string topic) => (_groups ??= new(Runs.SelectMany(
-        member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),
-        (member, interest) => (interest.Pattern, (interest, member))))).Match(topic);
+    public (TopicInterest Interest, MemberQueue Member)[] GroupsOf(string topic) => Permitted(
+        (_groups ??= new(Runs.SelectMany(
+            member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),
+            (member, interest) => (interest.Pattern, (interest, member))))).Match(topic),
+        static entry => entry.Member, Permission.Subscribe, topic);
 
     public MemberQueue[] MembersOfGroup(string group, string topic) =>
         [.. GroupsOf(topic).Where(entry => Topics.Comparer.Equals(entry.Interest.Group, group)).Select(entry => entry.Member)];
@@ -105,6 +108,9 @@ internal sealed class ServiceDirectory(NetworkContext network)
     /// <summary>The present members that match and, if a topic is given, handle it. An ambiguous name selects none.</summary>
     public MemberQueue[] Select(To to, string? topic) =>
         IsAmbiguous(to) ? [] : Array.FindAll(topic is null ? [.. Members] : HandlersOf(topic), member => member.IsPresent && member.Matches(to));
+
+    /// <summary>The members that announce a handler for a topic, whether or not the policy lets them serve it.</summary>
+    public MemberQueue[] AnnouncedHandlersOf(string topic) => (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
 
     public bool Handles(MemberQueue member, string topic) => Array.IndexOf(HandlersOf(topic), member) >= 0;
 
@@ -160,7 +166,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
         HashSet<PeerIdentity> present = [network.Self, .. _introduced.Keys];
         foreach (MemberFact fact in _facts)
         {
-            if (fact.Profile is not { } profile || !present.Add(fact.Id))
+            if (fact.Profile is not { } profile || network.Sessions.Transport.Managed?.Roster.IsMember(fact.Id) == false || !present.Add(fact.Id))
                 continue;
             MemberQueue member = Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2));
             member.IsSuspected = fact.IsSuspected;
@@ -170,6 +176,22 @@ internal sealed class ServiceDirectory(NetworkContext network)
             SetPresent(member, isPresent: false);
         foreach (MemberQueue member in Members.Where(member => !member.IsPresent).OrderBy(member => member.AbsentSince).SkipLast(MaxAbsent))
             Remove(member, "it has left");
+        Changed?.Invoke();
+    }
+
+    /// <summary>Drops former members with all that waits for them, and applies changed roles and rules.</summary>
+    public void OnRosterChanged(Roster roster)
+    {
+        foreach (MemberQueue member in Members.ToArray())
+        {
+            member.Profile = network.Access!.Prove(member.Id, member.Profile);
+            if (member.Id == network.Self || roster.IsMember(member.Id))
+                member.Offers.ReturnUnsent();
+            else
+                Remove(member, "it has been removed from the network");
+        }
+
+        Invalidate();
         Changed?.Invoke();
     }
 
@@ -229,7 +251,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
     {
         if (profile.Version <= knownVersion)
             return false;
-        member.Profile = profile;
+        member.Profile = network.Access?.Prove(member.Id, profile) ?? profile;
         Invalidate();
         if (member.Id != network.Self)
             ProfileChanged?.Invoke(member, knownVersion ?? 0);
@@ -264,7 +286,10 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     private void Invalidate() => (_subscribers, _groups, _handlers, _names) = (null, null, null, null);
 
-    private MemberQueue[] HandlersOf(string topic) => (_handlers ??= Index(member => member.Profile.Handlers)).Match(topic);
+    private MemberQueue[] HandlersOf(string topic) => Permitted(AnnouncedHandlersOf(topic), static member => member, Permission.Serve, topic);
+
+    private T[] Permitted<T>(T[] all, Func<T, MemberQueue> memberOf, Permission permission, string topic) =>
+        network.Access is null ? all : Array.FindAll(all, one => network.Allows(memberOf(one).Id, permission, topic));
 
     private TopicIndex<MemberQueue> Index(Func<MemberQueue, IEnumerable<TopicInterest>> interests) =>
         new(Runs.SelectMany(interests, (member, interest) => (interest.Pattern, member)));

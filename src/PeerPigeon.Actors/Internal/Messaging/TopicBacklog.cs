@@ -120,7 +120,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
         foreach ((TopicScope scope, TimedCount publications) in _skipped)
             report.AddPending(scope, publications);
-        _report = report.ToMessage(network.Journal);
+        RosterEntry? subscriber = network.Sessions.Transport.Managed?.Roster.Find(member.Id);
+        _report = report.ToMessage(network.Journal, pattern => subscriber?.AllowsAllOf(Permission.Subscribe, pattern) != false);
     }
 
     /// <summary>The message that was taken last ends in this segment, or in the one before it.</summary>
@@ -186,6 +187,9 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     private SessionMessage.Publish? TakePublication(TimeSpan now)
     {
+        // The policy has changed since they were queued.
+        while (_queue.TryPeek(out Entry? first) && !network.Allows(member.Id, Permission.Subscribe, first.Publication.Payload.Topic))
+            Forget(_queue.Dequeue());
         if (!_queue.TryDequeue(out Entry? entry))
             return null;
         Publication publication = entry.Publication;

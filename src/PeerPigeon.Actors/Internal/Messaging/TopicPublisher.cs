@@ -28,7 +28,8 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         publication.PublishedAt = network.Now;
         network.Context.Count(MessagingEvent.Published);
         network.Journal.Add(topic, publication.PublishedAt);
-        endpoints.Subscriptions.DeliverOwn(publication.Payload);
+        if (network.Allows(network.Self, Permission.Subscribe, topic))
+            endpoints.Subscriptions.DeliverOwn(publication.Payload);
         MemberQueue[] subscribers = directory.SubscribersOf(topic);
         publication.Hold();
         foreach (MemberQueue member in subscribers)
@@ -83,7 +84,8 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private void Replay(MemberQueue member, long knownVersion, string[] patterns)
     {
         long bytes = 0;
-        foreach (Publication publication in _recent.Where(one => Array.Exists(patterns, pattern => Topics.Matches(pattern, one.Payload.Topic))))
+        foreach (Publication publication in _recent.Where(one => Array.Exists(patterns, pattern => Topics.Matches(pattern, one.Payload.Topic))
+            && network.Allows(member.Id, Permission.Subscribe, one.Payload.Topic)))
         {
             member.Publish(publication, knownVersion, isReplay: true);
             bytes += publication.Payload.Cost;

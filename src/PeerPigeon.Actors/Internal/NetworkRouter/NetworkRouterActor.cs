@@ -21,6 +21,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<string, IActorRef> _handlers = new(StringComparer.Ordinal);
     private readonly NetworkMemory _memory;
+    private readonly ManagedNetwork? _managed;
     private readonly ActorClock _clock;
     private readonly OwnFrames _frames;
     private readonly Neighbours _neighbours = new();
@@ -77,8 +78,10 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _routed = new(mesh, _neighbours, _routes, _nextHops, queues, _frames, _clock, Context.Parent);
         _members = new(() => _handlers.GetValueOrDefault(Subtypes.Member));
         _searches = new(mesh, _neighbours, _routes, _frames, _gossip, queues, _members, _clock);
-        _unicast = new(mesh, _neighbours, _nextHops, _frames, _routed, _searches);
-        _dispatcher = new(mesh, network, _neighbours, Context.Parent, _clock);
+        _managed = mesh.ManagedIn(network);
+        PairEncryption? pairs = _managed is null ? null : new(mesh, _managed, network);
+        _unicast = new(mesh, _neighbours, _nextHops, _frames, _routed, _searches, pairs);
+        _dispatcher = new(mesh, network, _neighbours, Context.Parent, _clock, pairs);
         _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock, scheduler);
         _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock, scheduler);
         _direct = new(mesh, _neighbours, _routes, _frames, _routed, _searches, queues, _members, _backpressure, _encryption, _clock);
@@ -95,6 +98,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         switch (message)
         {
             case RouteFrame m when m.Frame.Network != _network: OnForeignNetwork(m); break;
+            case RouteFrame m when _managed is not null && !IsAmongMembers(m.Frame, _managed.Roster): Drop(DropReason.Forbidden, m.Inbound); break;
             case RouteFrame m when _neighbours.Find(m.Via) is { IsGraylisted: true }: OnGraylistedFrame(m); break;
             case RouteFrame m: OnRoute(m); break;
             case PublishBroadcast { Bridge: null, Options.InGlobal: false } or PublishDirect { Options.InGlobal: false }
@@ -114,6 +118,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case AttachLink or DetachLink or MarkOurs: OnLinks(_links.Apply(message)); break;
             case Serve { Subtype: Unicast.Subtype } m: _dispatcher.Records = m.Server; break;
             case Serve m: _handlers[m.Subtype] = m.Server; break;
+            case Unicast m when _managed?.Roster.IsMember(m.To) == false: break;
             case Unicast m: _unicast.Send(m); break;
             case SendRouted m: _unicast.Send(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m); break;
@@ -360,6 +365,10 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _searches.OnHeard(frame.From);
     }
 
+    // Floods of documents exist for released members, and would reach members that may not read them.
+    private static bool IsAmongMembers(GossipFrame frame, Roster roster) =>
+        frame is { IsSigned: true, Subtype: not Subtypes.Document } && roster.IsMember(frame.From) && (frame.To is not { } to || roster.IsMember(to));
+
     private bool EndsHere(GossipFrame frame) => IsRouted(frame) ? frame.To!.Value.SameBytes(_mesh.Self) : _gossip.EndsHere(frame);
 
     // A replay is not penalized: the forwarding neighbour may never have seen the original.
@@ -509,7 +518,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private void Drop(DropReason reason, InboundFrame inbound)
     {
         _mesh.Counters.Drop(reason);
-        if (_encryption.HasOtherKey && !_hasLoggedOutdatedKey)
+        if (_encryption.HasOtherKey && !_hasLoggedOutdatedKey && _managed is null)
         {
             _hasLoggedOutdatedKey = true;
             MeshLog.KeyOutdated.To(_log, _network);

@@ -9,12 +9,15 @@ namespace PeerPigeon.Actors;
 /// <param name="network">The network.</param>
 /// <param name="topology">Bounds the entries: one lasts only while its peer is known and not linked.</param>
 /// <param name="clock">The time.</param>
-internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topology, IActorClock clock)
+/// <param name="isManaged">Whether the network has a roster instead of a key file.</param>
+internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topology, IActorClock clock, bool isManaged = false)
 {
     /// <summary>The maximum number of peers that are reported.</summary>
     private const int MaxReported = 32;
 
     private static readonly LinkDiagnosis Full = new("it has no room for another link", "raise its limit (--max-peers, MaxPeers)");
+
+    private static readonly LinkDiagnosis NotAdmitted = new(RosterSignals.NotAdmitted, "ask an admin for an invitation (--invitation-file, Invitation)");
 
     // A member that cannot decrypt an offer ignores it, so an outdated key looks the same as a peer that has stopped.
     private static readonly LinkDiagnosis NoAnswerInPrivateNetwork = new(
@@ -29,7 +32,8 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
 
     public void Add(RemotePeerProtocol.HandshakeFailed failed)
     {
-        if ((failed.Reason == LinkReasons.MaxPeersReached ? Full : failed.Diagnosis) is not { } diagnosis)
+        LinkDiagnosis? refusal = failed.Reason switch { LinkReasons.MaxPeersReached => Full, RosterSignals.NotAdmitted => NotAdmitted, _ => null };
+        if ((refusal ?? failed.Diagnosis) is not { } diagnosis)
             return;
         // A peer that has left the hub is gone, not unreachable.
         if (topology.State.Known.GetValueOrDefault(failed.Peer) is { IsAbsent: true })
@@ -37,7 +41,7 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
         Failure? before = _failures.GetValueOrDefault(failed.Peer);
         // Without an answer, the link kind was never tried.
         string? kind = diagnosis == LinkDiagnosis.NoAnswer ? null : failed.Kind;
-        if (diagnosis == LinkDiagnosis.NoAnswer && network.IsPrivate)
+        if (diagnosis == LinkDiagnosis.NoAnswer && network.IsPrivate && !isManaged)
             diagnosis = NoAnswerInPrivateNetwork;
         // The first kind that failed explains most; the others are only fallbacks.
         _failures[failed.Peer] = kind is not null && before is { ExplainedKind: { } explained } && explained != kind

@@ -18,6 +18,9 @@ internal sealed class HubSignals(
     private readonly SignalPaths _paths = new(signaling, members: self);
     private bool _hasWarnedOfOldKey;
 
+    /// <summary>Null unless the network is managed.</summary>
+    public RosterSignals? Roster { get; } = mesh.ManagedIn(network) is { } managed ? new(mesh, managed, network) : null;
+
     /// <summary>Handles a change or loss of the hub.</summary>
     /// <param name="isMember">Whether it is a member's hub, which reaches only the peers that it introduces.</param>
     public void OnHub(bool isMember) => _paths.OnHub(isMember);
@@ -51,14 +54,10 @@ internal sealed class HubSignals(
                 Discover(announced, []);
                 break;
             case SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate when message.From is { } from:
-                if (!_sealed.TryOpen(message.Kind, from, message.Data, out RawJson data))
-                    OnNotOpened();
-                else if (StreamLinkSignals.IsWrapped(data))
-                    streams.Tell(new TransferProtocol.Signal(from, message.Kind, data));
-                else if (message.Kind == SignalKind.Offer)
-                    OnOffer(from, data);
+                if (_sealed.TryOpen(message.Kind, from, message.Data, out RawJson data))
+                    OnOpened(from, message.Kind, data);
                 else
-                    OnAnswer(from, message.Kind, data);
+                    OnNotOpened(from, message);
                 break;
             case SignalKind.ConnectionRejected when message.From is { } refusing:
                 OnRejected(refusing, message.Data);
@@ -89,10 +88,26 @@ internal sealed class HubSignals(
             Reject(peer, new RejectionData(RejectionData.Failed, reason));
     }
 
-    private void OnNotOpened()
+    private void OnOpened(PeerId from, SignalKind kind, RawJson data)
+    {
+        if (Roster?.TryReceive(from, data, throughMesh: false) == true)
+            return;
+        if (StreamLinkSignals.IsWrapped(data))
+            streams.Tell(new TransferProtocol.Signal(from, kind, data));
+        else if (kind != SignalKind.Offer)
+            OnAnswer(from, kind, data);
+        else if (Roster?.Refuse(from, data) is [_, ..] answers)
+            Array.ForEach(answers, answer => Send(from, SignalKind.Answer, answer));
+        else
+            OnOffer(from, data);
+    }
+
+    private void OnNotOpened(PeerId from, SignalMessage message)
     {
         mesh.Counters.Drop(DropReason.NotOpened);
-        if (!_sealed.HasOtherKey || _hasWarnedOfOldKey)
+        if (message.Kind == SignalKind.Offer && Roster?.RefuseUnmanaged(from, message.Data) is { } refusal)
+            Forward(from, SignalKind.Answer, refusal);
+        if (Roster is not null || !_sealed.HasOtherKey || _hasWarnedOfOldKey)
             return;
         _hasWarnedOfOldKey = true;
         MeshLog.KeyOutdated.To(log, network);
@@ -123,7 +138,9 @@ internal sealed class HubSignals(
         peers.Introduce(peer, capabilities, topology.IsKnown);
         if (topology.IsOfferUndeliverable(peer))
             peers.Find(peer)?.Actor.Tell(new RemotePeerProtocol.AbandonHandshake(LinkReasons.OfferedTooEarly));
-        topology.Discovered(peer, capabilities, canLink: mesh.LinkFor(capabilities) is not null);
+        bool canLink = mesh.LinkFor(capabilities) is not null && Roster?.MayLink(peer, capabilities) != false;
+        topology.Discovered(peer, capabilities, canLink);
+        Roster?.OnDiscovered(peer);
         decisions.DecideSoon();
     }
 

@@ -57,9 +57,20 @@ internal sealed class MeshSignals(
             mesh.Counters.Drop(DropReason.SignalingUnavailable);
     }
 
+    /// <summary>Sends a signal of the <see cref="RosterActor"/>.</summary>
+    public void Send(RosterProtocol.Signal signal)
+    {
+        if (signal.ThroughMesh)
+            router.Tell(new Unicast(signal.Peer, UnicastKind.Signal, signal.Message.ToJson()));
+        else
+            signals.Send(signal.Peer, SignalKind.Answer, signal.Message.ToJson());
+    }
+
     /// <summary>Handles a signal that was routed through members. Its sender is already verified.</summary>
     public void Receive(PeerId from, RawJson payload)
     {
+        if (signals.Roster?.TryReceive(from, payload, throughMesh: true) == true)
+            return;
         if (SignalCodec.TryDecode(payload.Utf8, ProtocolLimits.Default, out SignalMessage? message, out _)
             && message.Kind is SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
             signals.ReceiveFromMesh(message, from);

@@ -40,6 +40,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly Newcomers _newcomers;
     private readonly HubReports _hubReports;
     private readonly LanNeighbours? _lan;      // null without LAN discovery, and in the fallback network
+    private readonly RosterWatch? _watch;
     private IActorRef? _bootstrap;
     private bool _isSuspended;
     private bool _isLeaving;
@@ -73,12 +74,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             _links);
         _counts = new(_topology, _peers, mesh.Settings.TopologyTimes.Tick, clock);
         _graylist = new(mesh, network, _topology, _peers, _router, _log, clock);
-        _failures = new(network, _topology, clock);
+        _failures = new(network, _topology, clock, isManaged: mesh.ManagedIn(network) is not null);
         _decisions = new(mesh, network, _topology, _peers, _graylist, _counts, _failures, _router, application, _log, clock);
         _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _streams, _log);
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
         _hubReports = new(_topology, _members);
+        (_watch, _topology.IsWaiting) = (RosterWatch.Start(mesh.ManagedIn(network), Self), mesh.ManagedIn(network)?.Admission.IsWaiting == true);
         if (mesh is { Ports.Lan: not null, IsFallbackNetwork: false })
             _lan = new(network, _topology, _signals, _newcomers, Context.ActorOf(LanActor.Props(mesh, network, application), LanActorName));
     }
@@ -93,6 +95,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case SignalingProtocol.SignalUnsent m: _meshSignals.Send(m.Signal); break;
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
             case HubAvailability m: _meshSignals.OnHub(m); _hubReports.OnHub(m); _lan?.OnHub(m); break;
+            case RosterProtocol.Signal m: _meshSignals.Send(m); break;
+            case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
             case LanProtocol.Found m: _lan!.OnFound(m); break;
             case LanProtocol.Lost m: _lan!.OnLost(m.Peer); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
@@ -154,7 +158,12 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _meshActor.Tell(new RecordsBegun(_network));
         _members.Tell(new MembersProtocol.Subscribe(Self));
         _decisions.Start(_random.NextDouble());
+        if (_watch is not null)
+            _mesh.Roster?.Tell(new RosterProtocol.NetworkStarted(Self));
     }
+
+    /// <inheritdoc />
+    protected override void PostStop() => _watch?.Stop();
 
     /// <inheritdoc />
     /// <remarks>
@@ -318,6 +327,18 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _lan?.OnMembers(changed);
         if (_mesh.Settings.NodeType == NodeType.Leaf)
             _signals.DiscoverServers(changed.Members);
+    }
+
+    // Each link closes by itself. This keeps the topology from offering new ones to removed members.
+    private void OnRosterChanged(ManagedNetwork managed)
+    {
+        foreach (PeerId removed in _topology.State.Known.Keys.Where(peer => managed.Roster.RemovalOf(peer) is not null))
+            _decisions.Perform(_topology.LeftNetwork(removed));
+        if (_topology.IsWaiting == managed.Admission.IsWaiting)
+            return;
+        _topology.IsWaiting = managed.Admission.IsWaiting;
+        _lan?.Reintroduce();
+        _decisions.Decide();
     }
 
     private void OnMeetNewcomers(MeetNewcomers meet)

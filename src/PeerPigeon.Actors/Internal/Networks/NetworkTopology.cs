@@ -35,10 +35,13 @@ internal sealed class NetworkTopology
     /// <summary>Whether this peer answers offers but makes none.</summary>
     public bool IsPassive { get; set; }
 
+    /// <summary>Whether this peer makes no offers, because its managed network has not admitted it yet.</summary>
+    public bool IsWaiting { get; set; }
+
     /// <summary>Whether this peer takes part in the overlay. A leaf does so only while nobody serves it.</summary>
     public bool IsInOverlay => _uplinks is not { IsStandalone: false };
 
-    public TopologyRules Rules => IsPassive || !IsInOverlay ? _passiveRules : _rules;
+    public TopologyRules Rules => IsPassive || IsWaiting || !IsInOverlay ? _passiveRules : _rules;
 
     /// <summary>The peers with an open link, in any role.</summary>
     public IEnumerable<PeerId> Links => State.Links.Keys.Concat(_leaves.Links).Concat(_uplinks?.Links ?? Enumerable.Empty<PeerId>());
@@ -58,7 +61,7 @@ internal sealed class NetworkTopology
         Topology.NextDeadline(State, Rules, _clock.Now), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
     }.Min()!.Value;
 
-    private bool SeeksUplinks => !IsPassive && _rules.AutoDiscovery;
+    private bool SeeksUplinks => !IsPassive && !IsWaiting && _rules.AutoDiscovery;
 
     /// <summary>Whether there is a link with the peer, or a handshake.</summary>
     public bool HasLinkOrHandshake(PeerId peer) =>

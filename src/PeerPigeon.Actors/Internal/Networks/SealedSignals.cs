@@ -10,8 +10,11 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class SealedSignals(MeshContext mesh, NetworkName network)
 {
-    private readonly NetworkCipher? _cipher = mesh.Ports.Networks?.Find(network);
-    private readonly NetworkCipher? _older = mesh.Ports.Networks?.FindForHandshakes(network);
+    // A managed network encrypts signals only with its key for handshakes, which a member has however many message keys it has missed.
+    private readonly NetworkCipher? _cipher =
+        mesh.ManagedIn(network) is null ? mesh.Ports.Networks?.Find(network) : mesh.Ports.Networks?.FindForHandshakes(network);
+
+    private readonly NetworkCipher? _older = mesh.ManagedIn(network) is null ? mesh.Ports.Networks?.FindForHandshakes(network) : null;
 
     /// <summary>Returns the data to send to the hub.</summary>
     public RawJson Seal(PeerId to, SignalKind kind, RawJson data)
@@ -44,5 +47,5 @@ internal sealed class SealedSignals(MeshContext mesh, NetworkName network)
     /// <summary>Whether a peer in this network has sent signals encrypted with a key that this peer does not have.</summary>
     public bool HasOtherKey { get; private set; }
 
-    private static string AssociatedData(SignalKind kind, PeerId from, PeerId to) => $"signal\n{kind}\n{from}\n{to}";
+    public static string AssociatedData(SignalKind kind, PeerId from, PeerId to) => $"signal\n{kind}\n{from}\n{to}";
 }

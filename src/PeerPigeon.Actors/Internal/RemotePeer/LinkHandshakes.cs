@@ -19,6 +19,11 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     private int _attempts;
     private Handshake? _current;
 
+    /// <summary>Raised when a handshake ends without a link.</summary>
+    public event Action? Stopped;
+
+    public bool IsCurrent(int number) => number == _current?.Number;
+
     public void Offer(MakeOffer command)
     {
         if (mesh.LinkAfter(command.FailedKind, command.Capabilities) is not { } transport)
@@ -95,14 +100,12 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     }
 
     /// <summary>Completes the handshake when its link has opened.</summary>
-    /// <returns>False if that handshake was already abandoned.</returns>
-    public bool TryComplete(int number, out bool isOutgoing)
+    /// <returns>Whether this peer made the offer.</returns>
+    public bool Complete()
     {
-        isOutgoing = _current is { IsOffer: true };
-        if (number != _current?.Number)
-            return false;
+        bool isOutgoing = _current is { IsOffer: true };
         _current = null;
-        return true;
+        return isOutgoing;
     }
 
     /// <summary>Abandons the handshake and notifies the network actor.</summary>
@@ -111,6 +114,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     /// <summary>Cancels the handshake without notification.</summary>
     public void Stop()
     {
+        Stopped?.Invoke();
         _current?.Attempt.Dispose();
         _current = null;
     }

@@ -44,6 +44,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     /// <summary>Raised when queued frames were dropped to make room.</summary>
     public event Action? Shed;
 
+    /// <summary>Raised when they were control frames.</summary>
+    public event Action? ControlShed;
+
     /// <summary>Raised when the queues are empty, so that a refused stream can try again.</summary>
     public event Action? Writable;
 
@@ -70,6 +73,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         int shed = queue.Add(utf8, isControl);
         if (shed > 0)
             Shed?.Invoke();
+        if (shed > 0 && isControl)
+            ControlShed?.Invoke();
         for (; shed > 0; shed--)
             mesh.Counters.Drop(DropReason.LinkFull);
         StartPolling();

@@ -33,6 +33,8 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly OutgoingTransfers _transfers;
     private readonly TransferFrames _transferFrames;
     private readonly BinaryFrames _binary;
+    private readonly RosterGate? _gate;      // null unless the network is managed
+    private readonly RosterWatch? _watch;
     private readonly bool _isOnDemand;
     private LinkEntry? _listed;
 
@@ -66,22 +68,28 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _binary = new(mesh, peer, _incoming, _transferFrames, parent, _log, EndLink);
         _output.Writable += _outgoing.Pump;
         _output.Writable += _transfers.Pump;
+        if (mesh.ManagedIn(network) is { } managed)
+            (_gate, _watch) = (new(mesh, managed, _remote, _handshakes, _output, clock, Attach, EndLink), RosterWatch.Start(managed, self));
     }
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
     {
+        _gate?.Update();
         switch (message)
         {
+            case LinkCallbacks.Arrived m when _gate?.TryTake(m) == true: break;
             case LinkCallbacks.Arrived m: OnArrived(m); break;
             case SendFrame { IsBroadcast: true } m: _output.SendBroadcast(m.Utf8); break;
             case BacklogFetched m: _output.OnBacklogFetched(m.IsBlocked); break;
             case SendFrame m: _output.Send(m.Utf8, m.IsControl); break;
             case SendPacket m: _output.Send(m.Utf8, isControl: false); break;
             case SendForReceipt m: _receipts.Send(m.Utf8, m.Message); break;
+            case MakeOffer when _gate is { IsTransferring: true }: break;
             case MakeOffer m: _handshakes.Offer(m); break;
             case TakeOffer m: _handshakes.Answer(m); break;
             case TakeSignal m: _probes.OnSignal(); _handshakes.OnSignal(m); break;
+            case AbandonHandshake m when _gate?.TryOutlast(m.Reason) == true: break;
             case AbandonHandshake m: _handshakes.Abandon(m.Reason); break;
             case LinkCallbacks.Emitted m: _handshakes.OnEmitted(m); break;
             case LinkCallbacks.Failed m: _handshakes.OnFailed(m); break;
@@ -104,6 +112,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case TellLinks m: OnTellLinks(m); break;
             case Say m: _output.SendControl(m.Control); break;
             case Probe m: _probes.Probe(m.HasLeftHub, m.IsPatient); break;
+            case RosterProtocol.Changed: break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
@@ -123,6 +132,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     protected override void PostStop()
     {
+        _watch?.Stop();
         _handshakes.Stop();
         // A neighbour forgets a peer that says it left. After a fault this peer is still a member and wants to reconnect, so it sends no goodbye.
         string reason = HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork;
@@ -134,16 +144,25 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
     private void OnOpened(LinkCallbacks.Opened opened)
     {
-        if (!_handshakes.TryComplete(opened.Attempt, out bool isOutgoing))
+        if (!_handshakes.IsCurrent(opened.Attempt))
         {
             opened.Link.Close("handshake was abandoned");
             return;
         }
 
+        opened.Link.Start(new LinkCallbacks(Self, opened.Attempt));
+        if (_gate is null)
+            Attach(opened);
+        else
+            _gate.Begin(opened);
+    }
+
+    private void Attach(LinkCallbacks.Opened opened)
+    {
+        bool isOutgoing = _handshakes.Complete();
         if (_remote.Link is not null)
             Detach(new(LinkReasons.Replaced), isReplaced: true);
         _remote.Attach(opened.Attempt, opened.Link);
-        opened.Link.Start(new LinkCallbacks(Self, opened.Attempt));
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
         _roundTrip.Start(opened.Link is DirectLink direct ? direct.OnRoundTrip : null);
         if (_isOnDemand)
@@ -152,6 +171,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
     private void OnClosed(LinkCallbacks.Closed closed)
     {
+        _gate?.OnClosed(closed);
         if (closed.Attempt == _remote.LinkNumber)
             EndLink(new(closed.Reason, LeftNetwork: closed.Reason == LinkReasons.LeftNetwork));
     }
@@ -255,6 +275,14 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         switch (frame.Kind)
         {
+            case DataFrameKind.Control when frame.Control is LinkControl.Roster roster:
+                _gate?.Receive(roster);
+                break;
+
+            // Legacy records have no signature that the policy could be applied to.
+            case DataFrameKind.Dht when _gate is not null:
+                _mesh.Counters.Drop(DropReason.Forbidden);
+                break;
             case DataFrameKind.Control when frame.Control is LinkControl.TransferData data:
                 _binary.OnHeader(default, data);
                 break;

@@ -78,7 +78,7 @@ internal sealed class ServerSession : Session
     {
         IsConfirmed = true;
         if (message is SessionMessage.TunnelOpen open)
-            Tunnels.Accept(open, _acceptor.Listener);
+            Tunnels.Accept(open, Transport.DenyTunnel(Peer) is null ? _acceptor.Listener : null);
         else
             _server.OnMessage(message, sentAt);
     }

@@ -74,7 +74,7 @@ internal abstract class Session
     /// <returns>False if the packet was not encrypted for this session.</returns>
     public bool TryReceive(SessionPacket packet)
     {
-        if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span) is not { } plaintext)
+        if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span, Transport.Epoch) is not { } plaintext)
             return false;
         ActiveAt = Now;
         long acknowledged = Channel.Sender.Acknowledged;
@@ -192,7 +192,7 @@ internal abstract class Session
         {
             Transport.Buffers.Segment.ResetWrittenCount();
             segment.Write(Transport.Buffers.Segment);
-            SessionPacket packet = new(_dataType, Id, cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan));
+            SessionPacket packet = new(_dataType, Id, cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan, Transport.Epoch));
             Path.Send(packet, segment.Number > 0 ? segment.Number : null, segment.Number > 0 ? sender.Timeouts : 0);
             if (!segment.Data.IsEmpty || sender.Timeouts > 0)
                 OnTraffic(segment.Data.Length);

@@ -18,18 +18,18 @@ internal sealed class SessionCipher(byte[] secret, byte[] serverNonce, bool isCl
     /// <summary>The HPKE info with which the client encrypts the secret.</summary>
     public static string Info(PeerId client, PeerId server, NetworkName network) => $"peerpigeon-session/1\n{client}\n{server}\n{network.WireName}";
 
-    public byte[] Encrypt(ReadOnlySpan<byte> plaintext)
+    public byte[] Encrypt(ReadOnlySpan<byte> plaintext, ReadOnlySpan<byte> associatedData = default)
     {
         Span<byte> nonce = stackalloc byte[NonceBytes];
         BinaryPrimitives.WriteInt64BigEndian(nonce, _number++);
         var body = new byte[NumberBytes + plaintext.Length + TagBytes];
         nonce[..NumberBytes].CopyTo(body);
-        _sending.Encrypt(nonce, plaintext, body.AsSpan(NumberBytes..^TagBytes), body.AsSpan(^TagBytes));
+        _sending.Encrypt(nonce, plaintext, body.AsSpan(NumberBytes..^TagBytes), body.AsSpan(^TagBytes), associatedData);
         return body;
     }
 
     /// <returns>Null if the packet is not authentic.</returns>
-    public byte[]? Decrypt(ReadOnlySpan<byte> body)
+    public byte[]? Decrypt(ReadOnlySpan<byte> body, ReadOnlySpan<byte> associatedData = default)
     {
         if (body.Length < NumberBytes + TagBytes)
             return null;
@@ -38,7 +38,7 @@ internal sealed class SessionCipher(byte[] secret, byte[] serverNonce, bool isCl
         var plaintext = new byte[body.Length - NumberBytes - TagBytes];
         try
         {
-            _receiving.Decrypt(nonce, body[NumberBytes..^TagBytes], body[^TagBytes..], plaintext);
+            _receiving.Decrypt(nonce, body[NumberBytes..^TagBytes], body[^TagBytes..], plaintext, associatedData);
             return plaintext;
         }
         catch (CryptographicException)

@@ -41,12 +41,17 @@ internal sealed class SessionTable(SessionTransport transport)
             return;
         }
 
+        if (transport.Managed?.Roster.IsMember(from) == false)
+            return;
         bool isFromClient = packet.Type is SessionPacketType.Hello or SessionPacketType.ClientData or SessionPacketType.Abort;
         Session? session = Find(from, packet.Session, isFromClient);
         // The session key authenticates data. Every other packet counts only with the signature of its frame.
         if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session?.TryReceive(packet) == true)
             return;
-        if (isFromClient && !TryTakeHandshake(from))
+        // It was sent before or after a revocation that the other end did not know yet, and is retransmitted.
+        if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session is not null && transport.Managed is not null)
+            transport.Mesh.Counters.Drop(DropReason.NotOpened);
+        else if (isFromClient && !TryTakeHandshake(from))
             transport.Mesh.Counters.Drop(DropReason.Flood);
         else if (isFromClient && IsAuthentic(received))
             OnClientControl(from, packet, session as ServerSession);
@@ -78,6 +83,18 @@ internal sealed class SessionTable(SessionTransport transport)
     {
         foreach (Session session in All)
             session.Tunnels.FinishAll();
+    }
+
+    /// <summary>Closes the sessions of former members, and the tunnels that the policy no longer allows.</summary>
+    public void OnRosterChanged(Roster roster)
+    {
+        foreach (Session session in All.ToArray())
+        {
+            if (!roster.IsMember(session.Peer))
+                session.Close();
+            else if (!session.Tunnels.IsEmpty && transport.DenyTunnel(session.Peer) is not null)
+                session.Tunnels.CloseAll(notifies: true);
+        }
     }
 
     public void ResetServers() => Array.ForEach([.. Servers], Reset);
@@ -170,7 +187,7 @@ internal sealed class SessionTable(SessionTransport transport)
         string name = Encoding.UTF8.GetString(body.AsSpan(SessionCipher.SecretBytes));
         return Add(new ServerSession(this, acceptor, client, hello.Session, body[..SessionCipher.SecretBytes], run)
         {
-            ClientName = Labels.ValidateName(name) is null ? name : null,
+            ClientName = transport.Managed?.Access.NameOf(client) ?? (Labels.ValidateName(name) is null ? name : null),
         });
     }
 

@@ -28,6 +28,15 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
     /// <summary>The name that this peer uses in the network, or null.</summary>
     public required string? OwnName { get; init; }
 
+    /// <summary>Null unless the network is managed.</summary>
+    public ManagedNetwork? Managed { get; } = mesh.ManagedIn(network);
+
+    /// <summary>
+    /// The associated data of every segment: the revocations that this peer knows. A member that a forwarder keeps uninformed of one can therefore
+    /// exchange nothing with an informed one.
+    /// </summary>
+    public ReadOnlySpan<byte> Epoch => Managed?.Roster.EpochBytes;
+
     public SegmentBuffers Buffers { get; } = new();
 
     public LinkTable Links { get; set; } = LinkTable.Empty;
@@ -43,6 +52,9 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     public bool IsOpen(LinkEntry link) =>
         Links.Find(link.Peer)?.Identity == link.Identity || OnDemandLinks.GetValueOrDefault(link.Peer)?.Identity == link.Identity;
+
+    /// <summary>Why the policy allows no tunnel between this peer and a member; null if it does.</summary>
+    public MeshException? DenyTunnel(PeerId member) => Managed?.Access.Deny(mesh.Self, Permission.Use, member, Permission.Use, Features.Remoting);
 
     public void RequestLink(PeerId member, bool hasTunnel) => owner.Tell(new SessionProtocol.LinkWanted(member, hasTunnel));
 

@@ -26,7 +26,7 @@ internal sealed record LanSettings(int Port, ImmutableArray<string> Interfaces)
     {
         bool hasToken = options.HubToken is not null || options.HubTokenProvider is not null || options.Hubs.Any(HasToken);
         return options.PeerId is not null ? "members in a LAN must prove their ids, and an explicit id has no key; omit PeerId (--peer-id)"
-            : hasToken && options is { NetworkKey: null, NetworkSecret: null } ? BypassesToken
+            : hasToken && options is { NetworkKey: null, NetworkSecret: null, IsManaged: false } ? BypassesToken
             : null;
     }
 

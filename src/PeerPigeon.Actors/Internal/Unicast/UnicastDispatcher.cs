@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Passes each datagram for this peer to the actor of its protocol.</summary>
 /// <remarks>Documents and signals are authenticated here. Sessions and records have cheaper checks of their own, which they apply first.</remarks>
-internal sealed class UnicastDispatcher(MeshContext mesh, NetworkName network, Neighbours neighbours, IActorRef networkActor, IActorClock clock)
+internal sealed class UnicastDispatcher(
+    MeshContext mesh, NetworkName network, Neighbours neighbours, IActorRef networkActor, IActorClock clock, PairEncryption? pairs)
 {
     // In signature checks, as for records.
     private const double FrameCost = 1.1, LinkCost = 0.1;
@@ -39,7 +40,7 @@ internal sealed class UnicastDispatcher(MeshContext mesh, NetworkName network, N
         else if (kind is UnicastKind.Record or UnicastKind.Session)
             mesh.Counters.Drop(DropReason.UnknownType);
         else if (IsWithinRate(route.Via, FrameCost) && IsAuthentic(frame, signature))
-            Deliver(frame.From, frame.Content);
+            Deliver(frame.From, frame.Content, isRouted: true);
         route.Inbound.Release();
     }
 
@@ -58,20 +59,28 @@ internal sealed class UnicastDispatcher(MeshContext mesh, NetworkName network, N
         else
         {
             if (kind is UnicastKind.Document or UnicastKind.Signal && IsWithinRate(received.From, LinkCost))
-                Deliver(received.From, received.Content);
+                Deliver(received.From, received.Content, isRouted: false);
             received.Inbound.Release();
         }
     }
 
-    private void Deliver(PeerId from, RawJson content)
+    private void Deliver(PeerId from, RawJson content, bool isRouted)
     {
         _ = RecordMessage.TryRead(content, out RecordMessage? message, out _);
         if (message is RecordMessage.Documents documents)
-            mesh.Storage?.Tell(new StorageProtocol.DocumentMessageReceived(network, from, documents.Said), ActorRefs.NoSender);
+            DeliverDocuments(from, documents.Said, isRouted);
         else if (message is RecordMessage.Signal signal)
             networkActor.Tell(new NetworkProtocol.MeshSignalReceived(from, signal.Said), ActorRefs.NoSender);
         else
             mesh.Counters.Drop(DropReason.DhtMalformed);
+    }
+
+    private void DeliverDocuments(PeerId from, RawJson payload, bool isRouted)
+    {
+        if (isRouted && pairs?.TryOpen(from, payload, out payload) == false)
+            mesh.Counters.Drop(DropReason.NotOpened);
+        else
+            mesh.Storage?.Tell(new StorageProtocol.DocumentMessageReceived(network, from, payload), ActorRefs.NoSender);
     }
 
     private bool IsWithinRate(PeerId via, double cost)

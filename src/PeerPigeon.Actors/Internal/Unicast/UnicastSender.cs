@@ -5,7 +5,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Sends a router's datagrams: on a sealed link to the member if there is one, and otherwise as signed, routed frames.</summary>
 internal sealed class UnicastSender(
-    MeshContext mesh, Neighbours neighbours, NextHops nextHops, OwnFrames frames, RoutedFrames routed, RouteSearches searches)
+    MeshContext mesh, Neighbours neighbours, NextHops nextHops, OwnFrames frames, RoutedFrames routed, RouteSearches searches,
+    PairEncryption? pairs)
 {
     private readonly RateLimit _searchBudget = new(perSecond: 1, burst: 8);
 
@@ -15,8 +16,8 @@ internal sealed class UnicastSender(
             return;
         if (datagram.NeedsSearch)
             searches.Search(datagram.To, _searchBudget);
-        if (searches.TrySend(datagram.To))
-            routed.Send(frames.Make(Unicast.Subtype, datagram.Encode(), datagram.To), datagram.Attempt);
+        if (searches.TrySend(datagram.To) && PayloadToRoute(datagram) is { } payload)
+            routed.Send(frames.Make(Unicast.Subtype, (datagram with { Payload = payload }).Encode(), datagram.To), datagram.Attempt);
         else
             mesh.Counters.Drop(DropReason.NoRoute);
     }
@@ -29,6 +30,9 @@ internal sealed class UnicastSender(
         else
             routed.Send(frames.Make(command.Subtype, command.Content, command.To), command.Way);
     }
+
+    private RawJson? PayloadToRoute(Unicast datagram) =>
+        pairs is not null && datagram.Kind == UnicastKind.Document ? pairs.Seal(datagram.To, datagram.Payload) : datagram.Payload;
 
     // A signal avoids on-demand links, because it may be needed to repair one.
     private bool TrySendOnLink(Unicast datagram)

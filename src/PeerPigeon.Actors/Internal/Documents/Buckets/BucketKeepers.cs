@@ -49,10 +49,10 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
     /// <param name="isAnyNew">Whether the network has a new member or link.</param>
     public void Feed(BucketStore store, bool isAnyNew)
     {
-        if (!store.Bucket.IsDefault)
-            isAnyNew = Filter(store.Bucket.Id, store.Memory);
+        if (store.Memory != context.Memory)
+            isAnyNew = Filter(store, store.Memory);
         store.Sync.OnMembers(isAnyNew);
-        bool isOnlyKeeper = !store.Bucket.KeepsOnlyQueues && IsOnlyKeeper(store.Bucket.Id);
+        bool isOnlyKeeper = (!store.Bucket.KeepsOnlyQueues || store.Access is not null) && IsOnlyKeeper(store);
         if (!store.Bucket.IsDefault)
         {
             store.Memory.IsAlone |= isOnlyKeeper;
@@ -76,9 +76,14 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         return false;
     }
 
-    private bool Filter(ulong bucket, StorageMemory memory)
+    // In a managed network, durable messages need no partners, because no member has a released version.
+    private IEnumerable<MemberFact> PartnersOf(BucketStore store) => store.Access is not { } access
+        ? Of(store.Bucket.Id)
+        : Of(store.Bucket.Id).Where(member => !store.Bucket.KeepsOnlyQueues && access.IsSharedWith(member.Id));
+
+    private bool Filter(BucketStore store, StorageMemory memory)
     {
-        ImmutableArray<MemberFact> keepers = [.. Of(bucket)];
+        ImmutableArray<MemberFact> keepers = [.. PartnersOf(store)];
         bool isAnyNew = !keepers.SequenceEqual(memory.Members) && memory.Set(new MembersProtocol.MembersChanged(keepers, keepers.Length + 1));
         LinkEntry[] links = [.. keepers.Select(member => context.Memory.Links.Find(member.Id)).OfType<LinkEntry>()];
         if (links.Length != memory.Links.Count || !Array.TrueForAll(links, link => ReferenceEquals(link, memory.Links.Find(link.Peer))))
@@ -87,11 +92,12 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         return isAnyNew;
     }
 
-    private bool IsOnlyKeeper(ulong bucket) => bucket == BucketName.DefaultId
+    private bool IsOnlyKeeper(BucketStore store) => store.Memory == context.Memory
         ? context.Memory.Links is { Count: > 0 } links
             && links.Entries.Values.All(link => link.Capabilities?.Contains(Capabilities.Documents) == false)
-            && Knows(new() { Bucket = bucket }) && !Of(bucket).Any()
-        : !Of(bucket).Any(Serves) && Knows(new() { Bucket = bucket }) && !Of(bucket).Any();
+            && Knows(new() { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any()
+        : store.Bucket.KeepsOnlyQueues
+            || (!PartnersOf(store).Any(Serves) && Knows(new() { Bucket = store.Bucket.Id }) && !PartnersOf(store).Any());
 
     // A leaf follows the keepers of a bucket only if none serves it, because there may be thousands.
     private bool Serves(MemberFact member) =>

@@ -106,11 +106,14 @@ internal sealed class BucketTable
     private BucketStore Add(ulong id, BucketName? name, bool isKept)
     {
         bool isDefault = id == BucketName.DefaultId;
+        Bucket bucket = new(id, _home, _context.View.Documents.Add(id)) { Name = name, IsKept = isKept };
+        BucketAccess? access = _context.Mesh.Ports.Managed is { } managed ? new(managed, bucket, _context.LateWrites!) : null;
         StorageContext context = _context with
         {
-            Bucket = new(id, _home, _context.View.Documents.Add(id)) { Name = name, IsKept = isKept },
+            Bucket = bucket,
+            Access = access,
             Clock = new BucketClock(_context.Clock),
-            Memory = isDefault ? _context.Memory : new(),
+            Memory = isDefault && access is null ? _context.Memory : new() { IgnoresReleased = access is not null },
         };
         Capacity whole = _shared.Capacity;
         long quota = _quotas.GetValueOrDefault(id, _settings.Quotas.GetValueOrDefault(BucketName.Wildcard, long.MaxValue));

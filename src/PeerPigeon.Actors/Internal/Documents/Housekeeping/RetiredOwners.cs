@@ -119,7 +119,7 @@ internal sealed class RetiredOwners
         else if (Read(head) is { } note)
         {
             CheckOwn(head, note);
-            if (Self?.SameBytes(signer) == true || _context.Mesh.Settings.Documents.Operators.Contains(signer))
+            if (Self?.SameBytes(signer) == true || _context.IsOperator(signer))
                 (_obeyed[head], _mustSweep) = (note, true);
         }
 

@@ -61,7 +61,7 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
             ({ Unreadable: false, DroppedBuckets: false }, null) => store.Pruning.OfDeparted(options, FindPresent(store, options)),
             _ => ([], []),
         };
-        return new(DocumentUsage.SharesOf(store.Bucket, entries), writes, context.Mesh.Settings.Documents.Operators.Contains(context.Mesh.Self));
+        return new(DocumentUsage.SharesOf(store.Bucket, entries), writes, context.IsOperator(context.Mesh.Self));
     }
 
     // A member that keeps all buckets also has stores for those that are only announced, or were only read.

@@ -69,6 +69,9 @@ internal sealed class EntryIndex(DocumentEncryption encryption)
         while (inner.BaseStream.Position < description.Length)
             audience.Add(PeerId.Parse(inner.ReadString()));
         head.Description = head.Description with { Audience = audience.Count > 0 ? [.. audience] : null };
+        if (encryption.MayGetKeys && head.Description.Label is null && !head.IsDeletion && head.Kind != DocumentKind.Part)
+            return null;
+
         // Version 0.3.0 did not list the readers.
         return head.Description is { HasOtherReaders: true, Audience: null } ? null : head;
     }

@@ -77,7 +77,7 @@ internal sealed class DocumentIntake(
     }
 
     /// <summary>Stores the new entries of a message.</summary>
-    public IntakeResult Take(DocumentMessage message, EntrySource source)
+    public IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source)
     {
         IntakeResult result = new();
         // Version 0.2.0 orders only by time, so apply its limit on future timestamps to its messages.
@@ -87,7 +87,7 @@ internal sealed class DocumentIntake(
             if (DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
                 && EntryHead.Of(new(entry, RecordProof.Unsigned)) is var head && DocumentReplica.IsWellFormed(head, entry.Key))
             {
-                result.Add(head, Take(head, entry, rules, source));
+                result.Add(head, Take(from, head, entry, rules, source));
                 continue;
             }
 
@@ -114,7 +114,7 @@ internal sealed class DocumentIntake(
     }
 
     // The signature is verified last, because most entries that are refused need no check.
-    private RecordVerdict Take(EntryHead head, DocumentEntry entry, DocumentRules rules, EntrySource source)
+    private RecordVerdict Take(PeerId from, EntryHead head, DocumentEntry entry, DocumentRules rules, EntrySource source)
     {
         pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
         if (VersionsAt(head.Place).Any(held => held.Id == head.Id))
@@ -127,6 +127,8 @@ internal sealed class DocumentIntake(
             return RecordVerdict.Expired;      // not wanted at present, so it is not remembered
         head.Entry = new(entry, context.Mesh.Ports.Verifier.Prove(entry));
         RecordVerdict verdict = rules.Judge(head.Entry, held: null, Clock.Now);
+        if (verdict == RecordVerdict.Accept && context.Access is { } access && (head.IsQueued || !access.Accepts(from, head.Entry, HasKeyFor(head))))
+            verdict = RecordVerdict.NotOwner;
         if (verdict == RecordVerdict.Accept)
             verdict = table.Take(head, Clock.Now);
         if (verdict == RecordVerdict.Accept && head.Parts > 0)
@@ -139,6 +141,10 @@ internal sealed class DocumentIntake(
             OnRefused(verdict);
         return verdict;
     }
+
+    private bool HasKeyFor(EntryHead head) =>
+        head is not { IsDeleted: false, Kind: not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note) }
+        || table.Encryption.OpenForMembers(head.Entry!.Entry) is not null;
 
     private bool Accepts(EntryHead head)
     {

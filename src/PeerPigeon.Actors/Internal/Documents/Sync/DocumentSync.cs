@@ -204,7 +204,8 @@ internal sealed class DocumentSync : ISyncHost
             ClockReported?.Invoke(from, now);
         }
 
-        if (message.Forgotten is { } forgotten && _horizon.OnReported(forgotten) is > 0 and var discarded)
+        if (message.Forgotten is { } forgotten && _context.Access?.MayWrite(from) != false
+            && _horizon.OnReported(forgotten) is > 0 and var discarded)
         {
             MeshLog.DocumentsOutdated.To(_context.Log, discarded);
             OnLost();
@@ -232,11 +233,15 @@ internal sealed class DocumentSync : ISyncHost
 
     public void Send(PeerId to, DocumentMessage message)
     {
+        // Entries whose bucket has no name here may be of any bucket.
+        if (_context.Access?.BothRead(to) == false && (_context.Bucket.Name is not null || _table.Entries.Count > 0))
+            return;
         bool isStart = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves }
             or { Step: DocumentStep.Compare or DocumentStep.Compared, Epoch: not null };
         _context.Transport.Send(to, message with
         {
             Bucket = _context.Bucket.Id,
+            BucketName = _context.Access is null ? null : _context.Bucket.Name?.Value,
             Now = isStart ? _writers.Run.Now : null,
             Forgotten = isStart && _horizon.Forgotten > 0 && !_refused.IsFull ? _horizon.Forgotten : null,
             IsSettled = message.IsSettled || (message is { Step: DocumentStep.Compare, Interest: not null } && CatchUp.HasCompared),
@@ -254,7 +259,7 @@ internal sealed class DocumentSync : ISyncHost
     public IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source)
     {
         _receiving = (from, source);
-        IntakeResult result = _intake.Take(message, source);
+        IntakeResult result = _intake.Take(from, message, source);
         _receiving = null;
         result.Arriving.ForEach(_comparison.OnArriving);
         if (result.Taken == 0)

@@ -224,6 +224,15 @@ internal sealed class DurableInbox
         Discard(first);
     }
 
+    public void DropRemoved(Func<PeerId, bool> isRemoved)
+    {
+        foreach (IncomingMessage message in _messages.Values.Where(message => isRemoved(message.Key.From)).ToArray())
+        {
+            _context.Warn(message.Key.Id, $"its sender {message.Key.From} has been removed from the network");
+            Remove(message);
+        }
+    }
+
     public void End() => ForEachSender(sender => sender.Abandon());
 
     private static ItemKey ReceiptOf(ItemKey message) => new(message.To, message.From, message.Id, ItemKind.Receipt);

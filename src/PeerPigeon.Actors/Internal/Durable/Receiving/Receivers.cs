@@ -59,7 +59,12 @@ internal sealed class Receivers
         {
             MessageId = content.MessageId.ToString(), Attempt = attempt,
         };
-        SessionMessage.Reply reply = await endpoint.DeliverAsync(delivery, cancel);
+        MeshException? denied = _context.Managed?.Access.Deny(sender, Permission.Publish, _context.Self, Permission.Subscribe, content.Payload.Topic);
+        if (denied?.Code == MeshErrors.Forbidden)
+            delivery.Decline = new(denied.Message, RetryAfter: null);
+
+        // While this peer has no roster, it cannot decide, and the message waits.
+        SessionMessage.Reply reply = denied is null ? await endpoint.DeliverAsync(delivery, cancel) : new(0, ReplyStatus.Busy);
         _context.Clock.Next(() => then(delivery, reply));
     }
 

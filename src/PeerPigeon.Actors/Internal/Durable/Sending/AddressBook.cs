@@ -36,7 +36,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public void Observe()
     {
         _isReleased.Clear();
-        if (_observedMembers == Members)
+        if (_observedMembers == Members || Mesh.Ports.Managed is not null)
             return;
         Dictionary<string, (PeerId, bool)> before = _observed;
         (_observed, _observedMembers, _present) = (new(StringComparer.Ordinal), Members, null);
@@ -66,7 +66,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     {
         if (!_isReleased.TryGetValue(id, out bool isReleased))
         {
-            _isReleased[id] = isReleased = !id.SameBytes(Mesh.Self)
+            _isReleased[id] = isReleased = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null
                 && (Present.GetValueOrDefault(id) is { } present
                     ? IsReleased(present)
                     : FindById(id)?.IsReleased ?? context.Transport.Network.HasReleasedHolder);
@@ -78,6 +78,9 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     /// <exception cref="MeshException">The addressee is unknown, ambiguous or changed, or cannot receive durable messages.</exception>
     public (PeerId Id, string Key) Resolve(To to, bool acceptsChange)
     {
+        // The roster has every member's key, and proves its name, so nothing needs pinning.
+        if (Mesh.Ports.Managed?.Access.Resolve(to) is { } member)
+            return (member.Id, member.Admission.Statement.SubjectKeyText);
         string name = to.MemberName ?? to.MemberId!.Value.ToLowerCase().ToString();
         Address? known = to.MemberId is { } wanted ? FindById(wanted) : Find(name);
         Address found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null) ?? throw new MeshException(

@@ -9,6 +9,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Takes this peer's messages from enqueueing to their outcome, which only a late receipt can still change.</summary>
 internal sealed class DurableOutbox
 {
+    public const string AddresseeRemoved = "its addressee has been removed from the network";
+
     // Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
     private const long ReceiptGrace = 30_000;
 
@@ -72,8 +74,10 @@ internal sealed class DurableOutbox
     {
         CallOptions options = call.Options;
         (To to, string publicKey) = (call.To, _context.Mesh.Ports.Key!.PublicKey);
+        _context.Managed?.Access.Require(Permission.Publish, call.Payload.Topic);
         if (to.IsSingle)
             (to, publicKey) = _addresses.Resolve(to, options.AcceptChangedId);
+        RequireSubscriber(to, call.Payload.Topic);
         UInt128 keyHash = options.DeduplicationKey is { } key ? HashOf(to, call.Payload.Topic, key) : 0;
         if (Table.FindByKey(keyHash) is { } earlier)
         {
@@ -144,6 +148,7 @@ internal sealed class DurableOutbox
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public void Retry(OutgoingMessage message)
     {
+        RequireSubscriber(message.To, message.Topic);
         RequireRoom(message, message.Size);
         MessageContent content = Open(message)
             ?? throw new MeshException(MeshErrors.BadContent, $"the dead letter {message.MessageId} is damaged on the disk; purge it");
@@ -156,6 +161,14 @@ internal sealed class DurableOutbox
         });
         _context.Journal.Add(message, body, onRefused: null);
         SendWhenStored(message, isOld: false);
+    }
+
+    /// <summary>Turns the messages for removed members into dead letters, so that the operator still has their content.</summary>
+    public void OnRosterChanged(Func<PeerId, bool> isRemoved)
+    {
+        foreach (OutgoingMessage message in Table.Addressees.Where(queue => queue.Key.MemberId is { } id && isRemoved(id))
+            .SelectMany(queue => queue.Value.Waiting).ToArray())
+            Finish(message, message.Outcome with { State = QueueState.Dead, Reason = AddresseeRemoved });
     }
 
     public void OnReceipt(ItemKey receipt, ReadOnlyMemory<byte> content)
@@ -236,6 +249,12 @@ internal sealed class DurableOutbox
     private byte[] Seal(OutgoingMessage message, DurableId id, MessageContent content) => _context.Cipher.Seal(
         message.Key with { Id = id }, message.PublicKey,
         (content with { After = message.IsWork ? null : Table.Addressees.GetValueOrDefault(message.To)?.Waiting.Max?.Id }).Encode().Span);
+
+    private void RequireSubscriber(To to, string topic)
+    {
+        if (to.MemberId is { } id && _context.Managed?.Access.Deny(id, Permission.Subscribe, topic) is { } denied)
+            throw denied;
+    }
 
     private void RequireRoom(OutgoingMessage message, int size)
     {

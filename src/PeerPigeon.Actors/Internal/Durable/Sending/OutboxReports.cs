@@ -141,6 +141,8 @@ internal sealed class OutboxReports
                 $"{receiver} did not confirm the message before its expiry{(message is null ? "" : $" at {message.Id.ExpiresAt:u}")}; "
                 + "check that it runs, handles the topic and has a correct clock, or allow more time"),
             { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
+            { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(
+                MeshErrors.Dead, $"{receiver} has been removed from the network; purge the dead letter"),
             { State: QueueState.Dead } => new(
                 MeshErrors.Dead, $"the message reached its attempt limit at {receiver}{reason}; retry or purge the dead letter"),
             { Cause: RejectionCause.NoState } => AddressBook.NoState(receiver),

@@ -83,8 +83,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     {
         DurableId messageId = DurableId.Read(ref fields);
         To to = fields.ReadFlag() ? To.Peer(fields.ReadPeer())
-            : fields.ReadText(MaxTextBytes).Split('=', 2) is [var key, var value] ? To.Tag(key, value)
-            : To.Any;
+            : To.ParseGroup(fields.ReadText(MaxTextBytes));
         OutgoingMessage message = new(row, messageId, to, intern(fields.ReadText(Topics.MaxBytes)))
         {
             Id = fields.ReadFlag() ? DurableId.Read(ref fields) : messageId, From = fields.ReadPeer(),

@@ -103,7 +103,7 @@ internal sealed class WorkDispatcher
             Wake([queue]);
     }
 
-    private void OnWorkersChanged()
+    public void OnWorkersChanged()
     {
         foreach (WorkQueue queue in _queues.Values)
             queue.Candidates = null;
@@ -197,7 +197,7 @@ internal sealed class WorkDispatcher
         List<WorkerSlots> found = [];
         foreach (QueueMembers.Member member in _context.Members.All.Where(member => _context.Members.HasLinks && !member.Keeper.IsSuspected))
         {
-            if (member.Profile is { } profile && queue.To.Matches(member.Id, profile.Name, profile.Tags)
+            if (member.Profile is { } profile && queue.To.Matches(member.Id, profile) && MayWork(member.Id)
                 && profile.Handlers.Concat(profile.Subscriptions.Where(interest => interest.Group is not null))
                     .FirstOrDefault(interest => Topics.Matches(interest.Pattern, queue.Topic)) is { } served
                 && _context.Mesh.Ports.PeerKeys.Identity.Find(member.Id) is { } key)
@@ -205,9 +205,12 @@ internal sealed class WorkDispatcher
         }
 
         MeshStatus self = _context.View.Status;
-        if (queue.To.Matches(_context.Self, self.Name, self.Tags) && _receivers.Find(queue.Topic, isWork: true) is { } endpoint)
+        if (queue.To.Matches(_context.Self, self.Name, self.Tags, _context.Managed?.Access.RolesOf(_context.Self)) && MayWork(_context.Self)
+            && _receivers.Find(queue.Topic, isWork: true) is { } endpoint)
             found.Add(WorkerOf(_context.Self, _context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
         return found;
+
+        bool MayWork(PeerId member) => _context.Managed?.Access.Allows(member, Permission.Subscribe, queue.Topic) != false;
     }
 
     private Worker WorkerOf(PeerId id, string key, long version)

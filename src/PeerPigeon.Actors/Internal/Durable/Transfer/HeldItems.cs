@@ -53,6 +53,8 @@ internal sealed class HeldItems
     /// <param name="expectsMore">Whether others will follow at once, so that it waits a moment to share their packet.</param>
     public void AddNotice(ItemKey key, string publicKey, ReadOnlySpan<byte> content, long deadline, bool expectsMore = false)
     {
+        if (!_context.IsAmongMembers(key))
+            return;
         byte[] body = _context.Cipher.Seal(key, publicKey, content);
         if (!Contains(key) && _notices.Allows(key.From, key.To, body.Length + QueueQuota.Overhead))
             Add(key, body, deadline, mayBeRefused: false, expectsMore);
@@ -90,6 +92,9 @@ internal sealed class HeldItems
     }
 
     public void DropFrom(PeerId sender) => Array.ForEach([.. _items.Values.Where(item => item.Key.From == sender)], Remove);
+
+    public void DropOf(Func<PeerId, bool> isEnd) =>
+        Array.ForEach([.. _items.Values.Where(item => isEnd(item.Key.From) || isEnd(item.Key.To))], Remove);
 
     private QueueQuota QuotaOf(ItemKey key) => key.IsNotice ? _notices : Quota;
 

@@ -43,6 +43,8 @@ internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableI
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
     {
         long deadline = context.Steady + Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
+        if (!context.IsAmongMembers(offer.Key))
+            return OfferAnswer.Skipped;
         if (offer.Key.To != context.Self)
             return held.OnOffer(member, offer, deadline);
         if (offer.Key.Kind == ItemKind.Message)

@@ -46,7 +46,8 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
-    public string? NameOf(PeerId peer) => peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name;
+    public string? NameOf(PeerId peer) => context.Managed?.Access.NameOf(peer)
+        ?? (peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name);
 
     /// <summary>Servers first, and then by rendezvous hashing, so that all holders of items for one member choose the same custodians.</summary>
     /// <param name="flow">Neither of its ends is chosen.</param>

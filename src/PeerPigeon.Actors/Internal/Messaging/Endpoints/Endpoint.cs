@@ -48,11 +48,14 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     /// <summary>The sender, as logs name it.</summary>
     public string Sender => MemberLabel.Of(From, FromName);
 
+    private RosterAccess? Access => Context.Mesh.ManagedIn(Network)?.Access;
+
     /// <exception cref="MeshException">The payload is not a <typeparamref name="T"/>.</exception>
     public TopicMessage<T> Read<T>(PayloadSerializer serializer, TimeSpan? timeLeft = null) =>
         new(Payload.Topic, Payloads.Deserialize<T>(Payload.Bytes, serializer), From, Network)
         {
-            FromName = FromName,
+            FromName = Access is { } access ? access.NameOf(From) : FromName,
+            FromRoles = Access is null ? Array.Empty<string>() : Access.RolesOf(From),
             MessageId = MessageId,
             Attempt = Attempt,
             Handle = MessageId is null && timeLeft is null ? default : new(this),

@@ -24,7 +24,8 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
         foreach (PeerId holder in custody.OtherHolders.Where(holder => Memory.Keepers.ContainsKey(holder)))
             interests[holder] = PartnerInterest.Private;
         Keeper[] linked = [.. Memory.Links.Entries.Keys.Select(peer => Memory.Keepers.GetValueOrDefault(peer)).OfType<Keeper>()];
-        bool doAllKeep = context.Bucket.IsDefault && Memory.Keepers.Values.Append(Self).All(keeper => keeper.KeepsDefault || keeper.IsLeaf);
+        bool doAllKeep = Memory == context.Transport.Network
+            && Memory.Keepers.Values.Append(Self).All(keeper => keeper.KeepsDefault || keeper.IsLeaf);
         // Until the member list is complete, the neighbours and the sources for catching up do.
         if (context.Transport.Network.WasComplete)
             _parent = (doAllKeep && !Self.IsLeaf ? ChooseDetour(isSelfPartial) : ChooseParent(linked, isSelfPartial))?.Id;

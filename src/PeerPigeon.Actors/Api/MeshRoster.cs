@@ -1,0 +1,234 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The members, invitations and policy of a managed network (docs/managed-networks.md).</summary>
+/// <remarks>
+/// In a network that is not managed, everything but <see cref="IsManaged"/> fails with <see cref="MeshErrors.NotManaged"/>. Changes need the role
+/// <c>admin</c>, and fail with <see cref="MeshErrors.Forbidden"/> without it. They work offline, and complete when they are on this peer's disk. In
+/// the first ten seconds after a start, they wait for another member's roster.
+/// </remarks>
+[SuppressMessage("Design", "CA1034", Justification = "The results mean nothing without the roster, and their names are common.")]
+public sealed class MeshRoster
+{
+    private readonly MeshView _view;
+    private readonly MeshCalls _calls;
+
+    internal MeshRoster(MeshView view, MeshCalls calls) => (_view, _calls) = (view, calls);
+
+    /// <summary>Whether a peer is a member of its managed network.</summary>
+    public enum Admission
+    {
+        /// <summary>Its invitation has not been accepted yet, or the roster has not arrived.</summary>
+        Waiting,
+
+        /// <summary>It is a member.</summary>
+        Member,
+
+        /// <summary>Its invitation is used, expired or withdrawn.</summary>
+        Refused,
+
+        /// <summary>An admin has removed it.</summary>
+        Removed,
+    }
+
+    /// <summary>Whether the home network is managed.</summary>
+    public bool IsManaged => _view.Managed is not null;
+
+    /// <summary>Whether this peer is a member.</summary>
+    public Admission State => Network.Admission.State;
+
+    /// <summary>Why this peer is not a member, and the remedy; null if it is one.</summary>
+    public string? Reason => Network.Admission.Reason;
+
+    /// <summary>This peer's roles.</summary>
+    public IReadOnlyList<string> Roles => Network.Access.RolesOf(Network.Self);
+
+    private ManagedNetwork Network => _view.Managed ?? throw new MeshException(
+        MeshErrors.NotManaged, $"'{_view.Status.OriginalNetworkName}' is not a managed network; create one with `pigeon init`");
+
+    /// <summary>Creates a managed network in a state directory, whose peer is its first admin. Start a mesh with that directory afterwards.</summary>
+    /// <param name="options">
+    /// Needs <see cref="MeshOptions.StatePath"/>, <see cref="MeshOptions.NetworkName"/>, <see cref="MeshOptions.Name"/>, and a hub or LAN discovery.
+    /// With a <see cref="MeshOptions.NetworkKey"/>, that private network becomes the managed one, and its documents stay readable.
+    /// </param>
+    /// <param name="recoveryKeyPath">Where to write the recovery key. The default is <c>recovery.key</c> in the state directory.</param>
+    /// <returns>The full path of the recovery key, which overrides all admins. Move that file offline.</returns>
+    /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">An option is missing or invalid.</exception>
+    /// <exception cref="IOException">The directory is in use or already managed, or the key's file exists.</exception>
+    public static string CreateNetwork(MeshOptions options, string? recoveryKeyPath = null)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return ManagedSetup.CreateIn(options, recoveryKeyPath);
+    }
+
+    /// <summary>
+    /// Uses the recovery key on a stopped member: makes it an admin, and can remove another admin. It spreads when that member starts.
+    /// </summary>
+    /// <param name="statePath">The member's state directory.</param>
+    /// <param name="recoveryKeyPath">The file that <see cref="CreateNetwork"/> wrote.</param>
+    /// <param name="remove">An admin whose removal no admin can void. It may have been removed already.</param>
+    /// <param name="lastValid">
+    /// The <see cref="Statement.Id"/> after which that admin's statements are void. The default is its earlier removal, or now.
+    /// </param>
+    /// <exception cref="MeshException">The key is another network's, or the admin or statement is unknown.</exception>
+    /// <exception cref="IOException">A file cannot be read or written, or the member is running.</exception>
+    /// <exception cref="InvalidDataException">The file is not a recovery key.</exception>
+    public static void Recover(string statePath, string recoveryKeyPath, To? remove = null, string? lastValid = null)
+    {
+        using EcdsaPeerKey key = ManagedSetup.ReadRecoveryKey(UserPath.ExpandHome(recoveryKeyPath));
+        ManagedSetup.UseStopped(statePath, network =>
+        {
+            ManagedSetup.Recover(network, key, remove is { } admin ? Single(admin) : default(To?), lastValid, TimeProvider.System.GetUtcNow());
+            return network;
+        });
+    }
+
+    /// <summary>Completes when this peer is a member.</summary>
+    /// <remarks>Other calls wait for that only in the first ten seconds, and then fail with <see cref="MeshErrors.NotConnected"/>.</remarks>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Forbidden"/>, with the reason, if it is refused or has been removed.</exception>
+    public async Task WaitUntilAdmittedAsync(CancellationToken cancellationToken = default)
+    {
+        await WaitWhileAsync(static state => state == Admission.Waiting, cancellationToken);
+        if (Network.Admission.Error is { } error)
+            throw error;
+    }
+
+    /// <summary>The roster as this peer knows it.</summary>
+    public Snapshot GetSnapshot() => Describe(upToDate: null);
+
+    /// <summary>
+    /// The same, with <see cref="Member.HasLatestRoster"/> if this peer is an admin. It asks the members, and waits up to three seconds.
+    /// </summary>
+    public async Task<Snapshot> PollAsync(CancellationToken cancellationToken = default) => Network.Roster.IsAdmin(Network.Self)
+        ? Describe((await _calls.AskAsync<RosterProtocol.Polled>(new RosterProtocol.PollMembers(), cancellationToken)).UpToDate)
+        : GetSnapshot();
+
+    /// <summary>All statements, in the order in which this peer received them.</summary>
+    public ImmutableArray<Statement> GetHistory() => HistoryOf(Network);
+
+    /// <summary>Explains what the policy decides.</summary>
+    /// <param name="member">A name or id.</param>
+    /// <param name="action"><c>publish</c>, <c>subscribe</c>, <c>call</c>, <c>serve</c>, <c>read</c>, <c>write</c> or <c>use</c>.</param>
+    /// <param name="subject">The topic, bucket or feature.</param>
+    public Decision Check(To member, string action, string subject) => RosterReports.Decide(Network, Single(member), action, subject);
+
+    /// <summary>Issues an invitation, which works once, and only while this peer is running. It withdraws earlier ones for the name.</summary>
+    /// <param name="name">The newcomer's name: one token of a topic.</param>
+    /// <param name="roles">Its roles.</param>
+    /// <param name="expiresIn">Up to 365 days; the default is one day.</param>
+    /// <param name="replace">Whether to remove the member that has the name. Without roles, the newcomer then gets that member's.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>One line of text for <see cref="MeshOptions.Invitation"/>. Keep it secret.</returns>
+    public async Task<string> InviteAsync(
+        string name, IEnumerable<string> roles, TimeSpan? expiresIn = null, bool replace = false, CancellationToken cancellationToken = default)
+    {
+        string[] granted = [.. roles ?? throw new ArgumentNullException(nameof(roles))];
+        return (await AskAsync(admin => admin.Invite(name, granted, expiresIn ?? RosterAdministration.DefaultLifetime, replace), cancellationToken))!;
+    }
+
+    /// <summary>Withdraws the open invitations with this name or <see cref="Invitation.Id"/>, whichever admin issued them.</summary>
+    public Task WithdrawAsync(string invitation, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(invitation);
+        return ChangeAsync(admin => admin.Withdraw(invitation), cancellationToken);
+    }
+
+    /// <summary>Replaces a member's roles.</summary>
+    public Task SetRolesAsync(To member, IEnumerable<string> roles, CancellationToken cancellationToken = default)
+    {
+        string[] granted = [.. roles ?? throw new ArgumentNullException(nameof(roles))];
+        return ChangeAsync(admin => admin.SetRoles(Single(member), granted), cancellationToken);
+    }
+
+    /// <summary>Removes a member for good, closes its links and sessions, and changes the message key.</summary>
+    public Task RemoveAsync(To member, CancellationToken cancellationToken = default) =>
+        ChangeAsync(admin => admin.Remove(Single(member)), cancellationToken);
+
+    /// <summary>Replaces the policy. Whatever it does not list is denied.</summary>
+    /// <param name="json">The policy; null lets every member do everything except administer.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/> if it is invalid.</exception>
+    public Task SetPolicyAsync(string? json, CancellationToken cancellationToken = default) =>
+        ChangeAsync(admin => admin.SetPolicy(json), cancellationToken);
+
+    internal static ImmutableArray<Statement> HistoryOf(ManagedNetwork network) =>
+        network.Read(journal => RosterReports.History(journal.Graph, network.Roster, first: 0));
+
+    /// <summary>Completes when this peer's admission no longer meets a condition.</summary>
+    internal async Task WaitWhileAsync(Func<Admission, bool> condition, CancellationToken cancellationToken)
+    {
+        ManagedNetwork network = Network;
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CancellationTokenRegistration cancelled = cancellationToken.Register(() => done.TrySetCanceled(cancellationToken));
+        await using CancellationTokenRegistration ended = _view.Ending.Ended.Register(() => done.TrySetException(MeshCalls.HasEnded()));
+        Action review = () => _ = !condition(network.Admission.State) && done.TrySetResult();
+        network.Watch(review);
+        try
+        {
+            review();
+            await done.Task;
+        }
+        finally
+        {
+            network.Unwatch(review);
+        }
+    }
+
+    private static To Single(To member) =>
+        member.IsSingle ? member : throw new MeshException(MeshErrors.BadName, $"'{member.Label}' is not one member; give a name or an id");
+
+    private Snapshot Describe(IReadOnlySet<PeerIdentity>? upToDate) =>
+        RosterReports.Snapshot(Network, upToDate, _view.Endpoints.Context is { } context
+            ? DateTimeOffset.FromUnixTimeMilliseconds(context.Mesh.Stamp(context.UtcNow))
+            : TimeProvider.System.GetUtcNow());
+
+    private Task<string?> ChangeAsync(Action<RosterAdministration> change, CancellationToken cancellationToken) => AskAsync(
+        admin =>
+        {
+            change(admin);
+            return null;
+        },
+        cancellationToken);
+
+    private async Task<string?> AskAsync(Func<RosterAdministration, string?> run, CancellationToken cancellationToken)
+    {
+        _ = Network;
+        return (await _calls.AskAsync<RosterProtocol.Administered>(new RosterProtocol.Administer(run), cancellationToken)).Result;
+    }
+
+    /// <summary>The roster at one moment.</summary>
+    /// <param name="Members">All members, online or not, including this peer.</param>
+    /// <param name="Invitations">The invitations that can still be used.</param>
+    /// <param name="Policy">The policy as JSON; null if there is none.</param>
+    /// <param name="Revision">The number of statements.</param>
+    public sealed record Snapshot(ImmutableArray<Member> Members, ImmutableArray<Invitation> Invitations, string? Policy, int Revision);
+
+    /// <summary>A member of the roster.</summary>
+    public sealed record Member(PeerId PeerId, string Name, IReadOnlyList<string> Roles)
+    {
+        /// <summary>The name of the admin that admitted it, or <c>the recovery key</c>.</summary>
+        public string AdmittedBy { get; init; } = "";
+
+        /// <summary>When, by that admin's clock.</summary>
+        public DateTimeOffset AdmittedAt { get; init; }
+
+        /// <summary>Whether it shares its name or its invitation with another member, which limits its rights until an admin removes one.</summary>
+        public bool HasConflict { get; init; }
+
+        /// <summary>Whether it has confirmed that it has all statements; null if the members were not asked.</summary>
+        public bool? HasLatestRoster { get; init; }
+    }
+
+    /// <summary>An open invitation, without its secret.</summary>
+    public sealed record Invitation(string Id, string Name, IReadOnlyList<string> Roles, string IssuedBy, DateTimeOffset ExpiresAt);
+
+    /// <summary>One entry of the history. <paramref name="Time"/> is by its author's clock, and a void one has no effect.</summary>
+    public sealed record Statement(string Id, DateTimeOffset Time, string Description, bool IsVoid);
+
+    /// <summary>The result of <see cref="Check"/>. <paramref name="Reason"/> names the rule that allows it, or the one that is missing.</summary>
+    public sealed record Decision(bool IsAllowed, string Reason);
+}

@@ -1,0 +1,243 @@
+using System.Buffers.Text;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>This peer's copy of a managed network's roster and message keys. It is thread-safe, and the mesh's actors share it.</summary>
+/// <remarks>
+/// <see cref="Roster"/> and <see cref="Version"/> are read without a lock. A change is on the disk before they show it, unless the disk fails, so
+/// that a crash cannot make this peer forget a removal or a key that it has acted on (docs/decisions/0019-what-actors-share.md).
+/// </remarks>
+internal sealed class ManagedNetwork : IMessageKeys
+{
+    private readonly Lock _gate = new();
+    private readonly RosterJournal _journal;
+    private readonly IPeerKey _key;
+    private readonly Random _random;
+    private readonly bool _wasEmpty;
+    private volatile Snapshot _snapshot;
+    private volatile ImmutableList<Action> _watchers = [];
+    private volatile bool _hasCompared;
+
+    public ManagedNetwork(NetworkProfile profile, IRosterStore store, IPeerKey key, ISignatureVerifier verifier, Random random)
+    {
+        (Profile, _key, _random, _journal, Signatures) = (profile, key, random, new(store), new(profile.Root, verifier));
+        _wasEmpty = _journal.Graph.Nodes.Count == 0;
+        _snapshot = TakeSnapshot(before: null);
+        (Admission, Access) = (new(this, store), new(this));
+    }
+
+    public NetworkProfile Profile { get; }
+
+    public PeerId Self => _key.Id;
+
+    public IPeerKey Key => _key;
+
+    public RosterSignatures Signatures { get; }
+
+    public OwnAdmission Admission { get; }
+
+    public RosterAccess Access { get; set; }
+
+    public Roster Roster => _snapshot.Roster;
+
+    /// <summary>Another object after each new statement or key.</summary>
+    public object Version => _snapshot;
+
+    public int KeyCount => _snapshot.KeyCount;
+
+    public ImmutableArray<ReadOnlyMemory<byte>> AdoptedKeys => _snapshot.Adopted;
+
+    /// <summary>Whether this run has merged its roster with another member's. Until then it may be that of an old backup.</summary>
+    public bool HasCompared => _hasCompared;
+
+    /// <inheritdoc cref="RosterJournal.Fault" />
+    public string? Fault => _journal.Fault;
+
+    /// <summary>Calls back after each change, on the thread that made it.</summary>
+    public void Watch(Action changed)
+    {
+        lock (_gate)
+            _watchers = _watchers.Add(changed);
+    }
+
+    public void Unwatch(Action changed)
+    {
+        lock (_gate)
+            _watchers = _watchers.Remove(changed);
+    }
+
+    public void Notify() => _watchers.ForEach(changed => changed());
+
+    /// <summary>Reads the statements and keys while nothing changes them.</summary>
+    public T Read<T>(Func<RosterJournal, T> read)
+    {
+        lock (_gate)
+            return read(_journal);
+    }
+
+    public bool Has(StatementId statement) => Read(journal => journal.Graph.Find(statement)) is not null;
+
+    /// <summary>The statement of the recovery key in a summary, if it is genuine and this peer lacks it.</summary>
+    public StatementId? FindNewRecovery(RosterMessage.Summary summary) =>
+        RosterStatement.Read(summary.Recovery) is { Grant: null } recovery && !Has(recovery.Id) && Signatures.IsSigned(recovery, grant: null)
+            ? recovery.Id
+            : null;
+
+    /// <summary>Adds what another peer has sent.</summary>
+    /// <returns>False if something is forged, malformed or lacks its parents. What came before it is kept.</returns>
+    public bool Accept(RosterMessage.Batch batch)
+    {
+        var isValid = true;
+        Change(mayCreateKey: !batch.HasMore, () => isValid = batch.Statements.All(encoded => TryAccept(RosterStatement.Read(encoded)))
+            && batch.Keys.All(encoded => TryAccept(SignedKey.Read(encoded))));
+        return isValid;
+    }
+
+    /// <summary>Signs a statement and adds it.</summary>
+    /// <param name="statement">Its content.</param>
+    /// <param name="recoveryKey">Signs in place of this peer.</param>
+    /// <exception cref="MeshException">This peer is no admin, or the roster is full.</exception>
+    public RosterStatement Sign(RosterStatement statement, IPeerKey? recoveryKey = null)
+    {
+        Change(mayCreateKey: true, () =>
+        {
+            IPeerKey author = recoveryKey ?? _key;
+            statement = (statement with
+            {
+                Grant = recoveryKey is null ? Access.RequireAdmin().Statement.Id : null,
+                RootKey = recoveryKey is null ? default : Base64Url.DecodeFromChars(recoveryKey.PublicKey),
+                Parents = _journal.Graph.Heads,
+                Nonce = (ulong)_random.NextInt64(),
+            }).Sign(Profile.Root, bytes => author.Sign(bytes));
+            if (!_journal.TryAdd(statement))
+            {
+                throw new MeshException(
+                    MeshErrors.StoreFull, $"the roster has {StatementGraph.MaxStatements} statements, which is the limit; create a new network");
+            }
+        });
+        return statement;
+    }
+
+    /// <summary>Keeps the message keys of the private network that this one continues.</summary>
+    public void Adopt(NetworkKey key) => Change(mayCreateKey: true, () =>
+    {
+        foreach (MessageSecret message in key.Messages)
+            _journal.TryAdd(CreateKey(message.Secret, isAdopted: true), isOwn: true);
+    });
+
+    /// <summary>A link has opened, so this peer has all that the neighbour has.</summary>
+    public void OnCompared()
+    {
+        if (_hasCompared)
+            return;
+        Change(mayCreateKey: true, () =>
+        {
+            // A newcomer has seen no change of rights, so it accepts no late writes for earlier ones.
+            if (_wasEmpty)
+                _journal.Settle([], _journal.Graph.Nodes.Count);
+            _hasCompared = true;
+        });
+        Notify();
+    }
+
+    /// <inheritdoc cref="RosterJournal.Settle" />
+    public void Settle(IEnumerable<PeerId> members, int revision) => Change(mayCreateKey: false, () => _journal.Settle(members, revision));
+
+    /// <summary>Tries again to write what the disk has refused.</summary>
+    public void Save() => Change(mayCreateKey: false, static () => { });
+
+    /// <summary>Derives a secret that only this peer can compute, also after it was restored from a backup.</summary>
+    public byte[] DeriveSecret(string purpose, ReadOnlySpan<byte> data) => _key.TryAgree(_key.PublicKey, out byte[]? own)
+        ? HKDF.DeriveKey(HashAlgorithmName.SHA256, own, SignedKey.SecretBytes, [], RosterSigning.Bytes(purpose, Profile.Root, data))
+        : throw new InvalidOperationException("a member's key must support key agreement");
+
+    (uint Hint, ReadOnlyMemory<byte> Secret) IMessageKeys.Current()
+    {
+        SignedKey? key = _snapshot.Current;
+        if (key is null)
+            Change(mayCreateKey: false, () => key = _snapshot.Current ?? AddOwnKey(Roster));
+        return ((uint)key!.Id, key.Secret);
+    }
+
+    IEnumerable<ReadOnlyMemory<byte>> IMessageKeys.Candidates(uint hint) =>
+        _snapshot.ByHint.GetValueOrDefault(hint, []).Concat(_snapshot.Adopted);
+
+    private void Change(bool mayCreateKey, Action change)
+    {
+        Snapshot before;
+        string? fault;
+        lock (_gate)
+        {
+            (before, fault) = (_snapshot, Fault);
+            change();
+            Snapshot after = TakeSnapshot(before);
+
+            // An admin's key spares every other member from creating its own.
+            if (mayCreateKey && after.Roster.IsAdmin(Self) && (after.Current is null || !after.Roster.IsAdmin(after.Current.Creator)))
+            {
+                AddOwnKey(after.Roster);
+                after = TakeSnapshot(after);
+            }
+
+            _journal.Save();
+            _snapshot = after;
+        }
+
+        if (!ReferenceEquals(before, _snapshot) || fault != Fault)
+            Notify();
+    }
+
+    private Snapshot TakeSnapshot(Snapshot? before)
+    {
+        IReadOnlyList<(SignedKey Key, int Epoch)> keys = _journal.Keys.Keys;
+        Roster roster = before?.Roster.Revision == _journal.Graph.Nodes.Count ? before.Roster : new(_journal.Graph);
+        if (roster == before?.Roster && keys.Count == before.KeyCount)
+            return before;
+        ImmutableDictionary<uint, ImmutableArray<ReadOnlyMemory<byte>>>.Builder byHint = (before?.ByHint ?? []).ToBuilder();
+        ImmutableArray<ReadOnlyMemory<byte>> adopted = before?.Adopted ?? [];
+        foreach ((SignedKey key, _) in keys.Skip(before?.KeyCount ?? 0))
+        {
+            if (key.IsAdopted)
+                adopted = adopted.Add(key.Secret);
+            else
+                byHint[(uint)key.Id] = byHint.GetValueOrDefault((uint)key.Id, []).Add(key.Secret);
+        }
+
+        return new(roster, _journal.Keys.Choose(roster, Self), keys.Count, byHint.ToImmutable(), adopted);
+    }
+
+    // The same revocations give the same key, so a peer that is restored again and again does not fill the ring.
+    private SignedKey AddOwnKey(Roster roster)
+    {
+        SignedKey key = CreateKey(DeriveSecret("message key", roster.EpochBytes), isAdopted: false);
+        _journal.TryAdd(key, isOwn: true);
+        return key;
+    }
+
+    private SignedKey CreateKey(byte[] secret, bool isAdopted) =>
+        SignedKey.Create(Profile.Root, Self, secret, isAdopted, _journal.Graph.Heads, bytes => _key.Sign(bytes));
+
+    private bool TryAccept(RosterStatement? statement) => statement is not null
+        && (_journal.Graph.Find(statement.Id) is not null
+            || (Signatures.IsSigned(statement, _journal.Graph.Find(statement.Grant)?.Statement) && _journal.TryAdd(statement)));
+
+    // A key beyond its creator's limit is ignored, because an honest neighbour may have been given other ones.
+    private bool TryAccept(SignedKey? key)
+    {
+        if (key is null || _journal.Keys.Contains(key))
+            return key is not null;
+        bool isSigned = _journal.Graph.RoleChangesOf(key.Creator) is [var admission, ..] && Signatures.IsSigned(key, admission.Statement);
+        if (isSigned)
+            _journal.TryAdd(key, isOwn: false);
+        return isSigned;
+    }
+
+    private sealed record Snapshot(
+        Roster Roster, SignedKey? Current, int KeyCount, ImmutableDictionary<uint, ImmutableArray<ReadOnlyMemory<byte>>> ByHint,
+        ImmutableArray<ReadOnlyMemory<byte>> Adopted);
+}

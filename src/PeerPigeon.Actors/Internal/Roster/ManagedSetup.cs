@@ -1,0 +1,186 @@
+using System.ComponentModel.DataAnnotations;
+using System.Security.Cryptography;
+using System.Text;
+using PeerPigeon.Protocol;
+using PeerPigeon.Storage;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Creates a managed network, and opens one from a state directory or an invitation.</summary>
+internal static class ManagedSetup
+{
+    public const string RecoveryKeyName = "recovery.key";
+
+    private const string PemLabel = "PRIVATE KEY";
+
+    /// <summary>Opens the managed network of a peer, and returns the options with what its profile adds.</summary>
+    /// <returns>A null network, and the same options, if the peer is in none.</returns>
+    /// <exception cref="ValidationException">An option contradicts the profile.</exception>
+    public static (ManagedNetwork? Network, MeshOptions Options) Open(
+        MeshOptions options, IRosterStore store, IPeerKey key, ISignatureVerifier verifier, Random random)
+    {
+        SavedProfile? saved = store.ReadProfile() is { } text ? SavedProfile.Parse(text) : null;
+        Invitation? given = string.IsNullOrWhiteSpace(options.Invitation) ? null : ParseInvitation(options.Invitation);
+        if ((saved?.Profile ?? given?.Profile) is not { } profile)
+            return (null, options);
+        bool hasRoster = saved is not null && (saved.Invitation is null || store.ReadLog().Count > 0);
+        if (given is not null && hasRoster && (given.Profile.Root != profile.Root || given.Profile.Name != profile.Name))
+        {
+            throw new ValidationException(
+                $"Invitation: it is for '{given.Profile.Name}' in '{given.Profile.Network}', but the state directory belongs to '{profile.Name}' "
+                + $"in {(given.Profile.Root == profile.Root ? "that" : "another")} managed network; use a new state directory");
+        }
+
+        profile = hasRoster ? profile : given?.Profile ?? profile;
+        profile = options.Hubs.IsEmpty ? profile : profile with { Hubs = options.Hubs };
+        MeshOptions effective = Apply(profile, options);
+        ManagedNetwork network = new(profile, store, key, verifier, random);
+        Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.Roster.UsersOf(any.Statement).Contains(key.Id) ? any : null;
+        network.Admission.Invitation = pending;
+        if (new SavedProfile(profile, pending).ToJson() is var json && json != saved?.ToJson())
+            store.WriteProfile(json);
+        return (network, effective);
+    }
+
+    /// <summary>Creates a network whose only member and admin is this peer.</summary>
+    /// <param name="options">Its name, hubs and, to adopt a private network, that network's key.</param>
+    /// <param name="store">An empty store.</param>
+    /// <param name="keys">This peer's key, the recovery key and their verifier.</param>
+    /// <param name="random">A cryptographically secure source.</param>
+    /// <param name="now">The time.</param>
+    public static void Create(
+        MeshOptions options, IRosterStore store, (IPeerKey Own, IPeerKey Recovery, ISignatureVerifier Verifier) keys, Random random,
+        DateTimeOffset now)
+    {
+        NetworkKey? adopted = options.NetworkKey is null ? null : EffectiveMeshOptions.KeyOf(options);
+        NetworkProfile profile = new(
+            NetworkName.Parse(options.NetworkName), keys.Recovery.Id, (adopted ?? NetworkKey.Create(random)).Meeting, options.Hubs,
+            Labels.NormalizeName(options.Name!));
+        ManagedNetwork network = new(profile, store, keys.Own, keys.Verifier, random);
+        new RosterAdministration(network, now.ToUnixTimeMilliseconds).Promote(keys.Recovery);
+        if (adopted is not null)
+            network.Adopt(adopted);
+        if (network.Fault is { } fault)
+            throw new IOException(fault);
+        store.WriteProfile(new SavedProfile(profile, Invitation: null).ToJson());
+    }
+
+    /// <summary>Checks the options of <see cref="Create"/>.</summary>
+    /// <exception cref="ValidationException">One is missing or invalid.</exception>
+    public static void ValidateFounder(MeshOptions options)
+    {
+        options.Validate();
+        string? error = options.StatePath is null ? "StatePath: a managed network needs a state directory for its roster"
+            : options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal
+                ? "NetworkName: the network 'global' is public; give the managed network a name of its own"
+            : RosterNames.ValidateName(options.Name) is { } badName ? $"Name: {badName}"
+            : options.Invitation is not null || options.PeerId is not null ? "Invitation and PeerId cannot be used to create a network; omit them"
+            : options.Hubs.IsEmpty && options.LanDiscovery != true ? "SignalingUrl: members need a hub to find each other, or LanDiscovery"
+            : null;
+        if (error is not null)
+            throw new ValidationException(error);
+    }
+
+    /// <inheritdoc cref="MeshRoster.CreateNetwork" />
+    public static string CreateIn(MeshOptions options, string? recoveryKeyPath)
+    {
+        ValidateFounder(options);
+        string directory = Path.GetFullPath(UserPath.ExpandHome(options.StatePath!));
+        string keyFile = Path.GetFullPath(UserPath.ExpandHome(recoveryKeyPath ?? Path.Combine(directory, RecoveryKeyName)));
+        using PeerState state = PeerState.Open(directory);
+        if (RosterFiles.ExistIn(directory))
+            throw new IOException($"state directory '{directory}' already belongs to a managed network; choose another directory");
+        if (Path.Exists(keyFile))
+            throw new IOException($"'{keyFile}' exists, and may be another network's recovery key; move it away, or choose another path");
+
+        RequireOwnDocuments(directory, options);
+
+        // The key comes first and the profile last, so that a crash leaves no network without its key.
+        using var recovery = EcdsaPeerKey.Create();
+        StateFiles.Write(keyFile, Encoding.ASCII.GetBytes(PemEncoding.WriteString(PemLabel, recovery.Export()) + "\n"), replace: false);
+        File.Delete(Path.Combine(directory, RosterFiles.LogName));
+        DateTimeOffset now = TimeProvider.System.GetUtcNow();
+        Create(options, new RosterFiles(directory), (state.Key, recovery, new EcdsaSignatureVerifier()), new SecureRandom(), now);
+        return keyFile;
+    }
+
+    /// <summary>Opens the managed network in the state directory of a peer that is not running.</summary>
+    /// <exception cref="IOException">The directory is in use, has no managed network, or cannot be written.</exception>
+    public static T UseStopped<T>(string statePath, Func<ManagedNetwork, T> use)
+    {
+        string directory = Path.GetFullPath(UserPath.ExpandHome(statePath));
+        if (!RosterFiles.ExistIn(directory))
+            throw new IOException($"'{directory}' is not the state directory of a managed network's member; check the path");
+        using PeerState state = PeerState.Open(directory);
+        ManagedNetwork network = Open(new(), new RosterFiles(directory), state.Key, new EcdsaSignatureVerifier(), new SecureRandom()).Network!;
+        T result = use(network);
+        return network.Fault is { } fault ? throw new IOException(fault) : result;
+    }
+
+    /// <inheritdoc cref="MeshRoster.Recover" />
+    public static void Recover(ManagedNetwork network, IPeerKey recoveryKey, To? remove, string? lastValid, DateTimeOffset now)
+    {
+        if (recoveryKey.Id != network.Profile.Root)
+            throw new MeshException(MeshErrors.Forbidden, $"this is not the recovery key of '{network.Profile.Network}'; use the one that `pigeon init` wrote");
+        RosterAdministration administration = new(network, now.ToUnixTimeMilliseconds);
+        if (remove is { } admin)
+            administration.Override(admin, lastValid, recoveryKey);
+        administration.Promote(recoveryKey);
+    }
+
+    /// <exception cref="InvalidDataException">The file has no such key.</exception>
+    public static EcdsaPeerKey ReadRecoveryKey(string path)
+    {
+        try
+        {
+            string text = new FileInfo(path).Length <= StateFiles.MaxBytes ? File.ReadAllText(path) : "";
+            return EcdsaPeerKey.Import(Convert.FromBase64String(text[PemEncoding.Find(text).Base64Data]));
+        }
+        catch (Exception error) when (error is ArgumentException or CryptographicException)
+        {
+            throw new InvalidDataException($"'{path}' is not a recovery key; use the file that `pigeon init` wrote", error);
+        }
+    }
+
+    /// <summary>Returns why the text is not an invitation, or null if it is one.</summary>
+    public static string? ValidateInvitation(string text) => Invitation.TryParse(text, out _, out string? error) ? null : error;
+
+    // With a forgotten or wrong key, or a misspelt name, the new network would not see the documents that the operator means to keep.
+    private static void RequireOwnDocuments(string directory, MeshOptions options)
+    {
+        IReadOnlyList<NetworkName> stored = SqliteDocumentStorage.ListNetworksIn(Path.Combine(directory, SqliteDocumentStorage.FileName));
+        NetworkName? adopted = options.NetworkKey is null ? default(NetworkName?)
+            : EffectiveMeshOptions.KeyOf(options).NameOf(NetworkName.Parse(options.NetworkName));
+        if (stored.Count > 0 && !stored.Any(network => network == adopted))
+        {
+            throw new IOException(
+                $"state directory '{directory}' has the documents of another network; to adopt a private network, give its exact name and its "
+                + "key (--from-key), and otherwise choose a new directory");
+        }
+    }
+
+    private static Invitation ParseInvitation(string text) =>
+        Invitation.TryParse(text, out Invitation? invitation, out string? error) ? invitation : throw new ValidationException($"Invitation: {error}");
+
+    private static MeshOptions Apply(NetworkProfile profile, MeshOptions options)
+    {
+        string? error = options.PeerId is not null ? "PeerId: members of a managed network must prove their ids; omit it"
+            : options.GivenNetworkName is { } network && NetworkName.Parse(network) != profile.Network
+                ? $"NetworkName: this peer belongs to the managed network '{profile.Network}', not to '{network}'; omit it"
+            : options.Name is { } name && Labels.NormalizeName(name) != profile.Name
+                ? $"Name: this peer is '{profile.Name}' in its managed network, not '{name}'; omit it"
+            : options.NetworkKey is { } text && NetworkKey.TryParse(text, out NetworkKey? key, out _)
+                && !profile.Meeting.Span.SequenceEqual(key.Meeting)
+                ? "NetworkKey: a managed network has keys of its own; omit it"
+            : null;
+        if (error is not null)
+            throw new ValidationException(error);
+        MeshOptions effective = options.Copy();
+        (effective.NetworkName, effective.Name, effective.NetworkKey) =
+            (profile.Network.Value, profile.Name, NetworkKey.ForRoster(profile.Meeting).ToText());
+        (effective.SignalingUrl, effective.SignalingUrls) = (profile.Hubs.FirstOrDefault(), profile.Hubs);
+        effective.LanDiscovery ??= profile.Hubs.IsEmpty ? true : null;
+        return effective;
+    }
+}

@@ -1,0 +1,97 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Whether this peer is a member of its managed network, and if not, why. Any thread may read it.</summary>
+internal sealed class OwnAdmission(ManagedNetwork network, IRosterStore store)
+{
+    private volatile Invitation? _invitation;
+    private volatile string? _refusal;
+    private volatile ReportedRemoval? _removal;
+    private volatile bool _isAccepted;
+
+    /// <summary>The invitation that this peer is redeeming.</summary>
+    public Invitation? Invitation { get => _invitation; set => _invitation = value; }
+
+    /// <summary>Completes when the first attempt to be admitted has ended or takes long. A service's first calls wait for it.</summary>
+    public TaskCompletionSource FirstAttempt { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Whether a call should wait for <see cref="FirstAttempt"/>.</summary>
+    public bool IsPending => !FirstAttempt.Task.IsCompleted && State == MeshRoster.Admission.Waiting;
+
+    /// <summary>Whether it opens no links yet, because no member would accept them.</summary>
+    public bool IsWaiting => _invitation is not null && !_isAccepted && !network.Roster.IsMember(network.Self);
+
+    public MeshRoster.Admission State =>
+        IsRemovalReported || network.Roster.RemovalOf(network.Self) is not null ? MeshRoster.Admission.Removed
+        : network.Roster.IsMember(network.Self) ? MeshRoster.Admission.Member
+        : _refusal is not null ? MeshRoster.Admission.Refused
+        : MeshRoster.Admission.Waiting;
+
+    /// <summary>The reason and the remedy; null for a member.</summary>
+    public string? Reason => State switch
+    {
+        MeshRoster.Admission.Member => null,
+        MeshRoster.Admission.Removed =>
+            $"this peer has been removed from '{network.Profile.Network}'; to join again, it needs a new invitation and a new state directory",
+        MeshRoster.Admission.Refused => _refusal,
+        _ when IsWaiting => $"waiting for admin {_invitation?.Issuer.ToShortString()}, which issued the invitation, to accept it; it has to be running",
+        _ when network.Roster.Revision > 0 && _invitation is null =>
+            $"the roster of '{network.Profile.Network}' does not list this peer; if that lasts, ask an admin for a new invitation",
+        _ => $"waiting for a member of '{network.Profile.Network}' to send the roster",
+    };
+
+    /// <summary>The error of a call that needs membership; null for a member.</summary>
+    public MeshException? Error => State is var state && state == MeshRoster.Admission.Member
+        ? null
+        : new(state == MeshRoster.Admission.Waiting ? MeshErrors.NotConnected : MeshErrors.Forbidden, Reason ?? "try again");
+
+    // A stolen admin's removal is void once this peer learns that the admin was removed first.
+    private bool IsRemovalReported => _removal is { } removal && (removal.Admin is not { } admin || network.Roster.IsAdmin(admin));
+
+    public void OnAccepted() => Set(() => _isAccepted = true);
+
+    public void OnRefused(string reason) => Set(() => _refusal = reason);
+
+    /// <summary>Forgets the invitation, because the roster has the admission.</summary>
+    public void OnRedeemed()
+    {
+        _invitation = null;
+        try
+        {
+            store.WriteProfile(new SavedProfile(network.Profile, Invitation: null).ToJson());
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The next start finds the admission, and tries again.
+        }
+    }
+
+    /// <summary>A member has sent the statement that removed this peer. It counts if an admin that this peer knows has signed it.</summary>
+    public void OnRemoved(RosterMessage.Removed proof)
+    {
+        if (IsRemovalReported || RosterStatement.Read(proof.Statement) is not { Kind: StatementKind.Remove } removal
+            || !removal.Subject.SameBytes(network.Self))
+            return;
+        (StatementNode? grant, bool isKnown) =
+            network.Read(journal => (journal.Graph.Find(removal.Grant), journal.Graph.Find(removal.Id) is not null));
+        if (!isKnown && (grant is null || network.Roster.IsAdmin(grant.Statement.Subject)) && network.Signatures.IsSigned(removal, grant?.Statement))
+            Set(() => _removal = new(removal.Id, grant?.Statement.Subject));
+    }
+
+    /// <summary>A link has opened. If the neighbour knew the removal, the recovery key has voided it.</summary>
+    public void OnLinked()
+    {
+        if (_removal is { } removal && network.Has(removal.Id))
+            Set(() => _removal = null);
+    }
+
+    private void Set(Action change)
+    {
+        change();
+        network.Notify();
+    }
+
+    private sealed record ReportedRemoval(StatementId Id, PeerId? Admin);
+}

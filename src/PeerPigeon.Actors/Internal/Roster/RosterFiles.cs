@@ -1,0 +1,103 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Numerics;
+using System.Text;
+using PeerPigeon.Storage;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Keeps a managed network in a state directory: <c>network.json</c>, and the append-only <c>roster.log</c>.</summary>
+/// <remarks>The log begins with <see cref="Magic"/>. Each record has its length and its CRC-32C, in four bytes each, before its content.</remarks>
+internal sealed class RosterFiles(string directory) : IRosterStore
+{
+    public const string ProfileName = "network.json", LogName = "roster.log";
+
+    private const int HeadBytes = 8;
+
+    private readonly string _profile = Path.Combine(directory, ProfileName), _log = Path.Combine(directory, LogName);
+    private long _length;
+
+    /// <summary>Set if <see cref="ReadLog"/> has found damage.</summary>
+    public string? Warning { get; private set; }
+
+    private static ReadOnlySpan<byte> Magic => "peerpigeon-roster 1\n"u8;
+
+    public static bool ExistIn(string? directory) => directory is not null && File.Exists(Path.Combine(directory, ProfileName));
+
+    public string? ReadProfile() => File.Exists(_profile) ? File.ReadAllText(_profile) : null;
+
+    public void WriteProfile(string json) => StateFiles.Write(_profile, Encoding.UTF8.GetBytes(json), replace: true);
+
+    /// <exception cref="InvalidDataException">It is from a later version.</exception>
+    public IReadOnlyList<ReadOnlyMemory<byte>> ReadLog()
+    {
+        ReadOnlyMemory<byte> all = File.Exists(_log) ? File.ReadAllBytes(_log) : default;
+        if (all.Span.StartsWith(Magic[..^2]) && all.Length >= Magic.Length && all.Span[Magic.Length - 2] is > (byte)'1' and <= (byte)'9')
+            throw new InvalidDataException($"'{_log}' was written by a later version; upgrade this peer");
+        List<ReadOnlyMemory<byte>> records = [];
+        int position = all.Span.StartsWith(Magic) ? Magic.Length : 0;
+        while (position > 0 && ReadRecord(all[position..]) is { } record)
+        {
+            records.Add(record);
+            position += HeadBytes + record.Length;
+        }
+
+        _length = position;
+        if (position < all.Length)
+        {
+            // A crash during a write leaves such an end too, but the two cannot be told apart.
+            string copy = $"{_log}.damaged";
+            using (FileStream stream = PrivateFiles.Create(copy, FileMode.Create))
+                stream.Write(all.Span[position..]);
+            Warning = $"'{_log}' is damaged after {records.Count} records; the rest was copied to '{copy}', and is fetched from other members";
+        }
+
+        return records;
+    }
+
+    public void Append(IReadOnlyList<ReadOnlyMemory<byte>> records)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        foreach (ReadOnlyMemory<byte> record in records)
+        {
+            Span<byte> head = output.GetSpan(HeadBytes);
+            BinaryPrimitives.WriteInt32BigEndian(head, record.Length);
+            BinaryPrimitives.WriteUInt32BigEndian(head[sizeof(int)..], Checksum(record.Span));
+            output.Advance(HeadBytes);
+            output.Write(record.Span);
+        }
+
+        try
+        {
+            if (_length == 0)
+                StateFiles.Write(_log, Magic, replace: true);
+            _length = Math.Max(_length, Magic.Length);
+            using FileStream stream = new(_log, FileMode.Open, FileAccess.Write, FileShare.Read, bufferSize: 0);
+            stream.SetLength(_length);      // drops what a failed write has left
+            stream.Position = _length;
+            stream.Write(output.WrittenSpan);
+            stream.Flush(flushToDisk: true);
+            _length = stream.Position;
+        }
+        catch (UnauthorizedAccessException error)
+        {
+            throw new IOException(error.Message, error);
+        }
+    }
+
+    private static ReadOnlyMemory<byte>? ReadRecord(ReadOnlyMemory<byte> rest)
+    {
+        if (rest.Length < HeadBytes || BinaryPrimitives.ReadInt32BigEndian(rest.Span) is not (> 0 and var length) || length > rest.Length - HeadBytes)
+            return null;
+        ReadOnlyMemory<byte> record = rest.Slice(HeadBytes, length);
+        return Checksum(record.Span) == BinaryPrimitives.ReadUInt32BigEndian(rest.Span[sizeof(int)..]) ? record : default(ReadOnlyMemory<byte>?);
+    }
+
+    private static uint Checksum(ReadOnlySpan<byte> bytes)
+    {
+        uint crc = uint.MaxValue;
+        foreach (byte one in bytes)
+            crc = BitOperations.Crc32C(crc, one);
+        return ~crc;
+    }
+}

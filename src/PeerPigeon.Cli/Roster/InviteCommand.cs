@@ -1,0 +1,92 @@
+using System.CommandLine;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Remote;
+
+namespace PeerPigeon.Cli.Roster;
+
+/// <summary><c>pigeon invite</c>: issues, lists and withdraws invitations through a running admin.</summary>
+internal static class InviteCommand
+{
+    private static readonly Option<string?> Name = new("--name") { Description = "The newcomer's name: one token of a topic", HelpName = "NAME" };
+
+    private static readonly Option<int?> ExpiresIn = CliOptions.Number(
+        "--expires-in", 1, (int)RosterCommands.MaxExpirySeconds, "seconds", "Seconds in which it can be used [default: 86400, one day]");
+
+    private static readonly Option<bool> Replace = new("--replace")
+    {
+        Description = "Remove the member that has this name; without --role, the newcomer gets its roles",
+    };
+
+    private static readonly Option<bool> List = new("--list") { Description = "List the open invitations instead" };
+
+    private static readonly Option<string?> Withdraw = new("--withdraw")
+    {
+        Description = "Withdraw the invitation with this name or id instead",
+        HelpName = "NAME",
+    };
+
+    public static Command Create(CliEnvironment env)
+    {
+        Verb verb = new("invite", "Print an invitation to a managed network, or list or withdraw them.")
+        {
+            Name, MemberCommands.Roles, ExpiresIn, Replace, List, Withdraw, NodeUrl.Option, NodeUrl.Json,
+        };
+        verb.Sections = NodeVerb.Help(
+            [
+                "pigeon invite --name shop-31 --role shop --node http://127.0.0.1:8080 > shop-31.txt",
+                "pigeon invite --name shop-31 --replace > shop-31.txt      (a new machine for that shop)",
+                "pigeon invite --list", "pigeon invite --withdraw shop-31",
+            ],
+            ("Security",
+            [
+                "Whoever uses the invitation first becomes that member, so send it as you would a password.",
+                "The node must be running when it is used. It needs the role admin, and --http-token-file.",
+            ]),
+            ("With --json", ["One invited line: invitation. With --list, invitation-listed lines: id, name, roles, issuedBy and expiresAt."]));
+        verb.SetAction((parsed, _) =>
+        {
+            bool isIssuing = parsed.GetValue(Name) is not null, lists = parsed.GetValue(List), withdraws = parsed.GetValue(Withdraw) is not null;
+            bool hasDetails = parsed.GetResult(MemberCommands.Roles) is not null || parsed.GetValue(ExpiresIn) is not null
+                || parsed.GetValue(Replace);
+            if ((isIssuing, lists, withdraws) is not ((true, false, false) or (false, true, false) or (false, false, true))
+                || (hasDetails && !isIssuing))
+                throw Usage.Error("invite", "give --name NAME with its options, or --list, or --withdraw NAME");
+            return NodeVerb.RunAsync("invite", parsed, env, node => isIssuing ? IssueAsync(node, parsed, env)
+                : lists ? ListAsync(node, parsed, env)
+                : MemberCommands.ChangeAsync(node, "withdraw", new() { ["invitation"] = parsed.GetValue(Withdraw) }, "withdrawn", parsed, env));
+        });
+        return verb;
+    }
+
+    private static async Task IssueAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JObject request = new()
+        {
+            ["name"] = parsed.GetValue(Name),
+            ["roles"] = new JArray(parsed.GetValue(MemberCommands.Roles) ?? []),
+            ["expiresInSeconds"] = parsed.GetValue(ExpiresIn),
+            ["replace"] = parsed.GetValue(Replace),
+        };
+        JObject invited = await node.PostAsync("api/roster/invite", request, ("invitation", JTokenType.String));
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("invited", invited);
+        else
+            env.Out.WriteLine(NodeJson.Text(invited["invitation"]));
+    }
+
+    private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JObject[] open = [.. NodeJson.Objects((await node.GetAsync("api/roster", ("invitations", JTokenType.Array)))["invitations"])];
+        MemberCommands.WriteList(
+            open, "invitation-listed", "no open invitations", ["id", "name", "roles", "issued by", "expires"],
+            one =>
+            [
+                NodeJson.Text(one["id"]), NodeJson.Text(one["name"]), MemberCommands.RolesOf(one), NodeJson.Text(one["issuedBy"]),
+                MemberCommands.Time(one["expiresAt"]),
+            ],
+            parsed, env);
+    }
+}

@@ -1,0 +1,105 @@
+using System.CommandLine;
+using System.Globalization;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Remote;
+using PeerPigeon.Cli.Terminal;
+
+namespace PeerPigeon.Cli.Roster;
+
+/// <summary><c>pigeon remove</c>, <c>pigeon roles</c> and <c>pigeon roster</c>, and the output that the verbs of managed networks share.</summary>
+internal static class MemberCommands
+{
+    public static readonly Option<string[]> Roles = new("--role")
+    {
+        Description = "A role from the policy, or admin; repeat it for more",
+        HelpName = "ROLE",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    public static readonly Argument<string> Member = new("MEMBER") { Description = "A member's name or full id" };
+
+    private static readonly string[] ChangeOutput = ["One roster-changed line: revision, the number of statements."];
+    private static readonly Option<bool> NoRoles = new("--none") { Description = "Take all roles away" };
+    private static readonly Option<string?> State = CliOptions.Directory("--state", "Read the state directory of a stopped member instead of a node");
+
+    public static Command CreateRemove(CliEnvironment env)
+    {
+        Verb verb = new("remove", "Remove a member from a managed network for good, and change the message key.") { Member, NodeUrl.Option, NodeUrl.Json };
+        verb.Sections = NodeVerb.Help(
+            ["pigeon remove shop-31 --node http://127.0.0.1:8080"],
+            ("Afterwards", ["pigeon members shows who has not learned it yet. For a stolen admin, repeat it with pigeon recover --remove."]),
+            ("With --json", ChangeOutput));
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync(
+            "remove", parsed, env, node => ChangeAsync(node, "remove", new() { ["member"] = parsed.GetValue(Member) }, "removed", parsed, env)));
+        return verb;
+    }
+
+    public static Command CreateRoles(CliEnvironment env)
+    {
+        Verb verb = new("roles", "Replace the roles of a member of a managed network.") { Member, Roles, NoRoles, NodeUrl.Option, NodeUrl.Json };
+        verb.Sections = NodeVerb.Help(["pigeon roles shop-31 --role shop --role pilot", "pigeon roles shop-31 --none"], ("With --json", ChangeOutput));
+        verb.SetAction((parsed, _) =>
+        {
+            string[] roles = parsed.GetValue(Roles) ?? [];
+            if (roles.Length == 0 != parsed.GetValue(NoRoles))
+                throw Usage.Error("roles", "give either --role ROLE for each role that the member is to have, or --none");
+            JObject request = new() { ["member"] = parsed.GetValue(Member), ["roles"] = new JArray(roles) };
+            return NodeVerb.RunAsync("roles", parsed, env, node => ChangeAsync(node, "roles", request, "roles set", parsed, env));
+        });
+        return verb;
+    }
+
+    public static Command CreateRoster(CliEnvironment env)
+    {
+        Verb verb = new("roster", "Print the history of a managed network: who admitted, changed and removed whom.") { State, NodeUrl.Option, NodeUrl.Json };
+        verb.Sections = NodeVerb.Help(
+            ["pigeon roster --node http://127.0.0.1:8080", "pigeon roster --state office"],
+            ("With --json", ["One statement line for each: id, time (by its author's clock), description and void."]));
+        verb.SetAction((parsed, _) => parsed.GetValue(State) is { } state
+            ? Task.FromResult(InitCommand.Guard(
+                "roster", () => WriteHistory([.. ManagedSetup.UseStopped(state, MeshRoster.HistoryOf).Select(RosterCommands.ToJson)], parsed, env)))
+            : NodeVerb.RunAsync("roster", parsed, env, async node => WriteHistory(
+                [.. NodeJson.Objects((await node.GetAsync("api/roster?history=true", ("history", JTokenType.Array)))["history"])], parsed, env)));
+        return verb;
+    }
+
+    /// <summary>Sends a change to an admin, and reports that it is done.</summary>
+    public static async Task ChangeAsync(NodeClient node, string command, JObject request, string done, ParseResult parsed, CliEnvironment env)
+    {
+        JObject result = await node.PostAsync($"api/roster/{command}", request, ("revision", JTokenType.Integer));
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("roster-changed", result);
+        else
+            env.Out.WriteLine(done);
+    }
+
+    /// <summary>Writes one event for each item with <c>--json</c>, and otherwise a table.</summary>
+    public static void WriteList(
+        JObject[] items, string eventName, string empty, string[] columns, Func<JObject, string[]> row, ParseResult parsed, CliEnvironment env)
+    {
+        if (parsed.GetValue(NodeUrl.Json))
+        {
+            Array.ForEach(items, item => env.WriteEvent(eventName, item));
+            return;
+        }
+
+        string[] lines = TextTable.Lines([columns, .. items.Select(row)]);
+        env.Out.WriteLine(items.Length == 0 ? empty : env.Colors.Dim(lines[0]));
+        Array.ForEach(lines[1..], env.Out.WriteLine);
+    }
+
+    public static string RolesOf(JObject item) => item["roles"] is JArray { Count: > 0 } roles ? string.Join(",", roles.Select(NodeJson.Text)) : "-";
+
+    public static string Time(JToken? milliseconds) => NodeJson.Number(milliseconds) is { } time and >= 0 and <= 253_402_300_799_999
+        ? DateTimeOffset.FromUnixTimeMilliseconds(time).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)
+        : "-";
+
+    private static void WriteHistory(JObject[] statements, ParseResult parsed, CliEnvironment env) => WriteList(
+        statements, "statement", "the roster has not arrived yet", ["statement", "time", "change"],
+        one => [NodeJson.Text(one["id"]), Time(one["time"]), NodeJson.Text(one["description"]) + (NodeJson.Flag(one["void"]) ? " (void)" : "")],
+        parsed, env);
+}

@@ -1,0 +1,79 @@
+using System.CommandLine;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Cli.Remote;
+
+namespace PeerPigeon.Cli.Roster;
+
+/// <summary><c>pigeon policy</c>: sets, shows and explains the policy of a managed network.</summary>
+internal static class PolicyCommand
+{
+    private static readonly string[] ChangeOutput = ["One roster-changed line: revision, the number of statements."];
+    private static readonly Argument<FileInfo?> File = CliOptions.FileArgument("FILE", "The policy as JSON");
+    private static readonly Argument<string> Action = new("ACTION") { Description = "publish, subscribe, call, serve, read, write or use" };
+    private static readonly Argument<string> Subject = new("SUBJECT") { Description = "The topic, bucket or feature" };
+
+    public static Command Create(CliEnvironment env)
+    {
+        Verb verb = new("policy", "Set, show and explain what the roles of a managed network may do.")
+        {
+            NodeVerb.Sub(
+                "policy", "set", "Validate a policy, and put it in force.", env, SetAsync, [File], [],
+                ["pigeon policy set policy.json --node http://127.0.0.1:8080"], ChangeOutput,
+                ("Format",
+                [
+                    """{ "roles": { "shop": { "publish": ["sales.{name}"], "subscribe": ["prices.>"], "read": ["config"] } } }""",
+                    "publish, subscribe   topics and durable messages", "call, serve          requests",
+                    "read, write          buckets, or a prefix followed by *", "use                  broadcast, direct, files, records, remoting",
+                    "Whatever is not listed is denied. The role admin may do everything.",
+                ])),
+            NodeVerb.Sub("policy", "show", "Print the policy.", env, ShowAsync, [], [], ["pigeon policy show > policy.json"], ["One policy line: policy."]),
+            NodeVerb.Sub(
+                "policy", "check", "Explain whether a member may do something; the exit code is 1 if not.", env, CheckAsync,
+                [MemberCommands.Member, Action, Subject], [], ["pigeon policy check shop-31 publish sales.shop-31"],
+                ["One decision line: allowed and reason."]),
+            NodeVerb.Sub(
+                "policy", "clear", "End the policy, so that every member may do everything except administer.", env,
+                (node, parsed, _) => MemberCommands.ChangeAsync(node, "policy", new() { ["clear"] = true }, "policy cleared", parsed, env), [], [],
+                ["pigeon policy clear"], ChangeOutput),
+        };
+        verb.Sections = NodeVerb.Help(["pigeon policy set policy.json --node http://127.0.0.1:8080", "pigeon policy check shop-31 write config"]);
+        return verb;
+    }
+
+    private static Task SetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        FileInfo file = parsed.GetValue(File)!;
+        string text = SecretFile.Read("policy set", "FILE", file);
+        string policy = NodeVerb.Validate("policy set", () => RosterAdministration.Compact(text));
+        return MemberCommands.ChangeAsync(node, "policy", new() { ["policy"] = new JRaw(policy) }, "policy set", parsed, env);
+    }
+
+    private static async Task ShowAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JToken? policy = (await node.GetAsync("api/roster", ("members", JTokenType.Array)))["policy"];
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("policy", new JObject { ["policy"] = policy });
+        else if (policy is JObject)
+            env.Out.WriteLine(JsonText.Of(policy, Formatting.Indented));
+        else
+            env.Error.WriteLine("there is no policy, so every member may do everything except administer");
+    }
+
+    private static async Task CheckAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        string query = string.Join('&', new[] { ("member", MemberCommands.Member), ("action", Action), ("subject", Subject) }
+            .Select(field => $"{field.Item1}={Uri.EscapeDataString(parsed.GetValue(field.Item2)!)}"));
+        JObject decision = await node.GetAsync($"api/roster/check?{query}", ("allowed", JTokenType.Boolean));
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("decision", decision);
+        else
+            env.Out.WriteLine(NodeJson.Text(decision["reason"]));
+        if (!NodeJson.Flag(decision["allowed"]))
+            throw new CliException(ExitCodes.Failed, "");
+    }
+}

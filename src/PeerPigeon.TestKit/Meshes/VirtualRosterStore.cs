@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using PeerPigeon.Actors;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.TestKit;
+
+/// <summary>The files of a managed network in a simulated state directory.</summary>
+internal sealed class VirtualRosterStore : IRosterStore
+{
+    public string? Profile { get; set; }
+
+    public ImmutableList<ReadOnlyMemory<byte>> Log { get; set; } = [];
+
+    public bool IsFull { get; set; }
+
+    public string? ReadProfile() => Profile;
+
+    public void WriteProfile(string json) => Profile = IsFull ? throw Full() : json;
+
+    public IReadOnlyList<ReadOnlyMemory<byte>> ReadLog() => Log;
+
+    public void Append(IReadOnlyList<ReadOnlyMemory<byte>> records) => Log = IsFull ? throw Full() : Log.AddRange(records);
+
+    /// <returns>An action that restores the present content.</returns>
+    public Action BackUp()
+    {
+        (string? profile, ImmutableList<ReadOnlyMemory<byte>> log) = (Profile, Log);
+        return () => (Profile, Log) = (profile, log);
+    }
+
+    /// <inheritdoc cref="ManagedSetup.Open" />
+    /// <remarks>It draws no random numbers for a peer that is in no managed network.</remarks>
+    public (ManagedNetwork? Network, MeshOptions Options) Open(
+        MeshOptions options, IPeerKey key, ISignatureVerifier verifier, Func<Random> newRandom) =>
+        Profile is null && string.IsNullOrWhiteSpace(options.Invitation)
+            ? (null, options)
+            : ManagedSetup.Open(options, this, key, verifier, newRandom());
+
+    private static IOException Full() => new("the disk is full");
+}

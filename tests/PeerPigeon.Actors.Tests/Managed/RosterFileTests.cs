@@ -1,0 +1,61 @@
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class RosterFileTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory().FullName;
+
+    private string Log => Path.Combine(_directory, RosterFiles.LogName);
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Fact]
+    public void Log_that_ends_anywhere_keeps_its_whole_records_and_can_be_continued()
+    {
+        new RosterFiles(_directory).Append([new byte[] { 1, 2, 3 }, new byte[] { 4, 5 }]);
+        byte[] whole = File.ReadAllBytes(Log);
+        for (var length = 0; length < whole.Length; length++)
+        {
+            File.WriteAllBytes(Log, whole[..length]);
+            RosterFiles files = new(_directory);
+            int kept = files.ReadLog().Count;
+            files.Append([new byte[] { 9 }]);
+
+            Assert.Equal(length >= whole.Length - 10 ? 1 : 0, kept);
+            Assert.Equal(9, new RosterFiles(_directory).ReadLog()[kept].Span[0]);
+        }
+    }
+
+    [Fact]
+    public void Damaged_record_is_reported_and_copied()
+    {
+        new RosterFiles(_directory).Append([new byte[] { 1, 2, 3 }, new byte[] { 4, 5 }]);
+        File.WriteAllBytes(Log, [.. File.ReadAllBytes(Log)[..^1], 0]);
+        RosterFiles files = new(_directory);
+
+        Assert.Single(files.ReadLog());
+        Assert.Contains("damaged after 1 records", files.Warning, StringComparison.Ordinal);
+        Assert.Equal(10, new FileInfo(Log + ".damaged").Length);
+    }
+
+    [Fact]
+    public void Log_of_a_later_version_is_refused()
+    {
+        File.WriteAllText(Log, "peerpigeon-roster 2\n");
+
+        Assert.Throws<InvalidDataException>(() => new RosterFiles(_directory).ReadLog());
+    }
+
+    [Fact]
+    public void Network_is_created_once_and_its_recovery_key_opens_it()
+    {
+        MeshOptions options = new() { StatePath = _directory, NetworkName = "chain", Name = "office", SignalingUrl = new("ws://hub.test") };
+
+        string keyFile = MeshRoster.CreateNetwork(options);
+
+        Assert.Throws<IOException>(() => MeshRoster.CreateNetwork(options));
+        using EcdsaPeerKey key = ManagedSetup.ReadRecoveryKey(keyFile);
+        Assert.True(ManagedSetup.UseStopped(_directory, network => network.Profile.Root == key.Id && network.Roster.IsAdmin(network.Self)));
+    }
+}
