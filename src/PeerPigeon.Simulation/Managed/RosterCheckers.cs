@@ -94,6 +94,9 @@ internal sealed class RosterCheckers(Findings findings) : WorldObserver
     {
         foreach ((ManagedMember informed, ManagedMember removed) in Knowledge)
         {
+            // A stolen admin that is still in office can void the removal, and so pass on the key.
+            if (Members.Exists(thief => thief is { IsRogue: true, IsAdmin: true } && !informed.KnowsRemovalOf(thief)))
+                continue;
             KeyTests++;
             bool isReadable = CipherOf(removed).TryOpen(CipherOf(informed).Seal("probe"u8, bound: ""), bound: "", out _);
             Expect(LaterKeysAreSecret, !isReadable, $"{informed} knows that {removed} is removed, and encrypts with a key that it has");
