@@ -36,6 +36,24 @@ public sealed class MessageEncryptionTests : IDisposable
         Assert.All(sent, frame => Assert.DoesNotContain("hello", frame.Content.ToString(), StringComparison.Ordinal));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Key_of_a_legacy_peer_is_answered_also_if_it_overtakes_its_link(bool overtakes)
+    {
+        string key = new BrowserCipher(_cipher, new Random(1)).PublicKeyAt(_bench.Actors.Time.Now);
+        if (!overtakes)
+            _bench.Link(_other, isNative: false);
+        _bench.Arrive(
+            $$$"""
+            {"id":"1","type":"gossip","subtype":"key_exchange","content":{"publicKey":{"epub":"{{{key}}}"}},"from":"{{{_other}}}",
+             "to":"{{{_bench.Actors.Mesh.Self}}}","networkName":"{{{Team}}}","timestamp":1,"ttl":40,"path":["{{{_other}}}"]}
+            """,
+            _other);
+        if (overtakes)
+            _bench.Link(_other, isNative: false);
+
+        Assert.Single(_bench.SentTo(_other), frame => frame.Subtype == Subtypes.KeyExchangeResponse);
+    }
+
     [Fact]
     public void Id_of_an_encrypted_message_is_not_derived_from_its_numbers()
     {

@@ -21,7 +21,9 @@ internal sealed class LegacyEncryption(
 {
     // Each message costs up to three elliptic-curve operations, and its sender may be unknown.
     private const int OpenedPerSecond = 200;
+    private const int MaxEarlyBytes = 4096;
 
+    private readonly TwoGenerationDictionary<PeerIdentity, GossipFrame?> _early = new(32);
     private readonly RateLimit _opened = new(OpenedPerSecond, OpenedPerSecond);
     private readonly BrowserCipher? _cipher = mesh.Ports.Cipher is { } keys ? new(keys, mesh.Ports.NewRandom()) : null;
 
@@ -31,6 +33,8 @@ internal sealed class LegacyEncryption(
     /// <summary>Stores the key that a legacy neighbour sent, and responds with the local key if it was a request.</summary>
     public void OnKeyExchange(GossipFrame frame, PeerId via)
     {
+        if (frame.From == via && !neighbours.Contains(via) && frame.Utf8.Length <= MaxEarlyBytes)
+            _early.Set(via, frame);
         if (_cipher is null || frame.From != via || neighbours.Find(via) is not { IsNative: false } legacy
             || !frame.Content.TryGetMember("publicKey", out RawJson pair) || !pair.TryGetMember("epub", out RawJson value)
             || !value.TryGetString(out string? key) || !BrowserCipher.IsKey(key))
@@ -38,6 +42,15 @@ internal sealed class LegacyEncryption(
         legacyKeys.Learn(via, key);
         if (frame.Subtype == Subtypes.KeyExchange && legacy.KeyAnswers.TryTake(clock.Now))
             legacy.Send(new(frames.Make(Subtypes.KeyExchangeResponse, CreateResponse(_cipher), to: via).Utf8));
+    }
+
+    /// <summary>A legacy peer sends its key once, as soon as the link is open, so that frame can reach the router before the link does.</summary>
+    public void OnAttached(PeerId neighbour)
+    {
+        if (!_early.TryGetValue(neighbour, out GossipFrame? frame) || frame is null)
+            return;
+        _early.Set(neighbour, null);
+        OnKeyExchange(frame, neighbour);
     }
 
     /// <summary>Whether the peer is a legacy neighbour that has sent its key.</summary>

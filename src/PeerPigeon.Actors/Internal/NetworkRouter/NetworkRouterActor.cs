@@ -229,7 +229,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         {
             switch (change)
             {
-                case LinkChange.Opened: OnAttach(change.Entry); break;
+                case LinkChange.Opened: OnAttach(change.Entry); _legacyEncryption.OnAttached(change.Entry.Peer); break;
                 case LinkChange.Identified m when _neighbours.SetCapabilities(m.Entry.Peer, m.Capabilities) is { } link: _gossip.Begin(link); break;
                 case LinkChange.Closed: OnDetach(change.Entry); break;
             }
