@@ -44,6 +44,8 @@ public sealed class DocumentTests(Chromium chromium)
         Assert.Equal(3, (int)(await stage.Mesh.Storage.GetAsync("list/milk"))!.Value["litres"]!);
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
 
+        // Otherwise the empty list below could be one that has not been refreshed yet.
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "list/milk");
         await look.UseAsync(look.Button("Delete document"));
         await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Delete list/milk?");
         await look.UseAsync(look.Button("Keep it"));
