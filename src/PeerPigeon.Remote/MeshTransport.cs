@@ -8,10 +8,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Remote;
 
-/// <summary>The Akka.Remote transport. Each association is a tunnel to a member of the home network, whose id is the address's host.</summary>
+/// <summary>The Akka.Remote transport. Each association is a byte stream to a member of the home network, whose id is the address's host.</summary>
 internal sealed class MeshTransport : Akka.Remote.Transport.Transport
 {
-    public const string Scheme = "pigeon", TunnelProtocol = "akka.remote";
+    public const string Scheme = "pigeon";
 
     // Akka.Remote requires a port, which has no meaning here.
     public const int Port = 1;
@@ -46,7 +46,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
     // This runs while the actor system starts, before the mesh has any actors.
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
-        _setup.Mesh.View.Endpoints.Listener = new(TunnelProtocol, TryAccept);
+        _setup.Mesh.View.Endpoints.RemotingListener = TryAccept;
         _setup.Mesh.View.Ending.WaitForTransport = WaitForFlushAsync;
         if (_access.IsDynamic)
             _revocations = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(CheckInterval, CheckInterval, () => _access.CloseRevoked());
@@ -64,7 +64,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
             throw new InvalidAssociationException($"member {member} is not allowed; add it with Allow in WithPeerPigeonRemoting");
         try
         {
-            return Wrap(await _setup.Mesh.OpenTunnelAsync(member, TunnelProtocol), remoteAddress);
+            return Wrap(await _setup.Mesh.OpenRemotingAsync(member), remoteAddress);
         }
         catch (MeshException error)
         {
@@ -95,15 +95,15 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
             return false;
         }
 
-        _ = AcceptAsync(tunnel);
+        _ = AcceptAsync(new(tunnel, _setup.Mesh.View));
         return true;
     }
 
     // As with TCP, the name of the remote system is known only after Akka.Remote's handshake.
-    private async Task AcceptAsync(Tunnel tunnel) =>
-        (await _associations.Task).Notify(new InboundAssociation(Wrap(tunnel, AddressOf(tunnel.Peer, System.Name))));
+    private async Task AcceptAsync(ServiceStream stream) =>
+        (await _associations.Task).Notify(new InboundAssociation(Wrap(stream, AddressOf(stream.Tunnel.Peer, System.Name))));
 
-    private TunnelAssociation Wrap(Tunnel tunnel, Address remote) => new(_address, remote, tunnel, _access);
+    private TunnelAssociation Wrap(ServiceStream stream, Address remote) => new(_address, remote, stream, _access);
 }
 
 /// <summary>Passes the mesh and the options to the transport, which Akka.Remote creates by reflection.</summary>

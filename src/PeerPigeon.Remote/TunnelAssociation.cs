@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -6,23 +8,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Remote;
 
-/// <summary>Carries Akka.Remote's frames through a tunnel, and ends the association if the other side claims another member's address.</summary>
+/// <summary>Carries Akka.Remote's frames in a byte stream, and ends the association if the other side claims another member's address.</summary>
 internal sealed class TunnelAssociation : AssociationHandle
 {
-    private readonly Tunnel _tunnel;
+    private readonly ServiceStream _stream;
     private readonly MemberAccess _access;
     private volatile bool _hasEnded;
 
-    public TunnelAssociation(Address local, Address remote, Tunnel tunnel, MemberAccess access) : base(local, remote)
+    public TunnelAssociation(Address local, Address remote, ServiceStream stream, MemberAccess access) : base(local, remote)
     {
-        (_tunnel, _access) = (tunnel, access);
+        (_stream, _access) = (stream, access);
         access.Add(this);
-        _ = StartAsync();
+        _ = ReadAsync();
     }
 
-    public PeerId Peer => _tunnel.Peer;
+    public PeerId Peer => _stream.Tunnel.Peer;
 
-    public override bool Write(ByteString payload) => _tunnel.TryWrite(payload.Memory);
+    public override bool Write(ByteString payload) => _stream.Tunnel.TryWriteFrame(payload.Span);
 
     [Obsolete("Akka.Remote calls it through the overload with a reason.")]
     public override void Disassociate() => Close();
@@ -38,22 +40,45 @@ internal sealed class TunnelAssociation : AssociationHandle
         return true;
     }
 
-    private async Task StartAsync()
+    private async Task ReadAsync()
     {
         IHandleEventListener listener = await ReadHandlerSource.Task;
-        _tunnel.Start(frame => OnFrame(frame, listener));
+        PipeReader reader = PipeReader.Create(_stream, new(bufferSize: 64 * 1024));
+        try
+        {
+            for (ReadResult result = default; !result.IsCompleted && !_hasEnded;)
+            {
+                result = await reader.ReadAsync();
+                reader.AdvanceTo(DeliverFrames(result.Buffer, listener), result.Buffer.End);
+            }
+        }
+        catch (Exception error) when (error is IOException or ObjectDisposedException)
+        {
+            // Akka.Remote is told below, and has no use for the cause.
+        }
+
+        if (!_hasEnded)
+            await EndAsync();
+        await reader.CompleteAsync();
     }
 
-    private void OnFrame(ReadOnlyMemory<byte>? frame, IHandleEventListener listener)
+    /// <returns>The end of the last whole frame.</returns>
+    private SequencePosition DeliverFrames(ReadOnlySequence<byte> bytes, IHandleEventListener listener)
     {
-        if (_hasEnded)
-            return;
-        if (frame is not { } bytes)
-            _ = EndAsync();
-        else if (HandshakeOrigin.IsTruthful(bytes, Peer))
-            listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(bytes)));
-        else
-            Refuse("it sent a malformed frame, or a handshake with an address that is not its own");
+        for (SequenceReader<byte> reader = new(bytes); !_hasEnded && reader.TryReadBigEndian(out int length); reader = new(bytes))
+        {
+            bool isValid = length is >= 0 and <= SessionMessage.MaxBytes;
+            if (isValid && reader.Remaining < length)
+                break;
+            byte[] frame = isValid ? bytes.Slice(sizeof(int), length).ToArray() : [];
+            if (isValid && HandshakeOrigin.IsTruthful(frame, Peer))
+                listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
+            else
+                Refuse("it sent a malformed frame, or a handshake with an address that is not its own");
+            bytes = bytes.Slice(sizeof(int) + frame.Length);
+        }
+
+        return bytes.Start;
     }
 
     private async Task EndAsync()
@@ -65,7 +90,7 @@ internal sealed class TunnelAssociation : AssociationHandle
     private void Close()
     {
         _hasEnded = true;
-        _tunnel.Close();
+        _stream.Dispose();
         _access.Remove(this);
     }
 }

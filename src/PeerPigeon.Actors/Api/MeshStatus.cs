@@ -81,8 +81,34 @@ public sealed record MeshStatus
     /// </summary>
     public int? LanPeerCount { get; init; }
 
+    /// <summary>The TCP ports that this peer exposes or forwards.</summary>
+    public ImmutableArray<Port> Ports { get; init; } = [];
+
     /// <summary>Whether the mesh relies on LAN discovery, and has no hub to connect to.</summary>
     internal bool IsLanOnly => LanPeerCount is not null && SignalingUrl is null;
+
+    /// <summary>An exposed or forwarded TCP port, with its figures since the start.</summary>
+    /// <param name="Service">The service's name.</param>
+    /// <param name="Address">Where an exposed service is connected to, or where a forwarded port listens.</param>
+    /// <param name="Member">The name or id to which a port is forwarded; null for an exposed one.</param>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1034", Justification = "It means nothing without the status.")]
+    public sealed record Port(string Service, string Address, string? Member)
+    {
+        /// <summary>The connections that are open.</summary>
+        public int Connections { get; init; }
+
+        /// <summary>All connections.</summary>
+        public long TotalConnections { get; init; }
+
+        /// <summary>Those that could not be opened, or whose stream broke.</summary>
+        public long FailedConnections { get; init; }
+
+        /// <summary>The bytes that were sent to members.</summary>
+        public long BytesSent { get; init; }
+
+        /// <summary>The bytes that were received from members.</summary>
+        public long BytesReceived { get; init; }
+    }
 
     /// <summary>The state of the fallback from the home network to the global network.</summary>
     public FallbackStatus Fallback { get; init; } = new(FallbackPhase.Home, HomePeers: null, Since: null, NextCheck: null);

@@ -63,6 +63,7 @@ public sealed record SentMessage(string MessageId, NetworkName NetworkName)
 /// </summary>
 /// <param name="After">The time from the broadcast to each confirmation, in ascending order. There is one signed confirmation per member.</param>
 /// <param name="IsCapped">Whether the limit on confirmations was reached, so that more members may have confirmed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SentConfirmations(ImmutableArray<TimeSpan> After, bool IsCapped)
 {
     /// <summary>The number of members that confirmed.</summary>

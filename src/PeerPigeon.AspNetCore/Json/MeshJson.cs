@@ -42,6 +42,7 @@ internal static partial class MeshJson
         ["dtls"] = status.Dtls,
         ["onDemandLinkCount"] = status.OnDemandLinkCount,
         ["lanPeerCount"] = status.LanPeerCount,
+        ["ports"] = new JArray(status.Ports.Select(Of)),
         ["traffic"] = new JObject
         {
             ["own"] = Of(status.Traffic.Own),
@@ -93,6 +94,18 @@ internal static partial class MeshJson
         ["onDemand"] = peer.IsOnDemand,
         ["pathFault"] = peer.PathFault,
         ["pathRemedy"] = peer.PathRemedy,
+    };
+
+    public static JObject Of(MeshStatus.Port port) => new()
+    {
+        ["service"] = port.Service,
+        ["address"] = port.Address,
+        ["member"] = port.Member,
+        ["connections"] = port.Connections,
+        ["totalConnections"] = port.TotalConnections,
+        ["failedConnections"] = port.FailedConnections,
+        ["bytesSent"] = port.BytesSent,
+        ["bytesReceived"] = port.BytesReceived,
     };
 
     public static JObject Of(MeshMembers members, IEnumerable<ListedMember> listed, bool isManaged = false) => new()

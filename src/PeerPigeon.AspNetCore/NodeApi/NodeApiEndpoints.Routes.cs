@@ -62,6 +62,7 @@ internal sealed partial class NodeApiEndpoints
         .. MessagingRoutes(),
         .. QueueRoutes(),
         .. RosterRoutes(),
+        ConnectRoute(),
         new("PUT", "/api/dht/{**key}", "Write a record", PutRecordAsync)
         {
             Description = $"The body is the value, any JSON. A key is at most {DhtKey.MaxNameLength} characters.",

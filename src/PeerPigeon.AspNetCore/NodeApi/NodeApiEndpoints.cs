@@ -12,6 +12,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     /// <summary>Bytes of one request body, 1 MiB; a longer one is refused with 413. Raising it lets one request hold more memory.</summary>
     public const int MaxBodyBytes = 1_048_576;
 
+    private readonly IPeerPigeonMesh _mesh;
     private readonly MeshCommands _commands;
     private readonly EventHistory _history;
     private readonly EventStream _events;
@@ -31,7 +32,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     public NodeApiEndpoints(
         IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, PeerPigeonApiOptions? options = null)
     {
-        _commands = commands;
+        (_mesh, _commands) = (mesh, commands);
         _history = new(events, commands.Status, time);
         _streams = new(time, _history.Fault);
         _events = new(_history, _streams);

@@ -31,6 +31,7 @@ internal sealed record StatusBody(
     [property: Description("The DTLS implementation for WebRTC links: openssl or managed; null if WebRTC is not used.")] string? Dtls,
     [property: Description("Open links for busy sessions and streams. They are not included in connectedCount.")] int OnDemandLinkCount,
     [property: Description("Members that this peer reaches through LAN discovery; null if that is off.")] int? LanPeerCount,
+    [property: Description("The TCP ports that this peer exposes or forwards.")] PortBody[] Ports,
     [property: Description("Bytes since the peer started, by purpose.")] TrafficBody Traffic,
     [property: Description("The fallback state.")] FallbackBody Fallback,
     [property: Description("The state of the hub connection.")] HubBody Hub,
@@ -93,6 +94,17 @@ internal sealed record MembersBody(
     [property: Description("The network.")] string NetworkName,
     [property: Description("The estimated member count, including this peer. It can exceed the list in a large network.")] int Estimate,
     [property: Description("The known members that match the search, sorted by name. A leaf knows the servers and the members that it has used.")] MemberBody[] Members);
+
+[Description("An exposed or forwarded TCP port, with its figures since the start.")]
+internal sealed record PortBody(
+    [property: Description("The service.")] string Service,
+    [property: Description("Where an exposed service is connected to, or where a forwarded port listens.")] string Address,
+    [property: Description("The name or id to which a port is forwarded; null for an exposed one.")] string? Member,
+    [property: Description("The connections that are open.")] int Connections,
+    [property: Description("All connections.")] long TotalConnections,
+    [property: Description("Those that could not be opened, or whose stream broke.")] long FailedConnections,
+    [property: Description("Bytes sent to members.")] long BytesSent,
+    [property: Description("Bytes received from members.")] long BytesReceived);
 
 [Description("A member of a network.")]
 internal sealed record MemberBody(

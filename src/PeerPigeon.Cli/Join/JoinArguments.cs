@@ -29,6 +29,10 @@ internal sealed record JoinArguments
     /// <summary>Whether the network is managed, by the invitation or by the state directory.</summary>
     public bool IsManaged { get; init; }
 
+    public IReadOnlyList<ExposeRule> Expose { get; init; } = [];
+
+    public IReadOnlyList<ForwardRule> Forward { get; init; } = [];
+
     /// <summary>False forbids the fallback. True uses the choice saved in the state directory, and otherwise allows it.</summary>
     public bool AllowFallback { get; init; } = true;
 

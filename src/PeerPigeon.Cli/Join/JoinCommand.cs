@@ -144,8 +144,7 @@ internal static class JoinCommand
             Hub, OtherHubs, HubToken, Lan, LanPort, Network, ProfileOptions.Name, ProfileOptions.Tag, Type, BucketOption.Kept,
             NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
             IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, InvitationFile, Key,
-            Secret,
-            Config, Json, Verbose,
+            Secret, PortOptions.Expose, PortOptions.Forward, Config, Json, Verbose,
         };
         verb.Sections = Sections();
         verb.SetAction(parsed => JoinVerb.RunAsync(Read(parsed), env));
@@ -188,6 +187,8 @@ internal static class JoinCommand
             Network = parsed.GetValue(Network),
             Invitation = invitation,
             IsManaged = isManaged,
+            Expose = PortOptions.ReadExposed(parsed, isPrivate: isManaged || parsed.GetValue(Key) is not null),
+            Forward = PortOptions.ReadForwarded(parsed),
             AllowFallback = !parsed.GetValue(NoFallback),
             Unlisted = parsed.GetValue(Unlisted) ? true : null,
             NodeType = NodeTypeNames.Parse(parsed.GetValue(Type)),
@@ -282,6 +283,7 @@ internal static class JoinCommand
             "pigeon join ws://127.0.0.1:3000 --network fleet --name edge-1 --tag role=edge --node-type leaf",
             "pigeon join ws://127.0.0.1:3000 --network family --network-key-file family.key",
             "pigeon join --invitation-file shop-31.txt --state shop      (a managed network; afterwards --state is enough)",
+            "pigeon join --state office --forward 2222=shop-31/ssh      (the shop runs with --expose ssh=127.0.0.1:22)",
             "pigeon join --lan --network shop --network-key-file shop.key      (members in one LAN: no hub is needed)",
             "pigeon join ws://127.0.0.1:3000 --network gaming --json --http 8080",
             "pigeon join http://127.0.0.1:8080 --network gaming      (the address of a member with --http: no hub is needed)",

@@ -166,6 +166,8 @@ internal sealed class JoinSession
             + ((_arguments.IsManaged ? _mesh.GetStatus().SignalingUrl : _arguments.Hub) is { } hub ? $", hub {Printable.Of(HubAddress.WithoutToken(hub).OriginalString)}" : "")
             + (_mesh.GetStatus().LanPeerCount is null ? "" : ", LAN discovery")
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
+        foreach (MeshStatus.Port port in _mesh.GetStatus().Ports)
+            output.Write(port.Member is null ? $"exposing {port.Address} as {port.Service}" : $"forwarding {port.Address} to {port.Member}/{port.Service}");
         if (_env.InIsTerminal)
             output.Write(
                 $"type a line to broadcast it; /help lists the commands{(prompt is null ? "" : ", Tab completes")}");

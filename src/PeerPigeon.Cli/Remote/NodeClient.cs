@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
+using System.Net.WebSockets;
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
@@ -88,6 +89,17 @@ internal sealed class NodeClient : IDisposable
             string text = Encoding.UTF8.GetString(await TryAsync(path, () => response.Content.ReadAsByteArrayAsync(_stop)));
             throw response.IsSuccessStatusCode ? NotAPeerApi(path, "no events") : Refused(path, response, text);
         }
+    }
+
+    /// <exception cref="WebSocketException">The node refuses it.</exception>
+    public async Task<WebSocket> OpenWebSocketAsync(string path)
+    {
+        // A refused WebSocket has no body, so an ordinary request first finds a missing node or token.
+        await GetAsync("api/status");
+        ClientWebSocket socket = new();
+        UriBuilder address = new(new Uri(_http.BaseAddress!, path)) { Scheme = _http.BaseAddress!.Scheme == Uri.UriSchemeHttps ? "wss" : "ws" };
+        await socket.ConnectAsync(address.Uri, _http, _stop);
+        return socket;
     }
 
     /// <summary>Gets a JSON array.</summary>

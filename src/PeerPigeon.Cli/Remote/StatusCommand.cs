@@ -74,6 +74,7 @@ internal static class StatusCommand
             ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
             .. status["traffic"] is JObject traffic ? [("sent", Traffic(traffic, "sent")), ("received", Traffic(traffic, "received"))]
                 : Array.Empty<(string, string)>(),
+            .. NodeJson.Objects(status["ports"]).Select(Port),
             .. unlinked.Take(MaxUnreachable).Select(peer => ("no link", env.Colors.Warning(
                 $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),
         ];
@@ -81,6 +82,15 @@ internal static class StatusCommand
             rows = [.. rows, ("no link", env.Colors.Warning($"{unlinked.Length - MaxUnreachable} more; --json lists them all"))];
         foreach ((string name, string value) in rows)
             env.Out.WriteLine($"{env.Colors.Dim($"{name,-9}")} {value}");
+    }
+
+    private static (string, string) Port(JObject port)
+    {
+        (string service, string address, string member) = (NodeJson.Text(port["service"]), NodeJson.Text(port["address"]), NodeJson.Text(port["member"]));
+        string figures = $"{NodeJson.Number(port["connections"])} open of {NodeJson.Number(port["totalConnections"])} connections, "
+            + $"{NodeJson.Number(port["failedConnections"])} failed, sent {ProgressText.Bytes(NodeJson.Number(port["bytesSent"]) ?? 0)}, "
+            + $"received {ProgressText.Bytes(NodeJson.Number(port["bytesReceived"]) ?? 0)}";
+        return member.Length == 0 ? ("expose", $"{service} at {address}: {figures}") : ("forward", $"{address} to {member}/{service}: {figures}");
     }
 
     private static string Traffic(JObject traffic, string direction) => string.Join(", ", Purposes.Select(

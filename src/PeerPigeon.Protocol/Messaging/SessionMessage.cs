@@ -70,6 +70,10 @@ internal abstract partial record SessionMessage
                 TopicPayload.Read(ref fields).With(headers)),
             16 => GroupReceipt.Read(ref fields),
             17 => new QueueData(fields.ReadTime(), fields.Remaining.ToArray()),
+            18 => new TunnelConnect(fields.ReadNumber(), fields.ReadText(Topics.MaxBytes)),
+            19 => new TunnelCredit(fields.ReadNumber(), fields.ReadCount()),
+            20 => new TunnelFinish(fields.ReadNumber()),
+            21 => new TunnelReset(fields.ReadNumber(), fields.ReadText(TunnelReset.MaxTextBytes), fields.ReadText(TunnelReset.MaxTextBytes)),
             _ => null,
         };
         TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;
@@ -163,38 +167,6 @@ internal abstract partial record SessionMessage
             output.WriteNumber(17);
             output.WriteTime(Waited);
             output.Write(Packet.Span);
-        }
-    }
-
-    /// <summary>The client opens a tunnel, or the server accepts it.</summary>
-    public sealed record TunnelOpen(long Id, string Protocol) : SessionMessage
-    {
-        public override void Write(ArrayBufferWriter<byte> output)
-        {
-            output.WriteNumber(6);
-            output.WriteNumber(Id);
-            output.WriteText(Protocol);
-        }
-    }
-
-    /// <summary>A message in a tunnel.</summary>
-    public sealed record TunnelData(long Id, ReadOnlyMemory<byte> Bytes) : SessionMessage
-    {
-        public override void Write(ArrayBufferWriter<byte> output)
-        {
-            output.WriteNumber(7);
-            output.WriteNumber(Id);
-            output.Write(Bytes.Span);
-        }
-    }
-
-    /// <summary>Either end closes a tunnel, or the server refuses it.</summary>
-    public sealed record TunnelClose(long Id) : SessionMessage
-    {
-        public override void Write(ArrayBufferWriter<byte> output)
-        {
-            output.WriteNumber(8);
-            output.WriteNumber(Id);
         }
     }
 }

@@ -37,32 +37,56 @@ internal readonly record struct SessionPacket(SessionPacketType Type, long Sessi
 
     private static ReadOnlySpan<byte> Suffix => "\"}"u8;
 
-    public static bool IsPacket(RawJson content) => content.Utf8.Span.StartsWith(Prefix);
+    /// <summary>Whether the content of a datagram is a packet, as JSON or in the form of <see cref="ToBinary"/>.</summary>
+    public static bool IsPacket(RawJson content) => content.Utf8.Span.StartsWith(Prefix) || IsBinary(content.Utf8.Span);
+
+    /// <summary>No JSON begins with these bytes.</summary>
+    public static bool IsBinary(ReadOnlySpan<byte> frame) =>
+        frame is [(byte)SessionPacketType.ClientData or (byte)SessionPacketType.ServerData, ..] && frame.Length >= HeaderBytes;
 
     public static bool TryRead(RawJson content, out SessionPacket packet)
     {
-        packet = default;
+        packet = IsBinary(content.Utf8.Span) ? Of(content.Utf8) : default;
+        if (packet != default)
+            return true;
         if (!IsPacket(content) || !content.Utf8.Span[Prefix.Length..].EndsWith(Suffix))
             return false;
         ReadOnlySpan<byte> text = content.Utf8.Span[Prefix.Length..^Suffix.Length];
         byte[] bytes = GC.AllocateUninitializedArray<byte>(Base64Url.GetMaxDecodedLength(text.Length));
         if (Base64Url.DecodeFromUtf8(text, bytes, out _, out int length) != OperationStatus.Done || length < HeaderBytes)
             return false;
-        packet = new((SessionPacketType)bytes[0], BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(1)), bytes.AsMemory(HeaderBytes..length));
+        packet = Of(bytes.AsMemory(0, length));
         return true;
     }
 
     public RawJson ToJson()
     {
         Span<byte> header = stackalloc byte[HeaderBytes];
-        header[0] = (byte)Type;
-        BinaryPrimitives.WriteInt64BigEndian(header[1..], Session);
+        WriteHeader(header);
         var json = new byte[Prefix.Length + Base64Url.GetEncodedLength(HeaderBytes + Body.Length) + Suffix.Length];
         Prefix.CopyTo(json);
         int offset = Prefix.Length + Base64Url.EncodeToUtf8(header, json.AsSpan(Prefix.Length));
         Base64Url.EncodeToUtf8(Body.Span, json.AsSpan(offset));
         Suffix.CopyTo(json.AsSpan(^Suffix.Length));
         return new(json);
+    }
+
+    /// <summary>A data packet as a binary frame of a sealed link, which saves the third that base64 adds.</summary>
+    public byte[] ToBinary()
+    {
+        byte[] frame = GC.AllocateUninitializedArray<byte>(HeaderBytes + Body.Length);
+        WriteHeader(frame);
+        Body.CopyTo(frame.AsMemory(HeaderBytes));
+        return frame;
+    }
+
+    private static SessionPacket Of(ReadOnlyMemory<byte> bytes) =>
+        new((SessionPacketType)bytes.Span[0], BinaryPrimitives.ReadInt64BigEndian(bytes.Span[1..]), bytes[HeaderBytes..]);
+
+    private void WriteHeader(Span<byte> header)
+    {
+        header[0] = (byte)Type;
+        BinaryPrimitives.WriteInt64BigEndian(header[1..], Session);
     }
 }
 

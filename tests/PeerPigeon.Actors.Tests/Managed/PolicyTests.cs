@@ -102,21 +102,39 @@ public sealed class PolicyTests : ManagedSpec
     }
 
     [Fact]
-    public void Tunnel_needs_its_rule_and_closes_when_that_is_taken_away()
+    public void Remoting_needs_its_rule_and_ends_when_that_is_taken_away()
     {
         var shop = (PeerPigeonMesh)Admit("shop-31").Mesh;
-        var isClosed = false;
-        ((PeerPigeonMesh)Office.Mesh).View.Endpoints.Listener = new("test", tunnel =>
-        {
-            tunnel.Start(message => isClosed = message is null);
-            return true;
-        });
-        World.Run(() => shop.OpenTunnelAsync(Office.Id, "test"));
+        ((PeerPigeonMesh)Office.Mesh).View.Endpoints.RemotingListener = static _ => true;
+        using ServiceStream stream = World.Run(() => shop.OpenRemotingAsync(Office.Id));
 
         Allow("");
 
-        Assert.True(isClosed);
-        AssertForbidden("\"use\": [\"remoting\"]", () => shop.OpenTunnelAsync(Office.Id, "test"));
+        Assert.Equal(MeshErrors.Forbidden, stream.Tunnel.Error?.Code);
+        AssertForbidden("\"use\": [\"remoting\"]", () => shop.OpenRemotingAsync(Office.Id));
+    }
+
+    [Fact]
+    public void Streams_follow_the_rules_of_requests_and_end_with_a_removal()
+    {
+        TestPeer shop = Admit("shop-31"), other = Admit("shop-32");
+        List<(MeshMember Caller, ServiceStream Stream)> accepted = [];
+        Array.ForEach([shop, Office], peer => peer.Mesh.Accept("ssh", (stream, caller, cancel) =>
+        {
+            accepted.Add((caller, stream));
+            return stream.CopyToAsync(Stream.Null, cancel);
+        }));
+        Allow("'serve': ['ssh']");
+
+        AssertForbidden("\"call\": [\"ssh\"]", () => other.Mesh.OpenAsync(To.Name("shop-31"), "ssh"));
+        AssertForbidden("\"call\": [\"ssh\"]", () => other.Mesh.OpenAsync(To.Any, "ssh"));
+        using ServiceStream stream = World.Run(() => Office.Mesh.OpenAsync(To.Role("shop"), "ssh"));
+        Pass(1);
+        Assert.Equal(("office", "admin"), (accepted.Single().Caller.Name, accepted.Single().Caller.Roles.Single()));
+
+        Remove(shop);
+        Pass(1);
+        Assert.All([stream, accepted[0].Stream], end => Assert.Equal(MeshErrors.Forbidden, end.Tunnel.Error?.Code));
     }
 
     [Fact]

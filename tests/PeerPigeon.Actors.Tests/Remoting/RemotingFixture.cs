@@ -79,7 +79,7 @@ public abstract class RemotingFixture : IAsyncLifetime
         public ActorSelection Select(Node other) =>
             System.ActorSelection(new RootActorPath(Mesh.AddressOf(other.Mesh.PeerId, "app")) / "user" / "echo");
 
-        public Task<Tunnel> OpenTunnelAsync(Node other) => Mesh.OpenTunnelAsync(other.Mesh.PeerId, MeshTransport.TunnelProtocol);
+        public Task<ServiceStream> OpenTunnelAsync(Node other) => Mesh.OpenRemotingAsync(other.Mesh.PeerId);
 
         public async Task WaitForAsync(Node other)
         {

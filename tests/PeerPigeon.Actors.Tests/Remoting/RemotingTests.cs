@@ -103,11 +103,9 @@ public sealed class RemotingTests : RemotingFixture
 
         async Task<bool> IsAnsweredAsync(byte[] frame)
         {
-            var answered = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-            Tunnel tunnel = await liar.OpenTunnelAsync(victim);
-            tunnel.Start(reply => answered.TrySetResult(reply is not null));
-            tunnel.TryWrite(frame);
-            return await answered.Task.WaitAsync(HangGuard);
+            await using ServiceStream stream = await liar.OpenTunnelAsync(victim);
+            stream.Tunnel.TryWriteFrame(frame);
+            return await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(HangGuard) > 0;
         }
     }
 

@@ -29,13 +29,18 @@ public sealed class InvalidArgumentsTests : IDisposable
     [Theory]
     [InlineData(
         "", "no verb given; use one of demo, hub, join, networks, status, peers, send, dm, members, pub, sub, ask, "
-            + "queue, dht, store, bridge, grant, init, invite, roles, policy, remove, roster, recover, key, sim, lab, bench, doctor, completion")]
+            + "queue, dht, store, bridge, grant, connect, init, invite, roles, policy, remove, roster, recover, key, sim, lab, bench, doctor, completion")]
     [InlineData("jion ws://HERE", "did you mean join?")]
     [InlineData("help jion", "unknown verb 'jion'; did you mean join?")]
     [InlineData("join ws://HERE --netwrk a", "unknown option '--netwrk'; did you mean --network?")]
     [InlineData("join ws://HERE", "--network")]
     [InlineData("join --network a", "<HUB-URL> is missing")]
     [InlineData("join", "'--network' is required")]
+    [InlineData("join ws://HERE --network open --expose ssh=127.0.0.1:22", "use a private network")]
+    [InlineData("join ws://HERE --network open --expose 22", "SERVICE=HOST:PORT")]
+    [InlineData("join ws://HERE --network open --forward 70000=shop/ssh", "up to 65535")]
+    [InlineData("join ws://HERE --network open --forward 2222=shop:22", "MEMBER/SERVICE")]
+    [InlineData("connect shop --node http://127.0.0.1:1", "MEMBER/SERVICE")]
     [InlineData(
         "join 127.0.0.1:3000 --network a",
         "hub URL '127.0.0.1:3000' must be absolute and start with ws://, wss://, http:// or https://; try ws://127.0.0.1:3000")]

@@ -9,6 +9,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Implements topics and requests for the public API. Values are serialized here, on the caller's thread.</summary>
 internal sealed class MessagingCalls
 {
+    private const int MaxOpenAttempts = 8;
+
     private readonly MeshCalls _calls;
     private readonly CommandQueue _commands;
     private readonly MeshView _view;
@@ -24,7 +26,7 @@ internal sealed class MessagingCalls
         view.Endpoints.Changed += () => Send(new EndpointsChanged());
     }
 
-    private bool NeedsFlush => (_isUsed || _view.Endpoints.Listener is not null) && !_hasFlushedFinally;
+    private bool NeedsFlush => (_isUsed || _view.Endpoints.RemotingListener is not null) && !_hasFlushedFinally;
 
     private bool HasStarted =>
         _calls.Actor.IsCompletedSuccessfully && _lastDeferred.IsCompleted && _view.Managed is not { Admission.IsPending: true };
@@ -143,10 +145,35 @@ internal sealed class MessagingCalls
         }
     }
 
-    public async Task<Tunnel> OpenTunnelAsync(PeerId member, string protocol)
+    public IAsyncDisposable Register(ServiceListener listener)
     {
-        await FindAsync(member, CancellationToken.None);
-        return await CallAsync(new OpenTunnel(member, protocol), CallOptions.Default, CancellationToken.None);
+        RequireKey();
+        if (_view.Status.OriginalNetworkName.IsGlobal)
+            throw new MeshException(MeshErrors.Forbidden, $"anyone can join 'global', so it cannot reach '{listener.Service}'; set NetworkName");
+        RequireRule(Permission.Serve, listener.Service, listener.Options);
+        _view.Endpoints.Add(listener);
+        return listener;
+    }
+
+    // A single member is asked even if it announces no such service, because its announcement may be on its way.
+    public async Task<Tunnel> OpenTunnelAsync(To to, string service, CancellationToken cancellationToken)
+    {
+        Lookup lookup = new(to, to.IsSingle ? null : ServiceNames.TopicOf(service), CallOptions.Default.Timeout);
+        PeerId[] candidates = [.. (await CallAsync(lookup, CallOptions.Default, cancellationToken)).Members.Select(member => member.Id)];
+        for (var attempt = 1; candidates.Length > 0; attempt++)
+        {
+            OpenTunnel call = new(candidates, service);
+            try
+            {
+                return await CallAsync(call, CallOptions.Default, cancellationToken);
+            }
+            catch (MeshException) when (candidates.Length > 1 && attempt < MaxOpenAttempts && call.Chosen is not null)
+            {
+                candidates = Array.FindAll(candidates, candidate => candidate != call.Chosen);
+            }
+        }
+
+        throw new MeshException(MeshErrors.NoHandler, $"no {to} offers the service '{service}'; check the name, or expose it");
     }
 
     /// <summary>
@@ -273,7 +300,7 @@ internal sealed class MessagingCalls
         (To to, string? topic) = call switch
         {
             OutgoingCall request => (request.To, request.Payload.Topic),
-            Lookup lookup => (lookup.To, lookup.Topic),
+            Lookup lookup => (lookup.To, lookup.Topic is null ? null : ServiceNames.SubjectOf(lookup.Topic)),
             _ => (To.Any, null),
         };
         if (call is Publication publication)

@@ -4,8 +4,9 @@ namespace PeerPigeon.Actors;
 
 public sealed partial class PeerPigeonMesh
 {
-    /// <summary>Opens a tunnel to a member of the home network that listens for the protocol.</summary>
-    internal Task<Tunnel> OpenTunnelAsync(PeerId member, string protocol) => _messaging.OpenTunnelAsync(member, protocol);
+    /// <summary>Opens a stream to the Akka.Remote of a member of the home network.</summary>
+    internal async Task<ServiceStream> OpenRemotingAsync(PeerId member) =>
+        new(await _messaging.OpenTunnelAsync(member, ServiceNames.Remoting, CancellationToken.None), _view);
 
     /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
     internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
@@ -32,6 +33,15 @@ public sealed partial class PeerPigeonMesh
         ArgumentNullException.ThrowIfNull(handler);
         return _messaging.Register(new RequestHandler<TRequest, TReply>(_view, topic, options ?? ReceiveOptions.Default, handler));
     }
+
+    IAsyncDisposable IPeerPigeonMesh.Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        return _messaging.Register(new ServiceListener(_view, service, handler));
+    }
+
+    async Task<ServiceStream> IPeerPigeonMesh.OpenAsync(To to, string service, CancellationToken cancellationToken) =>
+        new(await _messaging.OpenTunnelAsync(to, ServiceNames.Check(service), cancellationToken), _view);
 
     Task<MemberReply<TReply>> IPeerPigeonMesh.AskOneAsync<TReply>(
         To to, string topic, object? request, CallOptions? options, CancellationToken cancellationToken) =>

@@ -323,6 +323,11 @@ public static class MeshLog
     public static readonly LogLine RosterNotSaved = new(
         new(1805, nameof(RosterNotSaved)), LogLevel.WarningLevel, "The roster cannot be written: {Reason}");
 
+    /// <summary>A byte stream was refused, or a connection of an exposed or forwarded port has failed; logged at a limited rate.</summary>
+    /// <remarks>The reason names the remedy.</remarks>
+    public static readonly LogLine ConnectionFailed = new(
+        new(1901, nameof(ConnectionFailed)), LogLevel.WarningLevel, "Connection of '{Service}' with {Member}: {Reason}");
+
     /// <summary>All events, ordered by id.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
@@ -338,6 +343,6 @@ public static class MeshLog
         DurableMessageFailed,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
-        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved,
+        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, ConnectionFailed,
     ];
 }

@@ -168,6 +168,8 @@ internal sealed class MeshHost
                 _view.Publish(_view.Status with { SignalingUrl = null, Hub = new(Connected: false, Url: null, HomeCount: null) });
             _view.Documents.Settings = settings.Documents;
             _handlers.Capacity = settings.EventsWaiting;
+            _view.Ports = new(Mesh, _view);
+            _view.Ports.Bind(settings.Services);
             WarnOfFallback(log);
             SharedSockets sockets = SharedSockets.Of(system);
             ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
@@ -234,6 +236,7 @@ internal sealed class MeshHost
                 ? Mesh.ConnectAsync(hub: null, CancellationToken.None)
                 : Task.CompletedTask;
             Mesh.Attach(started.Mesh, settings.Router.InFlight);
+            _view.Ports.Start();
             shutdown.Add(this);
             await connecting;
         }
@@ -309,6 +312,7 @@ internal sealed class MeshHost
 
     private async Task CloseStateAsync()
     {
+        _view.Ports?.Dispose();
         _metered?.Dispose();
         _traced.Dispose();
         if (_keeper is not null)

@@ -128,8 +128,12 @@ public sealed class MeshView
     internal void SetCounters(MeshCounters counters) => _counters = counters;
 
     /// <summary>Adds the figures that change without an event to a status for the application.</summary>
-    internal MeshStatus WithCounters(MeshStatus status) =>
-        _counters is { } counters ? status with { Traffic = counters.Traffic.Totals, OnDemandLinkCount = counters.OnDemandLinks.Open.Count } : status;
+    internal MeshStatus WithCounters(MeshStatus status) => _counters is { } counters
+        ? status with { Traffic = counters.Traffic.Totals, OnDemandLinkCount = counters.OnDemandLinks.Open.Count, Ports = Ports?.Status ?? [] }
+        : status;
+
+    /// <summary>Null in a simulation.</summary>
+    internal ForwardedPorts? Ports { get; set; }
 
     /// <summary>Whether the last attempt to reach a hub has failed, and no other hub is being tried at once.</summary>
     internal volatile bool IsHubLost;

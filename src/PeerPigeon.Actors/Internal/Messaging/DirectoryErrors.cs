@@ -17,14 +17,14 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
         }
 
         if (topic is not null && directory.AnnouncedHandlersOf(topic).Where(member => member.IsPresent && member.Matches(to))
-            .Select(member => network.Access?.Deny(member.Id, Permission.Serve, topic)).FirstOrDefault() is { } denied)
+            .Select(member => network.Access?.Deny(member.Id, Permission.Serve, ServiceNames.SubjectOf(topic))).FirstOrDefault() is { } denied)
             return denied;
         bool isMember = matching.Length > 0
             || (to.MemberId is { } id && (id.SameBytes(network.Self) || directory.Facts.Any(fact => fact.Id.SameBytes(id))));
         if (topic is not null && (isMember || !to.IsSingle))
             return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it");
         if (isMember)
-            return new(MeshErrors.NoHandler, $"the {to} announces no services; enable remoting there");
+            return new(MeshErrors.NoHandler, $"the {to} announces no services; expose one, or enable remoting there");
         return new(MeshErrors.UnknownPeer, directory.Members.Any(member => member.Matches(to))
             ? $"the {to} has left '{network.Name}'; try again when it is back, or enqueue the message"
             : $"'{network.Name}' has no {to}; check the spelling, and that the member is running");

@@ -8,6 +8,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>This is where networks are isolated: the fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>
 internal sealed class LocalEndpoints(NetworkContext network, MeshView view, ServiceDirectory directory) : ISessionAcceptor
 {
+    private readonly TunnelAcceptor _tunnels = new(network, view.Endpoints);
     private EndpointRegistry.Snapshot? _snapshot;
     private Endpoint[] _reachable = [];
     private TopicIndex<RequestHandler> _handlers = new([]);
@@ -18,13 +19,13 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
 
     public bool IsDraining => _snapshot?.IsDraining == true;
 
-    public TunnelListener? Listener => network.IsFallback ? null : view.Endpoints.Listener;
-
     public LocalSubscriptions Subscriptions { get; private set; } = new(network, directory, []);
 
     public QueueSessions Queues { get; } = new(network, directory, view.Queue);
 
     public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
+
+    public Tunnel Accept(ServerSession session, long id, string service, bool isLegacy) => _tunnels.Accept(session, id, service, isLegacy);
 
     public void Refresh(bool mustAnnounce)
     {
@@ -65,28 +66,28 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
 
         // In a large network, only members with a profile are known to all others.
-        bool mustBeKnown = !network.IsFallback && (network.Context.Mesh.Settings.Documents.Buckets.HasNamed || _snapshot!.AwaitsReceipts);
-        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && Listener is null && !mustBeKnown)
+        bool mustBeKnown = !network.IsFallback
+            && (network.Context.Mesh.Settings.Documents.Buckets.HasNamed || _snapshot!.AwaitsReceipts || view.Endpoints.RemotingListener is not null);
+        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0  &&  !mustBeKnown)
             return null;
         return new(network.Run, version)
         {
             Name = network.OwnName,
             Tags = tags,
             HasState = !network.IsFallback && network.Context.Mesh.HasState,
-            Subscriptions = Summarize<Subscription>(),
-            Handlers = Summarize<RequestHandler>(),
+            Subscriptions = Summarize(endpoint => endpoint is Subscription),
+            Handlers = Summarize(endpoint => endpoint is not Subscription),
         };
     }
 
     private void WarnOfOpenNetwork()
     {
-        if (_hasWarned || network.Name.IsPrivate || Array.Find(_reachable, endpoint => endpoint is RequestHandler) is not { } handler)
+        if (_hasWarned || network.Name.IsPrivate || Array.Find(_reachable, endpoint => endpoint is not Subscription) is not { } handler)
             return;
         _hasWarned = true;
-        MeshLog.ServingInOpenNetwork.To(network.Context.Log, handler.Pattern, network.Name);
+        MeshLog.ServingInOpenNetwork.To(network.Context.Log, ServiceNames.SubjectOf(handler.Pattern), network.Name);
     }
 
-    private ImmutableArray<TopicInterest> Summarize<T>()
-        where T : Endpoint =>
-        MemberProfile.Summarize([.. _reachable.OfType<T>().Select(endpoint => endpoint.Interest)]);
+    private ImmutableArray<TopicInterest> Summarize(Func<Endpoint, bool> isIncluded) =>
+        MemberProfile.Summarize([.. _reachable.Where(isIncluded).Select(endpoint => endpoint.Interest)]);
 }

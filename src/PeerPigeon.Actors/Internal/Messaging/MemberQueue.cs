@@ -37,6 +37,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public bool IsSuspected { get; set; }
 
+    /// <summary>Orders the members by when this peer last opened a tunnel to them.</summary>
+    public long LastOpening { get; set; }
+
     /// <summary>Whether the member is present and not suspected, and no packet to it is overdue.</summary>
     public bool IsHealthy => IsPresent && !IsSuspected && Session is not { Retries: > 0 };
 
@@ -109,13 +112,13 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public void CancelConfirmation() => _ownProfile.Wanted = -1;
 
-    public void Open(MessagingProtocol.OpenTunnel call) => (Session ??= network.Sessions.Open(id, this)).Tunnels.Open(call.Protocol, call.Result);
+    public ClientSession OpenSession() => Session ??= network.Sessions.Open(id, this);
 
     /// <summary>Lets the session take what is waiting, and opens one if necessary.</summary>
     public void Transmit()
     {
         if (IsPresent)
-            (Session ??= network.Sessions.Open(id, this)).TransmitSoon();
+            OpenSession().TransmitSoon();
     }
 
     /// <summary>Takes the next message for the session. Requests, publications and messages for groups take turns, so none can starve.</summary>

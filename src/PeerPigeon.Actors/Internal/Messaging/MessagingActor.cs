@@ -77,7 +77,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case SessionProtocol.PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
             case IncomingMessages.Handled m: m.Server.OnHandled(m.Outcome); break;
             case QueueSessions.ICommand m: Find(m.Network)?.Queues.On(m); break;
-            case SessionProtocol.TunnelWritten m: m.Session.TransmitSoon(); break;
+            case SessionProtocol.TunnelWritten m: m.Session.Tunnels.OnWritten(m.Tunnel); break;
             case SessionProtocol.OnDemandLinks m: Find(m.Network)?.OnLinks(m); break;
             case ActorClock.Due m: m.Call(); break;
             case CancelAsk m: Find(m.Call.Network)?.Cancel(m.Call); break;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -8,7 +9,7 @@ namespace PeerPigeon.Actors;
 internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)
 {
     private readonly Lock _gate = new();
-    private readonly RateLimit _warnings = new(perSecond: 0.1, burst: 4);
+    private readonly RateLimit _warnings = new(perSecond: 0.1, burst: 4), _streamWarnings = new(perSecond: 1, burst: 20);
 
     public MeshContext Mesh => mesh;
 
@@ -37,6 +38,18 @@ internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, I
         Count(MessagingEvent.Dropped, count);
         if (count > 0 && MayWarn())
             MeshLog.PublicationsDropped.To(log, member, reason);
+    }
+
+    /// <summary>Logs a byte stream that was refused or has failed, at a limited rate.</summary>
+    public void ReportStream(string service, string member, string reason)
+    {
+        lock (_gate)
+        {
+            if (!_streamWarnings.TryTake(UtcNow))
+                return;
+        }
+
+        MeshLog.ConnectionFailed.To(log, Labels.Escape(service, Topics.MaxBytes), member, reason);
     }
 
     private bool MayWarn()

@@ -88,11 +88,14 @@ internal static class MessagingProtocol
     /// <summary>To a network's members actor: announce this profile from now on.</summary>
     public sealed record SetProfile(MemberProfile Profile) : IDeadLetterSuppression;
 
-    /// <summary>Opens a tunnel to a member of the directory.</summary>
-    public sealed class OpenTunnel(PeerId to, string protocol) : NetworkCall<Tunnel>
+    /// <summary>Opens a tunnel to one of some members of the directory.</summary>
+    public sealed class OpenTunnel(IReadOnlyList<PeerId> candidates, string service) : NetworkCall<Tunnel>
     {
-        public PeerId To => to;
+        public IReadOnlyList<PeerId> Candidates => candidates;
 
-        public string Protocol => protocol;
+        public string Service => service;
+
+        /// <summary>The candidate that was tried; null if none is present.</summary>
+        public PeerId? Chosen { get; set; }
     }
 }

@@ -15,6 +15,7 @@ internal sealed class NetworkMessaging
     private readonly OutgoingRequests _requests;
     private readonly MemberLookups _lookups;
     private readonly ProfileConfirmations _confirmations;
+    private readonly TunnelOpener _tunnels;
     private Roster? _roster;
 
     public NetworkMessaging(NetworkContext network, MeshView view)
@@ -26,6 +27,7 @@ internal sealed class NetworkMessaging
         _requests = new(network, _directory);
         _lookups = new(network, _directory);
         _confirmations = new(network, _directory);
+        _tunnels = new(network, _directory, view.Endpoints.OutgoingTunnels);
         network.ProfileReceived += _directory.Introduce;
         network.Sessions.Acceptor = _endpoints;
         _directory.ProfileChanged += _publisher.Replay;
@@ -77,18 +79,20 @@ internal sealed class NetworkMessaging
             case OutgoingCall m: _requests.Start(m); break;
             case MessagingProtocol.Lookup m: _lookups.Start(m); break;
             case ConfirmProfile m: _confirmations.Start(m); break;
-            case OpenTunnel m when Sessions.Transport.DenyTunnel(m.To) is { } denied: m.Fail(denied); break;
-            case OpenTunnel m when _directory.Find(m.To) is { IsPresent: true } member: member.Open(m); break;
-            case OpenTunnel m: m.Fail(_directory.Errors.Explain(m.To, topic: null)); break;
+            case OpenTunnel m: _tunnels.Open(m); break;
         }
     }
 
     public void OnRosterChanged()
     {
-        if (Sessions.Transport.Managed?.Roster is not { } roster || roster == _roster)
+        if (Sessions.Transport.Managed is not { Roster: var roster } managed)
             return;
-        Sessions.OnRosterChanged(_roster = roster);
-        _directory.OnRosterChanged(roster);
+
+        // A peer learns of its own removal without a new roster.
+        if (roster != _roster || managed.Admission.Error is not null)
+            Sessions.OnRosterChanged(roster);
+        if (roster != _roster)
+            _directory.OnRosterChanged(_roster = roster);
     }
 
     public void Cancel(OutgoingCall call) => _requests.Cancel(call);

@@ -232,7 +232,8 @@ internal sealed class ServiceDirectory(NetworkContext network)
             }
 
             former.SetPresent(isPresent: false);
-            former.Session?.Tunnels.CloseAll(notifies: true);
+            former.Session?.Tunnels.ResetAll(_ => new(MeshErrors.PeerUnreachable, $"member {former.Label} has restarted"));
+            network.Sessions.ProbeTunnelsOf(id);
             network.WakeAt(network.Now);
         }
 
@@ -286,7 +287,8 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     private void Invalidate() => (_subscribers, _groups, _handlers, _names) = (null, null, null, null);
 
-    private MemberQueue[] HandlersOf(string topic) => Permitted(AnnouncedHandlersOf(topic), static member => member, Permission.Serve, topic);
+    private MemberQueue[] HandlersOf(string topic) =>
+        Permitted(AnnouncedHandlersOf(topic), static member => member, Permission.Serve, ServiceNames.SubjectOf(topic));
 
     private T[] Permitted<T>(T[] all, Func<T, MemberQueue> memberOf, Permission permission, string topic) =>
         network.Access is null ? all : Array.FindAll(all, one => network.Allows(memberOf(one).Id, permission, topic));

@@ -19,6 +19,8 @@ internal sealed class BinaryFrames(
 {
     private readonly Queue<(BinaryHeader Header, object? Chunk)> _headers = [];
 
+    public bool AwaitsFrame => _headers.Count > 0;
+
     /// <summary>A header arrived.</summary>
     /// <param name="header">The header.</param>
     /// <param name="chunk">A <see cref="StreamFrame.Chunk"/> or a <see cref="LinkControl.TransferData"/>; null: the frame is a message.</param>

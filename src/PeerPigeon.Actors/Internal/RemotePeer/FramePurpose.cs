@@ -28,6 +28,8 @@ internal static class FramePurpose
 
     public static TrafficPurpose OfSent(ReadOnlySpan<byte> frame)
     {
+        if (SessionPacket.IsBinary(frame))
+            return TrafficPurpose.Own;
         if (TrySkip(ref frame, "{\"type\":\"pigeon\",\"kind\":\""u8))
         {
             return TrySkip(ref frame, "records\",\"content\":"u8) ? OfUnicast(frame)

@@ -26,6 +26,16 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
     public void Take(LinkControl.Records records, InboundFrame inbound) =>
         Take(new NetworkRouterProtocol.LinkRecordsReceived(from, records.Content, inbound));
 
+    /// <summary>Passes on a session packet from a binary frame. Large ones are not counted, because they would cap a stream's rate.</summary>
+    public void TakePacket(InboundFrame inbound)
+    {
+        NetworkRouterProtocol.LinkRecordsReceived packet = new(from, new(inbound.Payload), inbound);
+        if (inbound.Payload.Length > SegmentSender.MaxSegmentBytes / 2)
+            router.Tell(packet);
+        else
+            Take(packet);
+    }
+
     private void Take(NetworkRouterProtocol.ICommand arrived)
     {
         if (_waiting.Count == 0 && _rate.TryTake(clock.Now))

@@ -241,7 +241,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private SendOutcome Write(ILink link, Message message, bool isControl)
     {
-        SendOutcome outcome = message.Header is not { } header ? link.TrySend(new(message.Bytes, IsBinary: false))
+        SendOutcome outcome = message.Header is not { } header ? link.TrySend(new(message.Bytes, SessionPacket.IsBinary(message.Bytes.Span)))
             : link.PendingBytes > link.SendLimit - message.Cost ? SendOutcome.Full
             : WritePair(link, header, message.Bytes);
         if (outcome == SendOutcome.Sent)

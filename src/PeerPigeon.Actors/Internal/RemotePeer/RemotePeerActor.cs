@@ -238,7 +238,14 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private void OnBinary(InboundFrame inbound)
     {
         _mesh.Counters.Traffic.CountReceived(TrafficPurpose.Own, inbound.Payload.Length);
-        _binary.Take(inbound);
+        if (_binary.AwaitsFrame || _remote.Link is not { IsSealed: true } || !SessionPacket.IsBinary(inbound.Payload.Span))
+        {
+            _binary.Take(inbound);
+            return;
+        }
+
+        _roundTrip.OnTraffic();
+        _gossip.TakePacket(inbound);
     }
 
     private void OnDecoded(DataFrame frame, InboundFrame inbound)

@@ -68,9 +68,10 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, MeshVi
     {
         foreach (Endpoint endpoint in self is null ? [] : view.Endpoints.Current.Endpoints)
         {
-            Permission needed = endpoint is RequestHandler ? Permission.Serve : Permission.Subscribe;
-            if (before?.AllowsSomeOf(needed, endpoint.Pattern) != false)
-                network.Access.DenyPattern(needed, endpoint.Pattern);
+            (Permission needed, string pattern) =
+                endpoint is Subscription ? (Permission.Subscribe, endpoint.Pattern) : (Permission.Serve, ServiceNames.SubjectOf(endpoint.Pattern));
+            if (before?.AllowsSomeOf(needed, pattern) != false)
+                network.Access.DenyPattern(needed, pattern);
         }
     }
 }

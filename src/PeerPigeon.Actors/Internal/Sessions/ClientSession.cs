@@ -76,7 +76,13 @@ internal sealed class ClientSession : Session
             Transmit();
     }
 
-    protected override void OnMessage(SessionMessage message, TimeSpan sentAt) => _client.OnMessage(message, sentAt);
+    protected override void OnMessage(SessionMessage message, TimeSpan sentAt)
+    {
+        if (message is SessionMessage.TunnelMessage tunnel)
+            Tunnels.Handle(tunnel);
+        else
+            _client.OnMessage(message, sentAt);
+    }
 
     protected override void OnClosed() => _client.OnClosed();
 

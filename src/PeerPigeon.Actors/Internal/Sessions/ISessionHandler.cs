@@ -50,7 +50,9 @@ internal interface ISessionAcceptor
     /// <summary>The <see cref="MemberProfile.Run"/> of this process, or null if it accepts no sessions.</summary>
     long? Run { get; }
 
-    TunnelListener? Listener { get; }
+    /// <summary>Passes a tunnel that a client has opened to its listener.</summary>
+    /// <exception cref="MeshException">It is refused.</exception>
+    Tunnel Accept(ServerSession session, long id, string service, bool isLegacy);
 
     ISessionServer Serve(ServerSession session);
 }

@@ -77,10 +77,13 @@ internal sealed class ServerSession : Session
     protected override void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
         IsConfirmed = true;
-        if (message is SessionMessage.TunnelOpen open)
-            Tunnels.Accept(open, Transport.DenyTunnel(Peer) is null ? _acceptor.Listener : null);
-        else
-            _server.OnMessage(message, sentAt);
+        switch (message)
+        {
+            case SessionMessage.TunnelConnect m: Tunnels.Accept(m, m.Service, _acceptor); break;
+            case SessionMessage.TunnelOpen m: Tunnels.Accept(m, m.Protocol, _acceptor); break;
+            case SessionMessage.TunnelMessage m: Tunnels.Handle(m); break;
+            default: _server.OnMessage(message, sentAt); break;
+        }
     }
 
     protected override void OnClosed()

@@ -21,7 +21,7 @@ internal abstract class Session
         ActiveAt = Now;
         Channel = new(TakeInTurn, Deliver);
         Path = new(this, Transport, Channel.Sender);
-        Tunnels = new(this, Transport.Actor);
+        Tunnels = new(this);
         WakeAt(ActiveAt + IdleTimeout);
     }
 
@@ -34,6 +34,9 @@ internal abstract class Session
 
     /// <summary>When the session last received a packet or had a new reply to send.</summary>
     public TimeSpan ActiveAt { get; protected set; }
+
+    /// <summary>When the session last received a packet.</summary>
+    public TimeSpan ReceivedAt { get; private set; }
 
     public TimeSpan RoundTrip => Channel.Sender.LastRoundTrip;
 
@@ -52,6 +55,8 @@ internal abstract class Session
 
     public SessionTunnels Tunnels { get; }
 
+    public SessionTransport Transport => Table.Transport;
+
     /// <summary>Whether no tunnel is left and all data is acknowledged, or waiting for that is pointless.</summary>
     public virtual bool IsFlushed => IsSilent || (Tunnels.IsEmpty && Channel.IsDrained);
 
@@ -60,7 +65,6 @@ internal abstract class Session
 
     protected SessionTable Table { get; }
 
-    protected SessionTransport Transport => Table.Transport;
 
     protected abstract ISessionHandler Handler { get; }
 
@@ -76,7 +80,7 @@ internal abstract class Session
     {
         if (packet.Session != Id || Cipher?.Decrypt(packet.Body.Span, Transport.Epoch) is not { } plaintext)
             return false;
-        ActiveAt = Now;
+        ActiveAt = ReceivedAt = Now;
         long acknowledged = Channel.Sender.Acknowledged;
         if (Segment.TryRead(plaintext, out Segment segment) && Channel.Receive(segment, ActiveAt))
         {
@@ -104,6 +108,14 @@ internal abstract class Session
     public void RequestAcknowledgement()
     {
         _wantsAcknowledgement = true;
+        TransmitSoon();
+    }
+
+    /// <summary>Makes the other end answer, unless it already has something to acknowledge.</summary>
+    public void KeepAlive()
+    {
+        if (Channel.IsDrained)
+            Channel.Probe(Now);
         TransmitSoon();
     }
 
@@ -156,7 +168,7 @@ internal abstract class Session
     {
         _alarm = null;
         Path.OnAlarm();
-        Tunnels.ExpireOpenings();
+        Tunnels.OnAlarm();
         if (!IsClosed)
             OnTimer();
     }
@@ -170,7 +182,7 @@ internal abstract class Session
         Transport.Scheduler.Cancel(_alarm);
         Path.Release();
         Table.Remove(this);
-        Tunnels.CloseAll(notifies: false);
+        Tunnels.OnSessionClosed();
         OnClosed();
     }
 
@@ -213,7 +225,7 @@ internal abstract class Session
     {
         if (SessionMessage.Read(bytes) is not { } message)
             Transport.Mesh.Counters.Drop(DropReason.InvalidContent);
-        else if (!IsClosed && !Tunnels.TryHandle(message))
+        else if (!IsClosed)
             OnMessage(message, sentAt);
     }
 }

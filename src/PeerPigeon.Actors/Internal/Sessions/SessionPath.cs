@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -50,7 +51,10 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     /// <param name="retry">How often it has timed out.</param>
     public void Send(SessionPacket packet, long? number, int retry)
     {
-        transport.Send(session.Peer, _link, packet, retry);
+        if (_link is not null && retry == 0 && session.Tunnels.AllowsBinaryFrames && packet.Type != SessionPacketType.Hello)
+            _link.Actor.Tell(new RemotePeerProtocol.SendPacket(packet.ToBinary()));
+        else
+            transport.Send(session.Peer, _link, packet, retry);
         if (!IsRouted || number is not { } charged)
             return;
         int bytes = Base64Url.GetEncodedLength(packet.Body.Length) + RoutedWindow.PacketOverhead;

@@ -20,7 +20,7 @@ internal static class SessionProtocol
     }
 
     /// <summary>A tunnel of the session has something to send.</summary>
-    public sealed record TunnelWritten(Session Session) : IDeadLetterSuppression;
+    public sealed record TunnelWritten(Session Session, Tunnel Tunnel) : IDeadLetterSuppression;
 
     /// <summary>Open a link to this member on demand, if there is room.</summary>
     public sealed record LinkWanted(PeerId Member, bool HasTunnel) : ILinkRequest;

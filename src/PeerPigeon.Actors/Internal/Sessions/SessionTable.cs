@@ -78,11 +78,11 @@ internal sealed class SessionTable(SessionTransport transport)
         OnLinkChanged(links.Changed);
     }
 
-    /// <summary>Closes all tunnels behind their queued messages, so that the other ends learn at once that this peer is leaving.</summary>
+    /// <summary>Breaks all tunnels behind their queued bytes, so that the other ends learn at once that this peer is leaving.</summary>
     public void FinishTunnels()
     {
         foreach (Session session in All)
-            session.Tunnels.FinishAll();
+            session.Tunnels.AbortAll(new(MeshErrors.PeerUnreachable, $"member {transport.Mesh.Self} has left the network"));
     }
 
     /// <summary>Closes the sessions of former members, and the tunnels that the policy no longer allows.</summary>
@@ -90,11 +90,18 @@ internal sealed class SessionTable(SessionTransport transport)
     {
         foreach (Session session in All.ToArray())
         {
+            (PeerId client, PeerId server) = session is ServerSession ? (session.Peer, transport.Mesh.Self) : (transport.Mesh.Self, session.Peer);
+            session.Tunnels.ResetAll(tunnel => transport.DenyTunnel(client, server, tunnel.Service));
             if (!roster.IsMember(session.Peer))
                 session.Close();
-            else if (!session.Tunnels.IsEmpty && transport.DenyTunnel(session.Peer) is not null)
-                session.Tunnels.CloseAll(notifies: true);
         }
+    }
+
+    /// <summary>Finds out whether a member that has restarted still knows the sessions in which it opened tunnels.</summary>
+    public void ProbeTunnelsOf(PeerId client)
+    {
+        foreach (Session session in _byPeer.GetValueOrDefault(client, []).Where(session => session is ServerSession { Tunnels.IsEmpty: false }))
+            session.KeepAlive();
     }
 
     public void ResetServers() => Array.ForEach([.. Servers], Reset);

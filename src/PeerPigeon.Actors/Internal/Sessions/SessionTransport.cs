@@ -39,6 +39,9 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     public SegmentBuffers Buffers { get; } = new();
 
+    /// <summary>Its size is that of a tunnel's turn.</summary>
+    public byte[] TunnelScratch => field ??= new byte[16 * 1024];
+
     public LinkTable Links { get; set; } = LinkTable.Empty;
 
     public ImmutableDictionary<PeerIdentity, LinkEntry> OnDemandLinks { get; set; } = [];
@@ -53,8 +56,10 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
     public bool IsOpen(LinkEntry link) =>
         Links.Find(link.Peer)?.Identity == link.Identity || OnDemandLinks.GetValueOrDefault(link.Peer)?.Identity == link.Identity;
 
-    /// <summary>Why the policy allows no tunnel between this peer and a member; null if it does.</summary>
-    public MeshException? DenyTunnel(PeerId member) => Managed?.Access.Deny(mesh.Self, Permission.Use, member, Permission.Use, Features.Remoting);
+    /// <summary>Why the policy does not allow a tunnel; null if it does.</summary>
+    public MeshException? DenyTunnel(PeerId client, PeerId server, string service) => service == ServiceNames.Remoting
+        ? Managed?.Access.Deny(client, Permission.Use, server, Permission.Use, Features.Remoting)
+        : Managed?.Access.Deny(client, Permission.Call, server, Permission.Serve, service);
 
     public void RequestLink(PeerId member, bool hasTunnel) => owner.Tell(new SessionProtocol.LinkWanted(member, hasTunnel));
 

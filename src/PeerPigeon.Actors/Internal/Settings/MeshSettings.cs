@@ -32,6 +32,9 @@ public sealed record MeshSettings(
     /// <summary>The limits of topics and requests.</summary>
     internal MessagingSettings Messaging { get => field ?? MessagingSettings.Default; init; }
 
+    /// <summary>Byte streams and forwarded ports.</summary>
+    internal ServiceSettings Services { get => field ?? ServiceSettings.Default; init; }
+
     /// <summary>Whether this peer is a server, a leaf or an ordinary member.</summary>
     internal NodeType NodeType { get; init; }
 
@@ -148,6 +151,7 @@ public sealed record MeshSettings(
         {
             Bridge = BridgeAcceptance.Read(read),
             Messaging = MessagingSettings.Read(read),
+            Services = ServiceSettings.Read(read, options),
             NodeType = options.NodeType ?? read.OneOf<NodeType>("node-type"),
             Lan = LanSettings.Read(read, options),
             Stream = StreamSettings.Read(read),

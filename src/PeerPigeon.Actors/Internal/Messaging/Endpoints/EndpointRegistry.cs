@@ -25,8 +25,12 @@ internal sealed class EndpointRegistry
     /// <summary>Null until the mesh has started.</summary>
     public MessagingContext? Context { get; private set; }
 
-    /// <summary>The listener of Akka.Remote. It is set before the mesh starts.</summary>
-    public TunnelListener? Listener { get; set; }
+    /// <summary>Takes or refuses a tunnel of Akka.Remote, on an actor. It is set before the mesh starts.</summary>
+    public Func<Tunnel, bool>? RemotingListener { get; set; }
+
+    public TunnelBudget IncomingTunnels { get; } = new();
+
+    public TunnelBudget OutgoingTunnels { get; } = new();
 
     public Snapshot Current => _current;
 
@@ -66,8 +70,12 @@ internal sealed class EndpointRegistry
         {
             ImmutableList<Endpoint> same = _current.Endpoints.FindAll(
                 other => Topics.Comparer.Equals(other.Pattern, endpoint.Pattern) && other is Subscription == endpoint is Subscription);
-            if (endpoint is RequestHandler && !same.IsEmpty)
-                throw new MeshException(MeshErrors.Conflict, $"this peer already has a handler for '{endpoint.Pattern}'; dispose that one first");
+            if (endpoint is not Subscription && !same.IsEmpty)
+            {
+                throw new MeshException(
+                    MeshErrors.Conflict, $"this peer already has a handler for '{ServiceNames.SubjectOf(endpoint.Pattern)}'; dispose that one first");
+            }
+
             if (endpoint.Interest.Group is { } group)
                 CheckGroups(group);
             endpoint.Version = _current.Version + 1;

@@ -1,0 +1,119 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// A duplex byte stream between two members, encrypted end to end (docs/streams.md). One read and one write can run at the same time.
+/// </summary>
+/// <remarks>
+/// A read returns 0 only if the other end has completed its writes or disposed the stream. If the stream breaks, reads return what has arrived and
+/// then throw an <see cref="IOException"/>, whose inner <see cref="MeshException"/> has the code. Disposing sends the queued bytes in the
+/// background, and then closes cleanly; to tell the other end of a failure, call <see cref="Abort"/> first.
+/// </remarks>
+public sealed class ServiceStream : Stream
+{
+    private readonly MeshView _view;
+
+    internal ServiceStream(Tunnel tunnel, MeshView view) => (Tunnel, _view) = (tunnel, view);
+
+    /// <summary>The other end. Its id is proven, and in a managed network so are its name and roles, which are those of this moment.</summary>
+    public MeshMember Member
+    {
+        get
+        {
+            MeshMember member = _view.MembersOf(Tunnel.Network)?.Members.FirstOrDefault(fact => fact.Id.SameBytes(Tunnel.Peer)) is { } known
+                ? MeshView.Describe(known, Tunnel.Network) with { PeerId = Tunnel.Peer, Verified = true }
+                : new(Tunnel.Peer, Tunnel.Network, [], Agent: null, IsSuspected: false, Verified: true);
+            return Access is { } access
+                ? member with { Name = access.NameOf(Tunnel.Peer), Roles = access.RolesOf(Tunnel.Peer) }
+                : member with { Name = member.Name ?? Tunnel.PeerName };
+        }
+    }
+
+    /// <inheritdoc />
+    public override bool CanRead => true;
+
+    /// <inheritdoc />
+    public override bool CanWrite => true;
+
+    /// <inheritdoc />
+    public override bool CanSeek => false;
+
+    /// <inheritdoc />
+    public override long Length => throw new NotSupportedException();
+
+    /// <inheritdoc />
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    internal Tunnel Tunnel { get; }
+
+    /// <summary>Null unless the network is managed.</summary>
+    internal RosterAccess? Access => _view.Managed?.Access;
+
+    /// <summary>Ends this direction behind the bytes that were written, like a TCP half-close. Reading goes on.</summary>
+    public void CompleteWrites() => Tunnel.CompleteWrites();
+
+    /// <summary>Breaks the stream at both ends, and drops the bytes that were not sent yet.</summary>
+    /// <param name="reason">Becomes part of the other end's exception.</param>
+    public void Abort(string reason = "the application has aborted it") =>
+        Tunnel.Abort(new(MeshErrors.StreamAborted, Labels.Escape(reason ?? "", SessionMessage.TunnelReset.MaxReasonLength)), sendsQueued: false);
+
+    /// <inheritdoc />
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        Tunnel.ReadAsync(buffer, cancellationToken);
+
+    /// <inheritdoc />
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    /// <inheritdoc />
+    public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count).GetAwaiter().GetResult();
+
+    /// <summary>Completes when the bytes are queued. It waits while the other end does not read, or the path is slow.</summary>
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        Tunnel.WriteAsync(buffer, cancellationToken);
+
+    /// <inheritdoc />
+    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    /// <inheritdoc />
+    public override void Write(byte[] buffer, int offset, int count) => WriteAsync(buffer, offset, count).GetAwaiter().GetResult();
+
+    /// <summary>Does nothing, because written bytes are sent without delay.</summary>
+    public override void Flush()
+    {
+    }
+
+    /// <inheritdoc cref="Flush" />
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc />
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    /// <inheritdoc />
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    // The base class would make a read and a write wait for each other.
+
+    /// <inheritdoc />
+    public override IAsyncResult BeginRead(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>
+        TaskToAsyncResult.Begin(ReadAsync(buffer, offset, count), callback, state);
+
+    /// <inheritdoc />
+    public override int EndRead(IAsyncResult asyncResult) => TaskToAsyncResult.End<int>(asyncResult);
+
+    /// <inheritdoc />
+    public override IAsyncResult BeginWrite(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>
+        TaskToAsyncResult.Begin(WriteAsync(buffer, offset, count), callback, state);
+
+    /// <inheritdoc />
+    public override void EndWrite(IAsyncResult asyncResult) => TaskToAsyncResult.End(asyncResult);
+
+    /// <inheritdoc />
+    protected override void Dispose(bool disposing)
+    {
+        Tunnel.Close();
+        base.Dispose(disposing);
+    }
+}

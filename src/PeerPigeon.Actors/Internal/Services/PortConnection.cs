@@ -1,0 +1,115 @@
+using System.Buffers;
+using System.Net.Sockets;
+using static System.Threading.Tasks.ConfigureAwaitOptions;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A TCP connection of an exposed or forwarded port. It copies to and from a stream, and passes on a half-close and a reset.</summary>
+internal sealed class PortConnection : IDisposable
+{
+    private const int BufferBytes = 64 * 1024;
+
+    // For passing on what arrived before a break, if the program reads.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
+
+    private readonly Socket _socket;
+    private readonly PortTraffic _traffic;
+    private volatile bool _isSending, _hasSendFailed;
+
+    /// <summary>Takes over a socket. Until its stream has ended cleanly, closing it is a reset, also if this process is killed.</summary>
+    public PortConnection(Socket socket, PortTraffic traffic)
+    {
+        (_socket, _traffic) = (socket, traffic);
+        Configure(resetsOnClose: true);
+    }
+
+    /// <summary>Copies until both directions have ended.</summary>
+    /// <returns>Why the stream broke; null if it did not, or only because a program reset its TCP connection, as many do.</returns>
+    public async Task<string?> CopyAsync(ServiceStream stream)
+    {
+        using CancellationTokenSource ended = new(), broken = new();
+        Task download = DownloadAsync(stream, broken.Token), both = Task.WhenAll(download, UploadAsync(stream, ended.Token));
+        if (await Task.WhenAny(both, stream.Tunnel.Ended) != both)
+            await ended.CancelAsync();
+        if (stream.Tunnel.Error is not null)
+        {
+            await both.WaitAsync(Grace, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+            await broken.CancelAsync();
+        }
+
+        await both.ConfigureAwait(SuppressThrowing);
+        if (!download.IsCompletedSuccessfully)
+            AbortForReset(stream);
+        Configure(resetsOnClose: stream.Tunnel.Error is not null);
+        return stream.Tunnel.Error is { Code: not MeshErrors.Cancelled } error ? error.Message : null;
+    }
+
+    public void Dispose() => _socket.Dispose();
+
+    private static void AbortForReset(ServiceStream stream) =>
+        stream.Tunnel.Abort(new(MeshErrors.Cancelled, "the program at its end has reset the connection"), sendsQueued: true);
+
+    private void Configure(bool resetsOnClose)
+    {
+        try
+        {
+            (_socket.LingerState, _socket.NoDelay) = (new(resetsOnClose, seconds: 0), true);
+        }
+        catch (SocketException)
+        {
+            // macOS refuses options once the connection is reset.
+        }
+    }
+
+    private async Task UploadAsync(ServiceStream stream, CancellationToken ended)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            while (await _socket.ReceiveAsync(buffer, ended) is > 0 and var length)
+            {
+                await stream.WriteAsync(buffer.AsMemory(0, length), ended);
+                _traffic.OnSent(length);
+            }
+
+            // Unix reports a reset only once. If a send has taken the error, a receive looks like a clean end. Such a send is not blocked.
+            while (_isSending && _socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
+                await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, ended);
+            if (_hasSendFailed)
+                AbortForReset(stream);
+            else
+                stream.CompleteWrites();
+        }
+        catch (SocketException)
+        {
+            AbortForReset(stream);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private async Task DownloadAsync(ServiceStream stream, CancellationToken broken)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            while (await stream.ReadAsync(buffer, broken) is > 0 and var length)
+            {
+                _isSending = true;
+                await _socket.SendAsync(buffer.AsMemory(0, length), broken);
+                _isSending = false;
+                _traffic.OnReceived(length);
+            }
+
+            _socket.Shutdown(SocketShutdown.Send);
+        }
+        finally
+        {
+            _hasSendFailed = _isSending;
+            _isSending = false;
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+}

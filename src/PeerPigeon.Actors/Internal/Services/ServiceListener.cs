@@ -1,0 +1,85 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Runs the application's handler for each stream that a member opens to one service, outside the actors.</summary>
+internal sealed class ServiceListener(MeshView view, string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
+    : Endpoint(ServiceNames.TopicOf(ServiceNames.Check(service)), new() { AcceptDurable = false }), IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly List<Tunnel> _running = [];
+    private bool _isWithdrawn;
+
+    public string Service => service;
+
+    public override bool SharesWork => true;
+
+    /// <summary>Starts the handler, which never runs on the calling thread.</summary>
+    public bool TryAccept(Tunnel tunnel)
+    {
+        lock (_gate)
+        {
+            if (_isWithdrawn)
+                return false;
+            _running.Add(tunnel);
+        }
+
+        _ = Task.Factory.StartNew(() => RunAsync(tunnel), CancellationToken.None, TaskCreationOptions.DenyChildAttach, TaskScheduler.Current);
+        return true;
+    }
+
+    /// <summary>Accepts no further streams, and leaves the open ones alone.</summary>
+    public void Withdraw()
+    {
+        lock (_gate)
+            _isWithdrawn = true;
+        view.Endpoints.Remove(this);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Withdraw();
+        lock (_gate)
+            _running.ForEach(tunnel => tunnel.Abort(new(MeshErrors.StreamAborted, "the service has stopped"), sendsQueued: true));
+        return default;
+    }
+
+    public override Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel) =>
+        Task.FromResult(new SessionMessage.Reply(0, ReplyStatus.NoHandler));
+
+    public override void RefuseWaiting()
+    {
+        // A stream never waits for its handler.
+    }
+
+    // After a clean close, the handler still has the rest to read.
+    private static async Task CancelWhenBrokenAsync(Tunnel tunnel, CancellationTokenSource cancellation)
+    {
+        await tunnel.Ended;
+        if (tunnel.Error is not null)
+            cancellation.Cancel();
+    }
+
+    private async Task RunAsync(Tunnel tunnel)
+    {
+        using CancellationTokenSource cancellation = new();
+        Task watching = CancelWhenBrokenAsync(tunnel, cancellation);
+        try
+        {
+            ServiceStream stream = new(tunnel, view);
+            await handler(stream, stream.Member, cancellation.Token);
+        }
+        catch (Exception error)
+        {
+            bool isConsequence = tunnel.Ended.IsCompleted && error is (IOException or OperationCanceledException);
+            if (!isConsequence)
+                MeshLog.HandlerThrew.To(view.Endpoints.Context!.Log, error);
+            tunnel.Abort(new(MeshErrors.HandlerFailed, $"its handler threw {error.GetType().Name}"), sendsQueued: true);
+        }
+
+        tunnel.Close();
+        lock (_gate)
+            _running.Remove(tunnel);
+        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+}

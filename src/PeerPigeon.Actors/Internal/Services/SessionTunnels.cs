@@ -1,0 +1,199 @@
+using PeerPigeon.Protocol;
+using static PeerPigeon.Protocol.SessionMessage;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The tunnels of one session. The client opens them, and either end closes them. Those with something to send take turns.</summary>
+internal sealed class SessionTunnels(Session session)
+{
+    private const int MaxRefusals = 8192;
+
+    private readonly SortedDictionary<long, Tunnel> _open = [];
+    private readonly SortedDictionary<long, (TaskCompletionSource<Tunnel> Result, TimeSpan Deadline)> _opening = [];
+    private readonly Queue<Tunnel> _ready = [];
+    private readonly HashSet<long> _isReady = [];
+    private readonly Queue<SessionMessage> _refusals = [];
+    private TimeSpan _usedSince;
+    private long _lastId;
+
+    public int Count => _open.Count;
+
+    public bool IsEmpty => Count == 0;
+
+    /// <summary>Whether the other end has shown that it reads packets in binary frames, by taking part in a byte stream.</summary>
+    public bool AllowsBinaryFrames { get; private set; }
+
+    private TimeSpan Timeout => session.Transport.Mesh.Settings.Services.Timeout;
+
+    /// <summary>On the client: opens a tunnel that its budget has counted.</summary>
+    /// <param name="create">Creates it with its id.</param>
+    /// <param name="result">Gets it once it is accepted. The caller can also complete that earlier.</param>
+    /// <param name="timeout">How long the server has to accept it.</param>
+    public Tunnel Open(Func<long, Tunnel> create, TaskCompletionSource<Tunnel> result, TimeSpan timeout)
+    {
+        Tunnel tunnel = create(++_lastId);
+        _opening[tunnel.Id] = (result, session.Now + timeout);
+        session.WakeAt(session.Now + timeout);
+        Add(tunnel);
+        return tunnel;
+    }
+
+    /// <summary>On the server: accepts or refuses an opening.</summary>
+    public void Accept(TunnelMessage opening, string service, ISessionAcceptor acceptor)
+    {
+        if (_open.ContainsKey(opening.Id))
+        {
+            session.Close();
+            return;
+        }
+
+        try
+        {
+            Add(acceptor.Accept((ServerSession)session, opening.Id, service, isLegacy: opening is TunnelOpen));
+        }
+        catch (MeshException refusal)
+        {
+            SendReset(opening.Id, opening is TunnelOpen, refusal);
+        }
+    }
+
+    /// <summary>Handles any message but an opening that a server has received.</summary>
+    public void Handle(TunnelMessage message)
+    {
+        if (_open.GetValueOrDefault(message.Id) is not { } tunnel)
+            return;
+        switch (message)
+        {
+            case TunnelData m when !tunnel.OnData(m.Bytes.Span):
+                Reset(tunnel, new(MeshErrors.StreamAborted, "more was sent than the receiver had room for"));
+                break;
+            case TunnelCredit or TunnelOpen:
+                if (message is TunnelCredit credit && tunnel.OnCredit(credit.Bytes))
+                    OnWritten(tunnel);
+                OnAccepted(tunnel);
+                break;
+            case TunnelFinish:
+                tunnel.OnFinish();
+                break;
+            case TunnelClose:
+                End(tunnel, _opening.ContainsKey(tunnel.Id) ? Unreachable("it does not accept this peer") : null);
+                break;
+            case TunnelReset m:
+                string code = MeshErrors.All.Any(known => known.Code == m.Code) ? m.Code : MeshErrors.StreamAborted;
+                End(tunnel, new(code, Labels.Escape(m.Reason, TunnelReset.MaxReasonLength)));
+                break;
+        }
+    }
+
+    public void OnWritten(Tunnel tunnel)
+    {
+        if (_open.ContainsKey(tunnel.Id) && _isReady.Add(tunnel.Id))
+            _ready.Enqueue(tunnel);
+        session.TransmitSoon();
+    }
+
+    public SessionMessage? TakeNext()
+    {
+        if (_refusals.TryDequeue(out SessionMessage? refusal))
+            return refusal;
+        while (_ready.TryDequeue(out Tunnel? tunnel))
+        {
+            SessionMessage? message = tunnel.TakeNext(session.Transport.TunnelScratch);
+            if (message is null or TunnelClose or TunnelReset)
+                _isReady.Remove(tunnel.Id);
+            else
+                _ready.Enqueue(tunnel);
+            if (message is TunnelClose or TunnelReset)
+                End(tunnel, error: null);
+            if (message is not null)
+                return message;
+        }
+
+        return null;
+    }
+
+    /// <summary>Ends the openings that took too long, and all tunnels if the other end has been silent for too long.</summary>
+    public void OnAlarm()
+    {
+        foreach (long id in _opening.Where(opening => session.IsDue(opening.Value.Deadline)).Select(opening => opening.Key).ToArray())
+            Reset(_open[id], Unreachable("it did not answer in time"));
+        if (IsEmpty)
+            return;
+        TimeSpan heardAt = session.ReceivedAt > _usedSince ? session.ReceivedAt : _usedSince;
+        if (session.IsDue(heardAt + Timeout))
+            ResetAll(_ => Unreachable($"it has been silent for {Timeout.TotalSeconds:0} s (services.timeout)"));
+        else if (session is ClientSession && session.IsDue(heardAt + (Timeout / 4)))
+            session.KeepAlive();
+
+        // The answer to the keep-alive moves both deadlines.
+        session.WakeAt(session.Now + (Timeout / 4));
+    }
+
+    /// <summary>Breaks the tunnels behind their queued bytes. Those that the application has closed still end cleanly.</summary>
+    public void AbortAll(MeshException error)
+    {
+        foreach (Tunnel tunnel in _open.Values)
+            tunnel.Abort(error, sendsQueued: true);
+    }
+
+    /// <summary>Breaks, at once, each tunnel for which the function returns an error.</summary>
+    public void ResetAll(Func<Tunnel, MeshException?> findError)
+    {
+        foreach (Tunnel tunnel in _open.Values.ToArray())
+        {
+            if (findError(tunnel) is { } error)
+                Reset(tunnel, error);
+        }
+    }
+
+    public void OnSessionClosed() =>
+        Array.ForEach([.. _open.Values], tunnel => End(tunnel, Unreachable("it or this peer has restarted or left the network")));
+
+    private MeshException Unreachable(string reason) => new(MeshErrors.PeerUnreachable, $"member {session.Peer} cannot be reached: {reason}");
+
+    private void Add(Tunnel tunnel)
+    {
+        if (IsEmpty)
+            session.WakeAt((_usedSince = session.Now) + (Timeout / 4));
+        _open.Add(tunnel.Id, tunnel);
+        AllowsBinaryFrames |= !tunnel.IsLegacy;
+        OnWritten(tunnel);
+    }
+
+    private void OnAccepted(Tunnel tunnel)
+    {
+        if (!_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening) || opening.Result.TrySetResult(tunnel)
+            || opening.Result.Task.IsCompletedSuccessfully)
+            return;
+        Reset(tunnel, new(MeshErrors.Cancelled, "the caller no longer waits"));
+        tunnel.Close();
+    }
+
+    private void Reset(Tunnel tunnel, MeshException error)
+    {
+        End(tunnel, error);
+        SendReset(tunnel.Id, tunnel.IsLegacy, error);
+    }
+
+    private void SendReset(long id, bool isLegacy, MeshException error)
+    {
+        _refusals.Enqueue(isLegacy ? new TunnelClose(id) : new TunnelReset(id, error.Code, error.Message));
+        if (_refusals.Count > MaxRefusals)
+            session.Close();
+        else
+            session.TransmitSoon();
+    }
+
+    private void End(Tunnel tunnel, MeshException? error)
+    {
+        _open.Remove(tunnel.Id);
+        tunnel.Detach(error);
+
+        // No application has it, so none will close it.
+        if (_opening.Remove(tunnel.Id, out (TaskCompletionSource<Tunnel> Result, TimeSpan) opening) && !opening.Result.Task.IsCompletedSuccessfully)
+        {
+            opening.Result.TrySetException(tunnel.Error ?? Unreachable("the stream was closed"));
+            tunnel.Close();
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.AspNetCore;
+
+/// <summary>Runs HTTP/1.1, HTTP/2 and WebSockets over the byte streams of the host's mesh (docs/streams.md).</summary>
+public static class PeerPigeonHttpExtensions
+{
+    /// <summary>Makes Kestrel serve the members of the home network.</summary>
+    /// <param name="builder">The web host.</param>
+    /// <param name="service">The name that members connect to.</param>
+    /// <remarks>
+    /// A request's <c>User</c> has the caller's proven id as its name identifier, and in a managed network also its name and roles. Like Kestrel's
+    /// other <c>Listen</c> methods, this replaces the URLs of <c>--urls</c>; add TCP endpoints with <c>ConfigureKestrel</c>.
+    /// </remarks>
+    /// <exception cref="MeshException">The name is invalid.</exception>
+    public static IWebHostBuilder ListenOnMesh(this IWebHostBuilder builder, string service)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ServiceNames.Check(service);
+        return builder.ConfigureServices(services =>
+        {
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IConnectionListenerFactory, MeshListenerFactory>());
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, MeshUser>());
+            services.AddAuthenticationCore().AddAuthorization().PostConfigure<AuthenticationOptions>(MeshAuthentication.AddIfOnlyScheme);
+
+            // Without TLS, one endpoint of Kestrel cannot serve both versions.
+            services.Configure<KestrelServerOptions>(kestrel =>
+            {
+                kestrel.Listen(new MeshEndPoint(service, isHttp2: false), listen => listen.Protocols = HttpProtocols.Http1);
+                kestrel.Listen(new MeshEndPoint(service, isHttp2: true), listen => listen.Protocols = HttpProtocols.Http2);
+            });
+        });
+    }
+
+    /// <summary>Makes an <see cref="HttpClient"/> connect to a service of members instead of the internet.</summary>
+    /// <param name="builder">The client.</param>
+    /// <param name="service">The name that was given to <see cref="ListenOnMesh"/> or <c>--expose</c>.</param>
+    /// <param name="to">The members among which connections are balanced. If null, the host of each URL is a member's name or id.</param>
+    /// <exception cref="MeshException">The name is invalid.</exception>
+    public static IHttpClientBuilder UseMesh(this IHttpClientBuilder builder, string service, To? to = null)
+    {
+        ServiceNames.Check(service);
+        return builder.UseSocketsHttpHandler((handler, services) =>
+        {
+            IPeerPigeonMesh mesh = services.GetRequiredService<IPeerPigeonMesh>();
+            handler.UseProxy = false;
+
+            // Otherwise a client that lives long would never use a member that joins later.
+            handler.PooledConnectionLifetime = TimeSpan.FromMinutes(2);
+            handler.ConnectCallback = async (context, cancel) =>
+                await mesh.OpenAsync(to ?? await FindAsync(mesh, context.InitialRequestMessage.RequestUri!.Host, cancel), service, cancel);
+        });
+    }
+
+    // A URL has its host in lower case.
+    private static async Task<To> FindAsync(IPeerPigeonMesh mesh, string host, CancellationToken cancel)
+    {
+        try
+        {
+            return await mesh.ResolveAsync(To.Parse(host), cancel);
+        }
+        catch (MeshException error) when (error.Code == MeshErrors.UnknownPeer
+            && mesh.FindMembers(To.All).Where(one => string.Equals(one.Name, host, StringComparison.OrdinalIgnoreCase)).ToArray() is [var only])
+        {
+            return only.PeerId;
+        }
+    }
+}
