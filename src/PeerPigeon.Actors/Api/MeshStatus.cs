@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -91,7 +92,7 @@ public sealed record MeshStatus
     /// <param name="Service">The service's name.</param>
     /// <param name="Address">Where an exposed service is connected to, or where a forwarded port listens.</param>
     /// <param name="Member">The name or id to which a port is forwarded; null for an exposed one.</param>
-    [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1034", Justification = "It means nothing without the status.")]
+    [SuppressMessage("Design", "CA1034", Justification = "It means nothing without the status.")]
     public sealed record Port(string Service, string Address, string? Member)
     {
         /// <summary>The connections that are open.</summary>

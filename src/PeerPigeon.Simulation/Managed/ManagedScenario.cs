@@ -250,7 +250,7 @@ internal sealed class ManagedScenario
         bool hasSpread = _world.Runtime.RunUntil(() => _fleet.All.All(member => member == removed || member.KnowsRemovalOf(removed)), Minute);
         double seconds = (_world.Now - start).TotalSeconds;
         _world.Advance(Minute);
-        
+
         // The total includes the repair of the overlay, which follows any departure and depends on the member's place in it.
         (long bytes, long total) = ((_checkers.RosterBytes - rosterBefore) / size, (_world.Links.Counters.BytesDelivered - before) / size);
         _checkers.Expect(RosterCheckers.RostersConverge, hasSpread && seconds <= 5, $"the removal took {seconds} s to reach every member");

@@ -106,7 +106,6 @@ internal sealed class HomeDocuments
             Queues.OnRosterChanged(roster);
         }
 
-
         foreach (BucketStore store in Active.Where(store => store.Access!.HasRefused))
         {
             store.Access!.HasRefused = false;

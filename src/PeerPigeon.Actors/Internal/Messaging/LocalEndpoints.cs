@@ -68,7 +68,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         // In a large network, only members with a profile are known to all others.
         bool mustBeKnown = !network.IsFallback
             && (network.Context.Mesh.Settings.Documents.Buckets.HasNamed || _snapshot!.AwaitsReceipts || view.Endpoints.RemotingListener is not null);
-        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0  &&  !mustBeKnown)
+        if (network.Profile is null && network.OwnName is null && tags.IsEmpty && _reachable.Length == 0 && !mustBeKnown)
             return null;
         return new(network.Run, version)
         {

@@ -65,7 +65,6 @@ internal abstract class Session
 
     protected SessionTable Table { get; }
 
-
     protected abstract ISessionHandler Handler { get; }
 
     protected ReliableChannel Channel { get; }
