@@ -37,14 +37,6 @@ internal static class ForwardedFrame
         return output;
     }
 
-    /// <summary>Updates only <c>ttl</c>.</summary>
-    public static byte[] Encode(ReadOnlySpan<byte> source, JsonSlice ttl, int hopsLeft)
-    {
-        byte[] output = new byte[source.Length - ttl.Length + CountDigits(hopsLeft)];
-        Copy(source[ttl.End..], output, WriteTtl(hopsLeft, output, Copy(source[..ttl.Start], output, 0)));
-        return output;
-    }
-
     private static int Copy(ReadOnlySpan<byte> part, byte[] output, int at)
     {
         part.CopyTo(output.AsSpan(at));

@@ -208,9 +208,6 @@ public sealed class GossipFrame
         return ForwardedFrame.Encode(Utf8.Span, _layout.Ttl, Ttl - 1, _layout.Path, Path.IsEmpty, self);
     }
 
-    /// <summary>Like <see cref="EncodeForward"/>, but leaves the path as it is, for a frame whose route is of no use to its receivers.</summary>
-    internal byte[] EncodeForwardWithoutPath() => ForwardedFrame.Encode(Utf8.Span, _layout.Ttl, Ttl - 1);
-
     /// <summary>The frame as <see cref="Create"/> makes it with this signature.</summary>
     /// <param name="signature">Over <see cref="SignedBytes"/>, or over a <see cref="SignatureTree"/> that has them.</param>
     /// <exception cref="InvalidOperationException">It was not made here, or is signed already.</exception>

@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class CongestionTests() : FleetSpec(shops: 15, "peerpigeon.messaging.links = 0")
 {
     [Fact]
-    public void Routed_requests_on_a_slow_line_are_rarely_retransmitted_or_rerouted()
+    public void Routed_requests_on_a_slow_line_are_neither_retransmitted_nor_rerouted()
     {
         foreach (TestPeer shop in Shops)
             shop.Mesh.Handle<byte[], int>("size", (bytes, _) => Task.FromResult(bytes.Length));
@@ -20,12 +20,10 @@ public sealed class CongestionTests() : FleetSpec(shops: 15, "peerpigeon.messagi
 
         Assert.Equal(Shops.Length, answered);
         MeshCounters office = CountersOf(Office);
-        long rerouted = office.Routing.Of(RoutingEvent.HopRepeated) + office.Routing.Of(RoutingEvent.WayChanged) + Total(RoutingEvent.SearchSent);
-
-        // In about one topology of four, a few timers expire early, because nobody sees the queue in which an acknowledgement waits.
-        Assert.InRange(office.Messaging[MessagingEvent.Retransmitted], 0, Shops.Length / 5);
-        Assert.InRange(rerouted, 0, Shops.Length / 2);
-        Assert.InRange(Retransmissions, 0, Shops.Length / 3);
+        Assert.Equal(0, office.Messaging[MessagingEvent.Retransmitted]);
+        Assert.Equal(0, office.Routing.Of(RoutingEvent.HopRepeated) + office.Routing.Of(RoutingEvent.WayChanged) + Total(RoutingEvent.SearchSent));
+        // A shop cannot see the queue in which its acknowledgement waits.
+        Assert.InRange(Retransmissions, 0, Shops.Length / 5);
     }
 
     [Fact]

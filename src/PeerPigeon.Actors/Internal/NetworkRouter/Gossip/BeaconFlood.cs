@@ -64,12 +64,8 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// <summary>Forwards a beacon, or a frame of a routed subtype that has no recipient.</summary>
     public void Forward(GossipFrame frame, PeerId via)
     {
-        if (frame.Ttl <= 1 || neighbours.Count <= (neighbours.Contains(via) ? 1 : 0))
-            return;
-
-        // In a network of hundreds, the path would be more than half of a beacon.
-        byte[] forwarded = frame.Subtype == Subtypes.Beacon ? frame.EncodeForwardWithoutPath() : frame.EncodeForward(mesh.Self);
-        mesh.Counters.CountForwarded(Flood(frame, forwarded, via));
+        if (frame.Ttl > 1 && neighbours.Count > (neighbours.Contains(via) ? 1 : 0))
+            mesh.Counters.CountForwarded(Flood(frame, frame.EncodeForward(mesh.Self), via));
     }
 
     /// <summary>The links that are not needed to reach every member.</summary>
