@@ -42,7 +42,7 @@ internal static class InviteCommand
             ],
             ("Security",
             [
-                "Whoever uses the invitation first becomes that member, so send it as you would a password.",
+                "The first peer to use the invitation becomes that member, so send it as you would a password.",
                 "The node must be running when it is used. It needs the role admin, and --http-token-file.",
             ]),
             ("With --json", ["One invited line: invitation. With --list, invitation-listed lines: id, name, roles, issuedBy and expiresAt."]));

@@ -134,6 +134,7 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
             JToken queue = ApiHost.Parse(await response.Content.ReadAsStringAsync())["queue"]!;
             if (response.IsSuccessStatusCode && holds(queue))
                 return queue;
+            // The host runs in real time, and the health check has no event to wait for.
             await Task.Delay(50, hangGuard.Token);
         }
     }

@@ -66,7 +66,7 @@ public sealed class ServiceStream : Stream
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    /// <inheritdoc />
+    /// <summary>Blocks the calling thread until bytes arrive. Inside an actor or in virtual time, read asynchronously instead.</summary>
     public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count).GetAwaiter().GetResult();
 
     /// <summary>Completes when the bytes are queued. It waits while the other end does not read, or the path is slow.</summary>
@@ -77,7 +77,7 @@ public sealed class ServiceStream : Stream
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    /// <inheritdoc />
+    /// <summary>Blocks the calling thread until the bytes are queued. Inside an actor or in virtual time, write asynchronously instead.</summary>
     public override void Write(byte[] buffer, int offset, int count) => WriteAsync(buffer, offset, count).GetAwaiter().GetResult();
 
     /// <summary>Does nothing, because written bytes are sent without delay.</summary>
