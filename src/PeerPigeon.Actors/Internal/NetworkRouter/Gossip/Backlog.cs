@@ -6,7 +6,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Queues broadcasts for slow neighbours (docs/algorithms.md, "Slow members"). A frame counts once against the limit, however many queues hold it.
+/// Queues broadcasts for slow neighbours (docs/reference/algorithms.md, "Slow members").
+/// A frame counts once against the limit, however many queues hold it.
 /// When the backlog is too large or too old, the oldest frame is dropped and the affected neighbours are notified.
 /// </summary>
 /// <param name="mesh">The limits, and the count of bytes that all networks of the mesh share.</param>
