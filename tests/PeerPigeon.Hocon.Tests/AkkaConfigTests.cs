@@ -22,7 +22,7 @@ public sealed class AkkaConfigTests
     }
 
     [Fact]
-    public void A_secret_from_a_variable_replaces_the_empty_one_before_it()
+    public void Secret_from_an_environment_variable_overrides_an_empty_value()
     {
         const string Name = "PEERPIGEON_HOCON_SECRET";
         Environment.SetEnvironmentVariable(Name, "of the house");
@@ -46,7 +46,7 @@ public sealed class AkkaConfigTests
     [InlineData("null", null)]
     [InlineData("\"\"", "")]
     [InlineData("yes", "yes")]
-    public void A_text_comes_back_as_it_was_written(string text, string? expected) =>
+    public void String_round_trips_unchanged(string text, string? expected) =>
         Assert.Equal(expected, HoconSettings.Of(HoconConfig.Parse($"own.x = {text}"), "own").GetString("own.x", "missing"));
 
     [Theory]
@@ -63,7 +63,7 @@ public sealed class AkkaConfigTests
             HoconSettings.Of(HoconConfig.Parse(front).WithFallback(HoconConfig.Parse(back)), "own").GetValue("own")!.GetObject()!.ToString());
 
     [Fact]
-    public void What_akka_parsed_itself_is_read_too()
+    public void Config_parsed_by_Akka_can_be_read()
     {
         HoconSettings settings = HoconSettings.Of(
             ConfigurationFactory.ParseString("own { n = 5, t = 3 s, list = [a, b], o { p = on }\nnothing = null, s = \"x y\" }"), "own");
@@ -77,7 +77,7 @@ public sealed class AkkaConfigTests
     }
 
     [Fact]
-    public void A_host_reads_text_and_files_with_our_parser()
+    public void Host_parses_text_and_files_with_the_PeerPigeon_parser()
     {
         string file = Path.GetTempFileName();
         File.WriteAllText(file, "\ufeffa { b = 1 }, c.d = 2\r\n", new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));

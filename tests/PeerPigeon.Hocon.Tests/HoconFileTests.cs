@@ -64,7 +64,7 @@ public sealed class HoconFileTests : IDisposable
     [InlineData(new byte[] { 0x23, 0, 0x0a, 0 }, "line 1, column 2: the file seems to be in UTF-16")]
     [InlineData(new byte[] { 0xff, 0xfe, 0x23 }, "the file has a utf-16 byte-order mark")]
     [InlineData(new byte[] { 0x23, 0x0a, 0xe2, 0x82 }, "line 2, column 1: byte 0xE2 is not valid UTF-8")]
-    public void A_file_that_is_no_text_in_any_encoding_is_refused_with_its_line(byte[] bytes, string said)
+    public void File_that_is_not_text_in_any_encoding_is_refused_with_its_line(byte[] bytes, string said)
     {
         File.WriteAllBytes(_file, bytes);
 

@@ -41,7 +41,7 @@ public sealed class HoconMalformedTests
     [InlineData("a = { b = 1 } c", "line 1, column 15: the value begins with an object and continues with another type")]
     [InlineData("a = 1\ninclude \"other.conf\"", "line 2, column 1: include is not supported; combine the files with WithFallback")]
     [InlineData("include required(file(\"other.conf\"))", "line 1, column 1: include is not supported")]
-    public void Text_that_is_not_hocon_is_refused_with_place_and_reason(string hocon, string expected)
+    public void Invalid_HOCON_is_refused_with_location_and_reason(string hocon, string expected)
     {
         var fault = Assert.Throws<HoconParserException>(() => Settings(hocon));
         Assert.StartsWith(expected, fault.Message, StringComparison.Ordinal);
@@ -60,7 +60,7 @@ public sealed class HoconMalformedTests
     }
 
     [Theory, InlineData(99, true), InlineData(101, false)]
-    public void A_hundred_levels_are_taken(int levels, bool taken)
+    public void Hundred_nesting_levels_are_accepted(int levels, bool taken)
     {
         var hocon = string.Concat(Enumerable.Repeat("a {", levels)) + "b = 1" + new string('}', levels);
         if (taken)

@@ -20,7 +20,7 @@ public sealed class HoconSettingsTests
     [InlineData("1 hour", 36_000_000_000)]
     [InlineData("3d", 2_592_000_000_000)]
     [InlineData("\" 7 s \"", 70_000_000)]
-    public void A_duration_reads_in_its_unit(string text, long ticks) =>
+    public void Duration_is_parsed_with_its_unit(string text, long ticks) =>
         Assert.Equal(ticks, Settings("x = " + text).GetTimeSpan("x").Ticks);
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class HoconSettingsTests
     [InlineData("3 TB", 3_000_000_000_000L)]
     [InlineData("7 EiB", 8_070_450_532_247_928_832L)]
     [InlineData("\"\"", null)]
-    public void A_size_reads_in_its_unit(string text, long? bytes) =>
+    public void Size_is_parsed_with_its_unit(string text, long? bytes) =>
         Assert.Equal(bytes, Settings("x = " + text).GetByteSize("x"));
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class HoconSettingsTests
         Assert.Equal(expected, Settings("x = " + text).GetBoolean("x", !expected));
 
     [Fact]
-    public void Numbers_read_in_every_width()
+    public void Numbers_are_parsed_as_every_numeric_type()
     {
         var config = Settings("i = -7, d = 2.5e3");
 
@@ -64,7 +64,7 @@ public sealed class HoconSettingsTests
     }
 
     [Fact]
-    public void A_missing_path_gives_the_default_of_the_argument()
+    public void Missing_path_returns_the_given_default()
     {
         var config = Settings("a.b = 1");
 
@@ -112,7 +112,7 @@ public sealed class HoconSettingsTests
     };
 
     [Theory, MemberData(nameof(WrongValues), DisableDiscoveryEnumeration = true)]
-    public void A_wrong_value_is_named_with_its_path_and_what_was_expected(string value, Action<HoconSettings> read, string expected)
+    public void Invalid_value_is_reported_with_its_path_and_the_expected_type(string value, Action<HoconSettings> read, string expected)
     {
         var config = Settings($"p.x = {value}");
 
@@ -126,7 +126,7 @@ public sealed class HoconSettingsTests
     [InlineData("a = \"//\", b = \"#\", c = \"1,2\", d = \"${x}\", e = \"+=\", f = \" lead\", g = \"trail \", h = é")]
     [InlineData("a = [[1, 2], [{ b = 1 }, { c = [] }]]")]
     [InlineData("")]
-    public void What_is_written_out_parses_to_the_same_settings(string hocon)
+    public void Rendered_settings_parse_to_the_same_values(string hocon)
     {
         var value = HoconValue.Parse(hocon);
 

@@ -83,7 +83,7 @@ public sealed class HoconSubstitutionTests
     }
 
     [Fact]
-    public void A_search_that_branches_at_every_step_is_refused()
+    public void Substitution_lookup_with_exponential_branching_is_refused()
     {
         var hocon = "a0 { x = 1 }\n"
             + string.Join('\n', Enumerable.Range(1, 60).Select(i => $"a{i} = ${{?a{i - 1}}} ${{?a{i - 1}}}")) + "\nb = ${?a60.none}";
@@ -103,7 +103,7 @@ public sealed class HoconSubstitutionTests
             StringComparison.Ordinal);
 
     [Fact]
-    public void Values_that_grow_deeper_step_by_step_are_refused() =>
+    public void Substitutions_that_exceed_the_nesting_limit_are_refused() =>
         Assert.Contains(
             "after substitution, the value is nested deeper than 100 levels",
             Assert.Throws<HoconParserException>(() => Settings(

@@ -33,7 +33,7 @@ public sealed class HoconSyntaxTests
     [InlineData("y = 1, x = 2", "2")]
     [InlineData("y { z = 1 } x = 2", "2")]
     [InlineData("x = +5", "+5")]
-    public void A_value_reads_as_its_text(string hocon, string expected) =>
+    public void Value_is_parsed_to_the_expected_text(string hocon, string expected) =>
         Assert.Equal(expected, Settings(hocon).GetString("x"));
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class HoconSyntaxTests
     [InlineData("include = 1", "include")]
     [InlineData("included.x = 1", "included.x")]
     [InlineData("\"\" = 1", "\"\"")]
-    public void A_key_is_a_path(string hocon, string path) => Assert.Equal(1, Deepest(Settings(hocon), path));
+    public void Key_is_parsed_as_a_path(string hocon, string path) => Assert.Equal(1, Deepest(Settings(hocon), path));
 
     [Theory]
     [InlineData("[1, 2, 3]", "1|2|3")]
@@ -59,7 +59,7 @@ public sealed class HoconSyntaxTests
     [InlineData("[a b, \"c\",]", "a b|c")]
     [InlineData("[1, 2] [3]", "1|2|3")]
     [InlineData("\n[\n1 // one\n]", "1")]
-    public void An_array_reads_as_its_elements(string array, string expected) =>
+    public void Array_is_parsed_to_its_elements(string array, string expected) =>
         Assert.Equal(expected, string.Join('|', Settings("x = " + array).GetStringList("x")));
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class HoconSyntaxTests
     }
 
     [Fact]
-    public void Json_is_hocon()
+    public void JSON_is_valid_HOCON()
     {
         var config = Settings("""{ "a": { "b": [1, 2], "c": null, "d": true }, "e": 1.5 }""");
 
@@ -86,7 +86,7 @@ public sealed class HoconSyntaxTests
     }
 
     [Fact]
-    public void Windows_line_ends_are_line_ends() =>
+    public void Windows_line_endings_are_accepted() =>
         Assert.Equal("1|2", string.Join('|', HoconValue.Parse("a = 1\r\nb = 2\r\n").GetObject()!.Items.Values.Select(value => value.GetString())));
 
     private static int Deepest(HoconSettings config, string path) => config.GetInt(path, -1);

@@ -11,7 +11,7 @@ public sealed class ClusterProperties
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void An_id_has_one_session_and_counts_are_those_of_all_processes(int seed)
+    public void Id_has_one_session_and_counts_cover_all_processes(int seed)
     {
         using VirtualCluster hub = new(Processes, seed: (ulong)seed);
         Random random = new(seed);

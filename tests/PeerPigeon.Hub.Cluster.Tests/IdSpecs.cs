@@ -52,7 +52,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void An_id_is_free_again_when_its_session_has_gone()
+    public void Id_is_released_when_its_session_ends()
     {
         using VirtualCluster hub = new();
         hub.Connect(0, 1).Break();
@@ -72,7 +72,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void A_client_of_a_killed_process_has_its_id_back_at_another_within_four_seconds()
+    public void Client_of_a_killed_process_regains_its_id_at_another_process_within_four_seconds()
     {
         using VirtualCluster hub = new();
         hub.Connect(0, 1);
@@ -101,7 +101,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void No_id_that_a_client_may_choose_makes_its_process_look_silent()
+    public void No_client_id_can_make_its_process_look_unresponsive()
     {
         using VirtualCluster hub = new();
         hub.Connect(0, new string('0', 40));

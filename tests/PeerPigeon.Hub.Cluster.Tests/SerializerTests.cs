@@ -65,7 +65,7 @@ public sealed class SerializerTests : IDisposable
     public void Dispose() => _system.Dispose();
 
     [Fact]
-    public void Every_message_has_a_place_in_the_table() => Assert.Equal(
+    public void Every_message_type_is_registered_in_the_serializer() => Assert.Equal(
         typeof(HubClusterSerializer).Assembly.GetTypes().Concat(typeof(IClusterMessage).Assembly.GetTypes())
             .Where(type => type.IsClass && type.IsAssignableTo(typeof(IClusterMessage))).Select(type => type.FullName).Order(StringComparer.Ordinal),
         Known.Select(known => known.Message.GetType().FullName).Distinct().Order(StringComparer.Ordinal));
@@ -78,7 +78,7 @@ public sealed class SerializerTests : IDisposable
     });
 
     [Fact]
-    public void Messages_are_read_as_they_were_written_also_with_fields_of_a_later_version() => Assert.All(Known, known =>
+    public void Messages_round_trip_even_with_fields_of_a_later_version() => Assert.All(Known, known =>
     {
         byte[] later = [.. Convert.FromHexString(known.Bytes), 0, 2, 3];      // 0: an optional last field has its default
         object read = Serializer.FromBinary(later, known.Manifest);

@@ -68,7 +68,7 @@ public sealed class PackageTests(Feed feed)
     }
 
     [UnixFact("a signal stops the service")]
-    public async Task A_service_in_statement_lambdas_has_its_mesh_right_after_build()
+    public async Task Service_with_statement_lambdas_can_resolve_its_mesh_right_after_Build()
     {
         string assembly = await feed.BuildAsync("statements", Web, [("Program.cs", Source("StatementLambdas.cs"))], ("PeerPigeon.Actors", null));
 

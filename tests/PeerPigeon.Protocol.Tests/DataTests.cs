@@ -47,7 +47,7 @@ public class DataTests
     };
 
     [Theory, MemberData(nameof(Written))]
-    public void A_message_of_a_native_peer_is_written_in_its_documented_bytes(string written, string expected) => Assert.Equal(expected, written);
+    public void Native_message_has_the_documented_bytes(string written, string expected) => Assert.Equal(expected, written);
 
     // Capability lists are parsed once and cached.
     [Fact]
@@ -63,7 +63,7 @@ public class DataTests
     }
 
     [Fact]
-    public void A_message_of_a_native_peer_reads_as_it_was_written()
+    public void Native_message_round_trips()
     {
         foreach (SignalData data in (SignalData[])
                  [
@@ -132,7 +132,7 @@ public class DataTests
     }
 
     [Fact]
-    public void A_1_1_3_peer_would_refuse_a_direct_offer_and_so_does_the_reader_of_descriptions()
+    public void Direct_offer_is_not_accepted_as_a_session_description()
     {
         RawJson offer = new DirectOffer(Token, Token, []).ToJson();
 
@@ -196,7 +196,7 @@ public class DataTests
     }
 
     [Fact]
-    public void Names_on_the_wire_and_kinds_are_one_to_one()
+    public void Wire_names_and_kinds_map_one_to_one()
     {
         foreach (SignalKind kind in Enum.GetValues<SignalKind>().Where(kind => kind != SignalKind.Unknown))
             Assert.Equal(kind, Golden.Signal(Golden.Text(SignalCodec.Encode(SignalMessage.Create(kind)))).Kind);
@@ -206,7 +206,7 @@ public class DataTests
     }
 
     [Fact]
-    public void A_message_is_written_in_the_order_of_1_1_3() => Assert.Equal(
+    public void Message_fields_are_written_in_the_order_of_1_1_3() => Assert.Equal(
         $$"""{"type":"error","data":{},"fromPeerId":"system","targetPeerId":"{{Golden.A}}","networkName":"global","timestamp":1,"maxPeers":3,"error":"no"}""",
         Golden.Text(SignalCodec.Encode(SignalMessage.Create(
             SignalKind.Error, Golden.Json("{}"), fromSystem: true, target: Golden.PeerA, network: NetworkName.Global, timestamp: 1, maxPeers: 3,

@@ -24,7 +24,7 @@ public class FuzzTests
     [Trait("Category", Fuzz.Category)]
     [Theory]
     [InlineData(1)]
-    public void Nothing_throws_and_nothing_but_JSON_is_taken(int seed)
+    public void Decoders_never_throw_and_accept_only_JSON(int seed)
     {
         var random = new Random(seed);
         byte[][] goldens = [

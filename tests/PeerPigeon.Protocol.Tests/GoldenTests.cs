@@ -9,7 +9,7 @@ public class GoldenTests
     public static TheoryData<string> FrameLines => [.. Golden.Frames().Distinct()];
 
     [Theory, MemberData(nameof(SignalLines))]
-    public void Signaling_of_1_1_3_is_understood_and_written_again_whole(string line)
+    public void Signaling_of_1_1_3_round_trips_without_loss(string line)
     {
         SignalMessage message = Golden.Signal(line);
 
@@ -19,7 +19,7 @@ public class GoldenTests
     }
 
     [Theory, MemberData(nameof(SignalLines))]
-    public void Data_of_1_1_3_is_understood_and_written_again_whole(string line)
+    public void Data_of_1_1_3_round_trips_without_loss(string line)
     {
         SignalMessage message = Golden.Signal(Whole(line));
 

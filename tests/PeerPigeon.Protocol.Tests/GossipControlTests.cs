@@ -37,7 +37,7 @@ public sealed class GossipControlTests
     };
 
     [Theory, MemberData(nameof(Written))]
-    public void A_control_message_is_written_in_its_documented_bytes_and_read_again(LinkControl control, string text)
+    public void Control_message_has_the_documented_bytes_and_round_trips(LinkControl control, string text)
     {
         ArgumentNullException.ThrowIfNull(control);
 
@@ -55,7 +55,7 @@ public sealed class GossipControlTests
     }
 
     [Fact]
-    public void As_many_ids_as_allowed_are_read()
+    public void Maximum_number_of_ids_is_accepted()
     {
         var control = Assert.IsType<LinkControl.Have>(
             Golden.Frame($$"""{"type":"pigeon","kind":"have","ids":[{{Ids(ProtocolLimits.MaxFrameIds)}}]}""").Control);

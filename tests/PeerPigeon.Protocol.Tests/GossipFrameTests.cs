@@ -98,7 +98,7 @@ public class GossipFrameTests
     [InlineData("false")]
     [InlineData("\"\"")]
     [InlineData("0")]
-    public void Content_may_be_anything_but_absent(string json) =>
+    public void Content_can_be_any_JSON_value_but_is_required(string json) =>
         Assert.Equal(json, Golden.Gossip(Golden.GossipText(("content", json))).Content.ToString());
 
     [Theory]

@@ -70,7 +70,7 @@ public class GrammarTests
     [InlineData("\"\\u0000\\\"\\\\\\/\\b\\f\\n\\r\\t\\uD83D\\ude00\\ud83d\"")]
     [InlineData("\"\u007f\u2028\uffff\"")]
     [InlineData("[null,true,false,\"\",[[]],{\"\":{}}]")]
-    public void JSON_is_taken_without_the_white_space_around_it(string text) => Assert.Equal(text.Trim(), Golden.Json(text).ToString());
+    public void Surrounding_white_space_is_trimmed_from_JSON(string text) => Assert.Equal(text.Trim(), Golden.Json(text).ToString());
 
     [Theory]
     [InlineData("22 c3 28 22")]              // a start byte without its continuation
@@ -88,7 +88,7 @@ public class GrammarTests
     [InlineData(2)]
     [InlineData(32)]
     [InlineData(64)]
-    public void Nesting_is_taken_up_to_the_bound(int depth)
+    public void Nesting_is_accepted_up_to_the_limit(int depth)
     {
         var limits = new ProtocolLimits { MaxDepth = depth };
 
@@ -118,7 +118,7 @@ public class GrammarTests
     }
 
     [Fact]
-    public void Huge_numbers_are_text_and_cost_little()
+    public void Huge_numbers_are_kept_as_text_and_parsed_cheaply()
     {
         string digits = "1" + new string('0', 1_000_000);
 

@@ -9,7 +9,7 @@ public sealed class IdentityConverterTests
     private sealed record Answer(NetworkName Network, PeerId Peer, PeerId? Other, Dictionary<PeerId, NetworkName> Homes);
 
     [Fact]
-    public void Names_and_ids_are_strings_in_the_JSON_of_a_service()
+    public void Names_and_ids_serialize_as_JSON_strings()
     {
         var answer = new Answer(NetworkName.Parse("gaming"), Peer, null, new() { [Peer] = NetworkName.Global });
 
@@ -21,7 +21,7 @@ public sealed class IdentityConverterTests
     }
 
     [Fact]
-    public void Newtonsoft_writes_and_reads_them_alike()
+    public void Newtonsoft_serializes_names_and_ids_the_same_way()
     {
         var answer = new Answer(NetworkName.Parse("gaming"), Peer, null, []);
 

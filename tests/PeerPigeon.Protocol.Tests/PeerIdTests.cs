@@ -11,7 +11,7 @@ public class PeerIdTests
     public void Spelling_survives_reading_and_writing() => Assert.Equal(Mixed, PeerId.Parse(Mixed).ToString());
 
     [Fact]
-    public void Two_spellings_are_two_peers_with_the_same_bytes()
+    public void Ids_that_differ_in_case_are_different_peers_with_the_same_bytes()
     {
         PeerId mixed = PeerId.Parse(Mixed), lower = PeerId.Parse(Mixed.ToLowerInvariant());
 
@@ -40,7 +40,7 @@ public class PeerIdTests
     }
 
     [Fact]
-    public void Order_is_the_order_of_the_text()
+    public void Ids_sort_like_their_text()
     {
         var random = new Random(1);
         string[] texts = [.. Enumerable.Range(0, 200).Select(_ => RandomId(random))];

@@ -73,7 +73,7 @@ public class RawJsonTests
     }
 
     [Fact]
-    public void A_value_too_deep_for_a_frame_is_refused_where_it_is_made()
+    public void Value_too_deep_for_a_frame_is_refused_on_creation()
     {
         var deep = new JArray();
         for (var i = 1; i < 30; i++)

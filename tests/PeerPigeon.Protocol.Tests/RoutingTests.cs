@@ -12,7 +12,7 @@ public sealed class RoutingTests
 
     [Theory]
     [MemberData(nameof(Notices))]
-    public void A_notice_is_read_as_it_was_written(RouteNotice notice)
+    public void Route_notice_round_trips(RouteNotice notice)
     {
         Assert.True(RouteNotice.TryRead(notice.Encode(), out RouteNotice? read));
         Assert.Equal(notice, read);

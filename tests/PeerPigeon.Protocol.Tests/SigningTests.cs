@@ -5,7 +5,7 @@ namespace PeerPigeon.Protocol.Tests;
 public class SigningTests
 {
     [Fact]
-    public void A_signature_outlives_a_legacy_relay()
+    public void Signature_survives_forwarding_by_a_legacy_peer()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         RawJson content = Golden.Json("""{"b":[1.0,1e2,"\u00e9\/"],"a":"😀 \u000a","n":12345678901234567890}""");
@@ -99,7 +99,7 @@ public class SigningTests
     }
 
     [Fact]
-    public void A_proof_names_nonce_and_peer() =>
+    public void Proof_covers_the_nonce_and_the_peer_id() =>
         Assert.Equal($"peerpigeon-proof:abc:{Golden.A}", Golden.Text(KeyProof.SignedBytes("abc", Golden.PeerA)));
 
     private static byte[] Sign(ECDsa key, byte[] data) => key.SignData(data, HashAlgorithmName.SHA256);

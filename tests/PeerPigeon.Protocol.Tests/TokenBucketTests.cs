@@ -5,7 +5,7 @@ public sealed class TokenBucketTests
     private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
 
     [Fact]
-    public void A_burst_passes_and_what_comes_after_waits_for_its_debt()
+    public void Burst_is_allowed_and_later_requests_wait_until_the_deficit_is_refilled()
     {
         TokenBucket bucket = new(perSecond: 10, burst: 5);
         for (var i = 0; i < 5; i++)
@@ -16,7 +16,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void A_long_pause_earns_no_more_than_the_burst()
+    public void Long_pause_refills_no_more_than_the_burst_size()
     {
         TokenBucket bucket = new(perSecond: 10, burst: 5);
         bucket.Charge(Start, 1);
@@ -41,7 +41,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void A_clock_that_jumps_back_earns_nothing()
+    public void Clock_that_jumps_back_adds_no_tokens()
     {
         TokenBucket bucket = new(perSecond: 10, burst: 1);
         bucket.Charge(Start, 1);

@@ -29,7 +29,7 @@ public sealed class AttackTests
 
     // Control: without the replacement of idle links, the same adversaries succeed.
     [Fact]
-    public void Censors_silence_the_mesh_when_idle_links_are_not_replaced()
+    public void Peers_that_drop_all_frames_cut_off_the_mesh_when_idle_links_are_not_replaced()
     {
         ScenarioResult result = Play("censor", 40, "peerpigeon.scoring.barren-frames = 0");
 

@@ -9,7 +9,7 @@ public sealed class MeshScenarioTests
     [InlineData(50, 3, 3)]
     [InlineData(50, 5, 3)]
     [InlineData(200, 5, 1)]      // ReplayTests checks the same with three links per peer
-    public void A_network_forms_in_one_piece_and_delivers_every_broadcast_once_to_its_own_members(int nodes, int maxPeers, int seeds)
+    public void Network_is_connected_and_delivers_every_broadcast_once_to_its_own_members(int nodes, int maxPeers, int seeds)
     {
         for (var seed = 1; seed <= seeds; seed++)
             ScenarioAssert.NoViolations(Run(nodes, (ulong)seed, maxPeers), "mesh", nodes, (ulong)seed, maxPeers);

@@ -3,7 +3,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class SlowMemberCheckerTests : CheckerBench
 {
     [Theory, InlineData(0), InlineData(1)]
-    public void A_broadcast_that_is_neither_delivered_nor_reported_is_found(int reported)
+    public void A_broadcast_that_is_neither_delivered_nor_reported_is_detected(int reported)
     {
         var accounts = new DeliveredOrReported(World, Context.Findings);
         (SimulatedPeer sender, SimulatedPeer member) = Linked();
@@ -15,7 +15,7 @@ public sealed class SlowMemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_fast_member_that_is_late_is_found()
+    public void A_fast_member_that_is_late_is_detected()
     {
         var delays = new FastMembersNotDelayed(World, Context.Findings, Context.Ledger);
         World.Observers.Add(delays);

@@ -74,7 +74,7 @@ public class DamageTests
     [Theory]
     [InlineData("PRAGMA user_version = 2", "layout 2")]
     [InlineData("PRAGMA application_id = 7", "another program")]
-    public async Task A_file_of_a_later_build_or_of_another_program_is_left_alone(string change, string expected)
+    public async Task File_of_a_later_version_or_another_program_is_not_modified(string change, string expected)
     {
         using var directory = new StorageDirectory();
         await FillAsync(directory);

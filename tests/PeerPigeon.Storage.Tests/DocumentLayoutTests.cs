@@ -96,7 +96,7 @@ public sealed class DocumentLayoutTests : IDisposable
     }
 
     [Fact]
-    public async Task While_the_reserve_cannot_be_held_only_deletions_are_written()
+    public async Task Only_deletions_are_written_while_the_disk_reserve_is_unavailable()
     {
         await using SqliteDocumentStorage storage = Open();
         Directory.CreateDirectory($"{Path}.reserve");      // which no file can replace

@@ -80,7 +80,7 @@ public sealed class PrivateFilesTests : IDisposable
     [InlineData(DiskSync.Full, "fullfsync", 1)]
     [InlineData(DiskSync.Normal, "fullfsync", 0)]
     [InlineData(DiskSync.Normal, "checkpoint_fullfsync", 1)]
-    public void SQLite_is_told_when_to_empty_the_drive_cache_of_macOS(DiskSync sync, string pragma, long value)
+    public void SQLite_is_configured_to_flush_the_drive_cache_on_macOS(DiskSync sync, string pragma, long value)
     {
         using SqliteConnection connection = SqliteFileOpener.Open(_root.File, new(7, 1, "rows"), new() { Sync = sync }, out _);
         using SqliteCommand command = connection.CreateCommand();

@@ -144,7 +144,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task An_attempt_may_be_abandoned_at_the_moment_of_its_time_out()
+    public async Task Attempt_can_be_abandoned_just_as_it_times_out()
     {
         var verifier = new EcdsaSignatureVerifier();
         using var key = EcdsaPeerKey.Create();

@@ -33,7 +33,7 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task The_offerer_calls_back_when_its_own_address_is_closed()
+    public async Task Offerer_dials_the_answerer_when_its_own_address_is_unreachable()
     {
         await using var pair = new DirectPair();
         Uri closed = ClosedPort();
@@ -43,7 +43,7 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task A_peer_that_does_not_listen_links_both_ways_and_two_such_peers_fail()
+    public async Task Peer_without_a_listener_links_as_offerer_or_answerer_but_two_such_peers_cannot_link()
     {
         DirectLinkOptions silent = DirectPair.Options with { Listen = null };
         await using (var pair = new DirectPair(ofA: silent))
@@ -126,7 +126,7 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task A_frame_above_the_limit_is_refused_by_the_sender_and_ends_the_link_of_one_that_sends_it_anyway()
+    public async Task Oversized_frame_is_refused_by_the_sender_and_closes_the_link_at_the_receiver()
     {
         await using var pair = new DirectPair(ofA: DirectPair.Options with { MaxFrameBytes = 300_000 });
         (ILink a, ILink b) = await pair.OpenAsync();
@@ -191,7 +191,7 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task A_close_against_a_receiver_that_never_reads_ends_within_its_bound()
+    public async Task Close_completes_within_its_timeout_when_the_receiver_never_reads()
     {
         await using var pair = new DirectPair(DirectPair.Options with { CloseTimeout = TimeSpan.FromMilliseconds(200) });
         (ILink a, ILink b) = await pair.OpenAsync();

@@ -115,7 +115,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public void A_link_closed_during_a_partition_that_is_healed_before_it_is_noticed_ends_at_both_ends()
+    public void Link_closed_during_a_short_partition_ends_at_both_sides()
     {
         var pair = new MemoryPair();
         (ILink a, ILink b) = pair.Open();

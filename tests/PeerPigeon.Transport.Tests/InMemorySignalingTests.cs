@@ -40,7 +40,7 @@ public sealed class InMemorySignalingTests
     }
 
     [Fact]
-    public void The_next_message_waits_until_the_hub_took_the_one_before()
+    public void Next_message_waits_until_the_hub_has_consumed_the_previous_one()
     {
         (ISignalingConnection connection, _) = Connect();
         _hub.Gate = new();
@@ -56,7 +56,7 @@ public sealed class InMemorySignalingTests
     }
 
     [Fact]
-    public void A_client_that_closes_and_a_hub_that_closes_are_each_seen_by_the_other_with_code_and_reason()
+    public void Close_by_client_or_hub_reaches_the_other_side_with_code_and_reason()
     {
         (ISignalingConnection connection, Client client) = Connect();
         connection.Close("Client disconnect");
@@ -74,7 +74,7 @@ public sealed class InMemorySignalingTests
     }
 
     [Fact]
-    public void A_cut_is_noticed_by_both_a_crash_by_the_hub_a_vanished_client_only_by_its_silence()
+    public void Both_sides_notice_a_cut_and_the_hub_notices_a_crash_but_not_a_vanished_client()
     {
         (_, Client client) = Connect();
         _signaling.Cut(MemoryPair.A);
@@ -101,7 +101,7 @@ public sealed class InMemorySignalingTests
     }
 
     [Fact]
-    public void A_living_client_answers_a_ping()
+    public void Connected_client_answers_a_ping()
     {
         Connect();
         int before = _hub.Activity;

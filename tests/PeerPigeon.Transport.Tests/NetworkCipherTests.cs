@@ -71,7 +71,7 @@ public sealed class NetworkCipherTests : IDisposable
     }
 
     [Fact]
-    public void One_message_key_in_common_proves_a_member()
+    public void One_shared_message_key_proves_membership()
     {
         NetworkKey rotated = _key.Rotate(Now);
         NetworkCipher old = Cipher(_key), both = Cipher(rotated), fresh = Cipher(rotated.WithoutOld(Now));

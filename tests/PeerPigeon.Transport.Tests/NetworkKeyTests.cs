@@ -53,7 +53,7 @@ public sealed class NetworkKeyTests
     }
 
     [Fact]
-    public void Only_the_key_gives_the_name_that_hubs_see()
+    public void Hub_visible_network_name_can_be_derived_only_with_the_key()
     {
         NetworkName name = _key.NameOf(Family), other = NetworkKey.Create(new Random(3)).NameOf(Family);
 

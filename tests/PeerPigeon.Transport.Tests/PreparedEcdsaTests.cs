@@ -78,7 +78,7 @@ public sealed class PreparedEcdsaTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_key_that_was_disposed_of_signs_no_more(int signedBefore)
+    public void Disposed_key_cannot_sign(int signedBefore)
     {
         var key = EcdsaPeerKey.Create();
         for (var i = 0; i < signedBefore; i++)

@@ -23,7 +23,7 @@ public sealed class ProxyTests
     [InlineData("http://0.0.0.0:3000", true)]
     [InlineData("http://localhost.example", false)]
     [InlineData("wss://192.0.2.7", false)]
-    public void This_machine_is_never_called_through_a_proxy(string url, bool isDirect)
+    public void Loopback_connections_bypass_the_proxy(string url, bool isDirect)
     {
         OutboundProxy proxy = new(new WebProxy("http://user:word@proxy.invalid:3128"));
 
@@ -76,7 +76,7 @@ public sealed class ProxyTests
     }
 
     [Fact]
-    public void Logged_on_user_is_offered_unless_the_proxy_has_credentials()
+    public void Default_credentials_are_offered_unless_the_proxy_has_its_own()
     {
         NetworkCredential given = new("user", "word");
 

@@ -10,7 +10,7 @@ public class RecordSignaturesTests
     private static readonly NetworkName Work = NetworkName.Parse("work");
 
     [Fact]
-    public void A_record_proves_its_publisher_if_the_publishers_id_comes_from_the_key()
+    public void Record_is_verified_if_the_publisher_id_matches_the_signing_key()
     {
         using var key = EcdsaPeerKey.Create();
         using var other = EcdsaPeerKey.Create();

@@ -7,7 +7,7 @@ public sealed class RelayFrameTests
         "04" + "000000000000000000000000000001FF" + "0002" + "AABBCC", Convert.ToHexString(RelayFrame.Data(0x1FF, [0xAA, 0xBB, 0xCC], 2)));
 
     [Fact, Trait("Category", Fuzz.Category)]
-    public void Every_field_of_a_frame_that_has_a_type_can_be_read()
+    public void Every_field_of_a_frame_with_a_valid_type_can_be_read()
     {
         Random random = new(1);
         HashSet<RelayFrameType> seen = [];

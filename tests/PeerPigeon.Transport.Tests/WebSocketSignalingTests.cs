@@ -19,7 +19,7 @@ public sealed class WebSocketSignalingTests
     [InlineData("https://h/a/b?x=1&y=%26", "wss://h/a/b?x=1&y=%26&peerId={0}")]
     [InlineData("wss://h/?peerId=old&k", "wss://h/?k&peerId={0}")]
     [InlineData("ws://h/?peerid=kept", "ws://h/?peerid=kept&peerId={0}")]
-    public void The_id_is_set_in_the_query_and_the_rest_of_the_address_kept(string hub, string expected) =>
+    public void Id_is_added_to_the_query_and_the_rest_of_the_URL_is_kept(string hub, string expected) =>
         Assert.Equal(
             string.Format(System.Globalization.CultureInfo.InvariantCulture, expected, Self), HubAddress.WithPeer(new(hub), Self).AbsoluteUri);
 

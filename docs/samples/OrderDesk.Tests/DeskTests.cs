@@ -32,7 +32,7 @@ public sealed class DeskTests : IDisposable
     }
 
     [Fact]
-    public void What_is_ordered_while_the_kitchen_is_away_waits_for_it_and_strangers_hear_nothing()
+    public void Order_placed_during_a_fallback_is_delivered_later_and_never_reaches_global()
     {
         _kitchen.Crash();
         _world.WaitUntil(() => _waiter.Mesh.IsUsingGlobalFallback);

@@ -20,7 +20,7 @@ public sealed class TodoListTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void After_a_week_away_every_change_is_there_once_and_what_was_deleted_stays_deleted()
+    public void After_a_week_offline_every_change_is_applied_once_and_deletions_hold()
     {
         foreach (string id in (string[])["bread", "jam", "milk", "rent", "tea"])
             _world.Run(() => _anna.AddAsync(id, "new"));
@@ -54,7 +54,7 @@ public sealed class TodoListTests : IDisposable
     }
 
     [Fact]
-    public void Two_who_change_an_item_at_once_both_have_their_way()
+    public void Concurrent_changes_to_one_item_are_both_kept()
     {
         _world.Run(() => _anna.AddAsync("milk", "buy"));
         _world.Run(() => Task.WhenAll(_anna.ChangeAsync("milk", text => text + " 1 l"), _anna.ChangeAsync("milk", text => text + " today")));
@@ -63,7 +63,7 @@ public sealed class TodoListTests : IDisposable
     }
 
     [Fact]
-    public void Who_watches_hears_of_the_changes_of_others()
+    public void Watcher_receives_the_changes_of_other_peers()
     {
         List<string> heard = [];
         _world.Begin(async () =>

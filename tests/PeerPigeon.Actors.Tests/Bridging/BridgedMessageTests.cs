@@ -95,7 +95,7 @@ public sealed class BridgedMessageTests : IDisposable
     }
 
     [Fact]
-    public void Bridged_message_is_stamped_and_signed_and_stays_home_during_fallback()
+    public void Bridged_message_is_stamped_and_signed_and_is_not_sent_to_global_during_fallback()
     {
         using RouterBench bench = new("fallback.carry-over = on");
         Probe global = bench.Actors.NewProbe();

@@ -43,7 +43,7 @@ public sealed class DhtLimitTests : IDisposable
     [Theory]
     [InlineData(600)]                       // this peer's clock is ten minutes slow
     [InlineData(-25 * 3600)]                // it is so fast that the record seems to have expired an hour ago
-    public void Read_names_the_clock_when_it_disagrees_with_the_holders_but_not_with_only_one_of_them(int secondsAhead)
+    public void Read_blames_the_local_clock_only_if_it_disagrees_with_more_than_one_holder(int secondsAhead)
     {
         _bench.Know(_members);
         RawJson record = _bench.Record("team:a", "theirs", _members[0], secondsAhead).Encode();

@@ -39,7 +39,7 @@ public sealed class DhtMembersTests
     }
 
     [Fact]
-    public void Legacy_neighbour_is_removed_as_such_when_it_identifies_as_native()
+    public void Neighbour_leaves_the_legacy_list_when_it_identifies_as_native()
     {
         Apply(new DhtProtocol.TabLinked(Peer(1), new Listener()));
         Assert.Equal(Peer(1), Assert.Single(_links.Legacy).Peer);

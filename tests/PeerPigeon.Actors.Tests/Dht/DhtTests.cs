@@ -228,7 +228,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_member_is_answered_with_the_record_and_with_members_nearer_to_the_key()
+    public void Lookup_is_answered_with_the_record_and_with_members_nearer_to_the_key()
     {
         _bench.Know(_members);
         _bench.Receive(_members[0], new RecordMessage.Store(1, [_bench.Record("team:a", "one", _members[0]).Encode()]));
@@ -270,7 +270,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_value_that_is_too_large_is_refused_with_the_bound()
+    public void Oversized_value_is_refused_with_the_limit_in_the_error()
     {
         MeshProtocol.Refused refused = _bench.Put("a", new string('x', 70_000)).Only<MeshProtocol.Refused>();
 
@@ -372,7 +372,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void Only_eight_of_the_members_that_an_answer_names_are_asked()
+    public void Only_eight_of_the_members_listed_in_an_answer_are_queried()
     {
         PeerId[] invented = [.. Enumerable.Range(100, RecordMessage.MaxNearer).Select(Peer)];
         _bench.Know(_members[0]);

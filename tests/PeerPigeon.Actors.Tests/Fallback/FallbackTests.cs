@@ -67,7 +67,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void Escalated_publications_pass_the_global_router_and_are_stamped_with_its_network()
+    public void Publications_during_fallback_go_through_the_global_router_and_are_stamped_with_its_network()
     {
         FakeLink link = FallBack();
 
@@ -94,7 +94,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public async Task Message_that_may_be_carried_over_follows_the_peer_once()
+    public async Task Message_with_carry_over_is_sent_once_in_the_new_network()
     {
         ConnectToOurHub();
         Task<SentMessage> waiting = Publish("come with me", carry: true);
@@ -173,7 +173,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void Disallowing_closes_every_global_link_at_once_and_nothing_queued_goes_out()
+    public void Disallowing_fallback_closes_every_global_link_at_once_and_sends_nothing_queued()
     {
         FakeLink global = FallBack();
         global.IsFull = true;
@@ -253,7 +253,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void Disconnecting_in_fallback_leaves_both_networks_and_is_at_home_again()
+    public void Disconnecting_in_fallback_leaves_both_networks_and_resets_the_active_network_to_home()
     {
         FakeLink global = FallBack();
 

@@ -46,11 +46,11 @@ public sealed class HostStopTests : IAsyncLifetime
     };
 
     [Theory, MemberData(nameof(Alone))]
-    public Task A_host_that_is_alone_stops_although_a_service_awaits(string what, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task> wait) =>
+    public Task Host_without_neighbours_stops_while_a_service_awaits_a_mesh_call(string what, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task> wait) =>
         StopsAsync(what, wait, isLinked: false);
 
     [Theory, MemberData(nameof(Linked))]
-    public Task A_host_with_a_neighbour_stops_although_a_service_awaits(string what, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task> wait) =>
+    public Task Host_with_a_neighbour_stops_while_a_service_awaits_a_mesh_call(string what, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task> wait) =>
         StopsAsync(what, wait, isLinked: true);
 
     [Fact]

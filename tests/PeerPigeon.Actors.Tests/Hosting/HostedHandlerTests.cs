@@ -32,7 +32,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
     };
 
     [Theory, MemberData(nameof(Events))]
-    public async Task A_handler_may_wait_for_every_call(
+    public async Task Handler_can_await_any_mesh_call_without_a_deadlock(
         string name, Action<IPeerPigeonMesh, Action> subscribe, Func<IPeerPigeonMesh, IPeerPigeonMesh, Task> cause)
     {
         var told = 0;
@@ -79,7 +79,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_reader_gets_every_message_in_order_however_late_it_is()
+    public async Task Slow_reader_gets_every_message_in_order()
     {
         const int Messages = 500, Late = 100;
         await using IAsyncEnumerator<MeshMessage> reader = _other.ReadMessagesAsync(capacity: 2).GetAsyncEnumerator();
@@ -107,7 +107,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reading_ends_with_the_host()
+    public async Task Message_stream_ends_when_the_host_stops()
     {
         IHost host = await _network.HostAsync();
         IPeerPigeonMesh mesh = Of(host);

@@ -80,7 +80,7 @@ public sealed class HostedRelayTests
     }
 
     [Fact]
-    public async Task Direct_links_on_a_wildcard_address_name_the_addresses_of_the_machine()
+    public async Task Direct_links_on_a_wildcard_address_advertise_the_addresses_of_the_machine()
     {
         await using HostedNetwork network = await HostedNetwork.StartAsync();
         network.Settings = """direct.listen = ["http://0.0.0.0:0"]""";

@@ -92,7 +92,7 @@ public sealed class HubTokenTests
     }
 
     [Fact]
-    public void One_token_is_enough() => Assert.Throws<ValidationException>(
+    public void Configuring_more_than_one_hub_token_is_refused() => Assert.Throws<ValidationException>(
         () => new MeshOptions { HubToken = Token, HubTokenProvider = _ => new(Token) }.Validate());
 
     private sealed class RestrictedAdmission : IHubAdmission

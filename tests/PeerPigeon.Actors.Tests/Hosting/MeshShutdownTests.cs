@@ -10,7 +10,7 @@ public sealed class MeshShutdownTests
     private bool _isAlone;
 
     [Fact]
-    public void Call_with_its_own_deadline_lasts_until_the_mesh_ends()
+    public void Call_with_its_own_deadline_keeps_running_until_the_mesh_stops()
     {
         using MeshShutdown.CallScope local = Scope(null), message = Scope(CallLimits.NeedsLink), record = Scope(CallLimits.MayNeedLink);
         Stop();
@@ -39,7 +39,7 @@ public sealed class MeshShutdownTests
     }
 
     [Fact]
-    public void Open_ended_waits_last_while_handlers_drain()
+    public void Waits_without_a_deadline_continue_while_handlers_drain()
     {
         using MeshShutdown.CallScope receipt = Scope(CallLimits.OpenEnded);
         CancellationToken loop = _shutdown.Answers;
@@ -55,7 +55,7 @@ public sealed class MeshShutdownTests
     }
 
     [Fact]
-    public void Stream_lasts_while_it_makes_progress()
+    public void Stream_continues_during_shutdown_while_it_makes_progress()
     {
         var bytes = 0;
         using MeshShutdown.CallScope stream = Scope(CallLimits.OfStream(() => bytes));
@@ -69,7 +69,7 @@ public sealed class MeshShutdownTests
     }
 
     [Fact]
-    public void Subscription_that_starts_late_gets_time_of_its_own()
+    public void Subscription_that_starts_late_gets_its_own_drain_time()
     {
         Stop();
         Advance(10);

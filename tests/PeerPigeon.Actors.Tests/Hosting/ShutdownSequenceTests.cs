@@ -151,7 +151,7 @@ public sealed class ShutdownSequenceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Check_of_message_serialization_is_refused_by_name()
+    public async Task Akka_message_serialization_check_is_refused_with_the_setting_name()
     {
         ConfigurationException error =
             await Assert.ThrowsAsync<ConfigurationException>(() => StartShopAsync(hocon: "akka.actor.serialize-messages = on"));

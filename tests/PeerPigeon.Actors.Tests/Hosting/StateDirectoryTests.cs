@@ -42,7 +42,7 @@ public sealed class StateDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task The_last_network_and_hub_are_taken_where_none_is_given()
+    public async Task Last_network_and_hub_are_used_when_none_is_configured()
     {
         await using HubServer hub = await HubServer.StartAsync(new()
         {
@@ -75,7 +75,7 @@ public sealed class StateDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_of_a_mesh_that_never_started_is_free_for_the_next_one()
+    public async Task State_directory_of_a_mesh_that_never_started_can_be_reused()
     {
         using IHost never = Build("", mesh => mesh.StatePath = _directory);
         PeerId id = never.Services.GetRequiredService<IPeerPigeonMesh>().PeerId;

@@ -28,7 +28,7 @@ public sealed class UnknownSettingTests
     }
 
     [Fact]
-    public async Task A_hub_reports_a_setting_that_lacks_its_section_but_none_of_a_meshs()
+    public async Task Hub_reports_a_setting_without_its_section_but_ignores_mesh_settings()
     {
         await using WarnedHost host = await WarnedHost.StartAsync(akka => akka
             .AddHocon(MeshSettings.Reference, HoconAddMode.Append)

@@ -66,7 +66,7 @@ public sealed class WebRtcHostingTests
     [Theory]
     [InlineData("webrtc { bind = \"127.0.0.1\", dtls = managed }", "managed")]
     [InlineData("links = [direct]", null)]
-    public async Task The_status_names_the_dtls_in_use(string setting, string? dtls)
+    public async Task Status_reports_the_DTLS_provider_in_use(string setting, string? dtls)
     {
         using IHost host = Build(setting, options => new RtcStack(options));
         await host.StartAsync();

@@ -36,7 +36,7 @@ public sealed class LanDiscoveryTests
     }
 
     [Fact]
-    public void Till_without_a_hub_is_alone_without_a_fallback_and_then_reaches_the_office_through_a_neighbour()
+    public void Till_without_a_hub_does_not_fall_back_and_reaches_the_office_through_a_neighbour()
     {
         using LanWorld lan = new();
         TestPeer till = lan.Till(usesHub: false);
@@ -211,7 +211,7 @@ public sealed class LanDiscoveryTests
     }
 
     [Fact]
-    public void Losing_the_last_neighbour_causes_no_fallback_and_traffic_dies_down()
+    public void Losing_the_last_neighbour_causes_no_fallback_and_traffic_subsides()
     {
         using LanWorld lan = new();
         lan.World.Hub.Crash();

@@ -47,7 +47,7 @@ public sealed class InvitationTests : ManagedSpec
     [Theory]
     [InlineData(60)]
     [InlineData(20 * 3600)]
-    public void Newcomer_waits_for_the_issuer_and_says_so(int seconds)
+    public void Newcomer_reports_that_it_is_waiting_for_the_issuer(int seconds)
     {
         TestPeer deputy = Admit("deputy", "admin");
         string invitation = Invite("shop-31");
@@ -143,10 +143,10 @@ public sealed class InvitationTests : ManagedSpec
     [InlineData(">")]
     [InlineData("")]
     [InlineData("shop 31")]
-    public void Name_is_one_token(string name) => Fails(MeshErrors.BadName, () => Invite(name));
+    public void Member_name_must_be_a_single_token(string name) => Fails(MeshErrors.BadName, () => Invite(name));
 
     [Fact]
-    public void Only_admins_administer()
+    public void Only_admins_can_change_the_roster()
     {
         TestPeer shop = Admit("shop-31");
 

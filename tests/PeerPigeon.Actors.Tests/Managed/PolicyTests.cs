@@ -102,7 +102,7 @@ public sealed class PolicyTests : ManagedSpec
     }
 
     [Fact]
-    public void Remoting_needs_its_rule_and_ends_when_that_is_taken_away()
+    public void Remoting_needs_a_policy_rule_and_ends_when_the_rule_is_removed()
     {
         var shop = (PeerPigeonMesh)Admit("shop-31").Mesh;
         ((PeerPigeonMesh)Office.Mesh).View.Endpoints.RemotingListener = static _ => true;

@@ -88,7 +88,7 @@ public sealed class RemovalTests : ManagedSpec
     }
 
     [Fact]
-    public void Removal_that_a_short_outage_has_swallowed_is_repeated()
+    public void Removal_that_was_lost_in_a_short_outage_is_sent_again()
     {
         TestPeer stolen = Admit("stolen"), shop = Admit("shop");
         stolen.Leave();

@@ -11,7 +11,7 @@ public sealed class RosterFileTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Log_that_ends_anywhere_keeps_its_whole_records_and_can_be_continued()
+    public void Truncated_log_keeps_its_complete_records_and_can_be_appended_to()
     {
         new RosterFiles(_directory).Append([new byte[] { 1, 2, 3 }, new byte[] { 4, 5 }]);
         byte[] whole = File.ReadAllBytes(Log);

@@ -22,7 +22,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_member_announces_itself_on_joining_once_more_and_then_only_to_renew_its_lease()
+    public void Member_announces_itself_twice_on_joining_and_then_only_to_renew_its_lease()
     {
         long joined = _bench.Actors.Time.Now.ToUnixTimeMilliseconds();
         _bench.Link(_near);
@@ -100,7 +100,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_signature_a_member_is_labelled_and_owns_no_records()
+    public void Member_without_a_signature_is_marked_unverified_and_owns_no_records()
     {
         _bench.Receive(_bench.Frame(_bench.Key(), Alive(1000, 1, Capabilities.Dht, Capabilities.Members), isSigned: false, from: _other), _near);
         _bench.Advance(0.2);

@@ -28,7 +28,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void Neighbour_is_sent_its_missing_announcements_byte_for_byte_including_the_own_one()
+    public void Neighbour_is_sent_its_missing_announcements_unchanged_including_that_of_the_local_peer()
     {
         EcdsaPeerKey key = _bench.Key();
         GossipFrame frame = _bench.Frame(key, Alive());
@@ -47,7 +47,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_keeps_asking_is_not_answered_each_time()
+    public void Repeated_exchange_requests_of_a_neighbour_are_rate_limited()
     {
         _bench.Receive(_bench.Key(), Alive(), via: _near);
         Probe link = _bench.Link(_near);

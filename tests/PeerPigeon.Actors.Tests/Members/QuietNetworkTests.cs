@@ -96,7 +96,7 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Fact]
-    public void Ask_all_fails_while_the_peer_is_cut_off_and_is_empty_when_it_is_alone()
+    public void AskAll_fails_while_the_peer_is_partitioned_and_is_empty_when_it_is_the_only_member()
     {
         TestPeer[] shops = AddShops(2);
         using (World.Partition([shops[0]]))

@@ -40,7 +40,7 @@ public sealed class ContentTests
     ];
 
     [Theory, MemberData(nameof(Values))]
-    public void Both_libraries_write_the_same_and_read_it_back(object value)
+    public void Both_JSON_libraries_write_the_same_content_and_read_it_back(object value)
     {
         string text = JsonSerializer.Serialize(value, value.GetType()), newtonsoft = JsonConvert.SerializeObject(value);
 

@@ -45,7 +45,7 @@ public sealed class FaultTests : IDisposable
     [InlineData("/networks")]
     [InlineData("/networks/team")]
     [InlineData("/networks/team/router")]
-    public void A_message_that_waits_in_an_actor_that_throws_is_answered(string failing)
+    public void Pending_call_is_answered_when_its_actor_throws(string failing)
     {
         _bench.Connect();
         Task<SentMessage> sending = _bench.Actors.Time.Begin(() => _bench.Mesh.SendMessageAsync("hello"));
@@ -62,7 +62,7 @@ public sealed class FaultTests : IDisposable
     [InlineData("/signaling")]
     [InlineData("/networks")]
     [InlineData("/networks/team")]
-    public void A_disconnection_ends_although_an_actor_throws_meanwhile(string failing)
+    public void Disconnect_completes_although_an_actor_throws_during_it(string failing)
     {
         _bench.Connect();
         _bench.LinkWith(Peer(1));
@@ -128,7 +128,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void A_mesh_that_has_ended_refuses_every_call_at_once()
+    public void Stopped_mesh_refuses_every_call_at_once()
     {
         _bench.Connect();
         Task<SentMessage> waiting = _bench.Actors.Time.Begin(() => _bench.Mesh.SendMessageAsync("hello"));

@@ -29,7 +29,7 @@ public sealed class ImpersonationTests : IDisposable
     [InlineData(true, EmptySignature)]
     [InlineData(false, ""","sig":null""")]
     [InlineData(false, ""","sig":{"key":7,"value":[]}""")]
-    public void A_frame_without_a_signature_is_dropped_and_does_not_displace_the_true_one(bool inUpperCase, string signature)
+    public void Unsigned_frame_is_dropped_and_does_not_block_the_signed_original(bool inUpperCase, string signature)
     {
         MeshBench bench = Start();
         FakeLink ben = bench.LinkWith(_ben.Id, isSealed: true), stranger = bench.LinkWith(Peer(1));
@@ -44,7 +44,7 @@ public sealed class ImpersonationTests : IDisposable
 
     // A signature over such content may have been broken by a legacy peer, so it does not count as forged.
     [Theory, InlineData(""), InlineData("scoring { checks-per-second = 1, checks-in-total = 1 }")]
-    public void A_false_signature_over_content_without_a_canonical_form_is_dropped_also_when_there_is_no_time_to_check_it(string settings)
+    public void Invalid_signature_over_non_canonicalizable_content_is_dropped_even_without_verification_budget(string settings)
     {
         MeshBench bench = Start(settings);
         bench.LinkWith(_ben.Id, isSealed: true);
@@ -59,7 +59,7 @@ public sealed class ImpersonationTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_in_our_own_name_is_not_forwarded_in_any_spelling()
+    public void Frame_with_the_local_id_as_origin_is_not_forwarded_in_any_letter_case()
     {
         MeshBench bench = Start();
         FakeLink ben = bench.LinkWith(_ben.Id, isSealed: true), stranger = bench.LinkWith(Peer(1));
@@ -83,7 +83,7 @@ public sealed class ImpersonationTests : IDisposable
     }
 
     [Fact]
-    public void A_key_has_one_id_whichever_spelling_it_signs()
+    public void Key_maps_to_one_id_in_any_letter_case()
     {
         MeshBench bench = Start();
 

@@ -12,7 +12,7 @@ public sealed class MeshTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void The_hub_in_use_is_asked_for_its_networks()
+    public void Network_list_is_requested_from_the_current_hub()
     {
         using MeshBench bench = new();
         Assert.Equal(new NetworkListing(NetworkName.Global, 3, 4, 1), Assert.Single(bench.Run(() => bench.Mesh.ListNetworksAsync())));
@@ -62,7 +62,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_network_whose_name_looks_like_another_is_joined_with_a_warning()
+    public void Network_with_a_lookalike_name_is_joined_with_a_warning()
     {
         List<string> warnings = _bench.Actors.Warnings();
         _bench.Mesh.SetNetworkName("team ");
@@ -73,7 +73,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_name_given_before_the_actor_runs_counts_for_the_first_connection()
+    public void Network_name_set_before_the_actor_starts_applies_to_the_first_connection()
     {
         var view = new MeshView(_bench.Mesh.GetStatus());
         var mesh = new PeerPigeonMesh(view);
@@ -150,7 +150,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_was_killed_and_is_back_is_offered_to_at_once()
+    public void Peer_that_restarts_after_a_crash_gets_an_offer_at_once()
     {
         PeerId peer = Peer(1);
         _bench.Connect();
@@ -258,7 +258,7 @@ public sealed class MeshTests : IDisposable
 
     // 1.1.3 reserializes such a number, which breaks the signature.
     [Fact]
-    public void A_signature_over_content_without_a_canonical_form_that_fails_counts_as_none()
+    public void Invalid_signature_over_non_canonicalizable_content_counts_as_unsigned()
     {
         string json = System.Text.Encoding.UTF8.GetString(Signed("hello").Utf8.Span)
             .Replace(
@@ -269,7 +269,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_signature_by_another_key_than_that_behind_the_id_is_a_forgery()
+    public void Signature_by_a_key_that_does_not_match_the_id_is_a_forgery()
     {
         using var forger = Transport.EcdsaPeerKey.Create();
         _bench.Connect();
@@ -295,7 +295,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_the_hub_introduces_is_offered_to_although_an_announcement_of_it_follows()
+    public void Introduced_peer_gets_an_offer_even_if_its_announcement_follows()
     {
         _bench.Connect();
         _bench.Discover(Peer(0));
@@ -307,7 +307,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_a_refusal_names_is_offered_to_although_the_hub_did_not_introduce_it()
+    public void Peer_suggested_in_a_refusal_gets_an_offer_without_an_introduction()
     {
         _bench.Connect();
         _bench.Discover(Peer(0));

@@ -37,7 +37,7 @@ public sealed class NetworkDispatchTests : IDisposable
     }
 
     [Fact]
-    public void A_direct_command_cannot_overtake_one_that_was_sent_behind_the_lookup()
+    public void Direct_command_cannot_overtake_one_that_waits_for_the_actor_lookup()
     {
         Locate first = Synchronize();
         Publish(Home);

@@ -21,7 +21,7 @@ public sealed class PeerTableTests
     ];
 
     [Fact]
-    public void Only_tables_of_links_and_sessions_are_keyed_by_the_spelling_of_an_id()
+    public void Only_link_and_session_tables_are_keyed_by_case_sensitive_ids()
     {
         const BindingFlags all = BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
         IEnumerable<string> owners = new[] { typeof(MeshActor).Assembly, typeof(RecentPeers).Assembly }

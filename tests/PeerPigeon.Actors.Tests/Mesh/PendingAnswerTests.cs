@@ -25,7 +25,7 @@ public sealed class PendingAnswerTests : IDisposable
     public void Dispose() => _system.Dispose();
 
     [Fact]
-    public async Task The_first_answer_counts_and_a_cancellation_after_it_does_not()
+    public async Task First_answer_wins_over_a_later_cancellation()
     {
         using CancellationTokenSource stop = new();
         Task<object> call = AskAsync(stop.Token);
@@ -87,7 +87,7 @@ public sealed class PendingAnswerTests : IDisposable
     });
 
     [Fact]
-    public void Each_call_is_a_sender_of_its_own()
+    public void Each_call_has_its_own_sender_reference()
     {
         _ = AskAsync(CancellationToken.None);
         IActorRef first = _actor.Asker;

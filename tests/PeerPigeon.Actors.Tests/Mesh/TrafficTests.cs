@@ -12,7 +12,7 @@ public sealed class TrafficTests : MessagingSpec
     private static readonly string Text = new Random(1).GetString("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789", 2 * Size);
 
     [Fact]
-    public void Idle_members_have_only_upkeep()
+    public void Idle_members_have_only_maintenance_traffic()
     {
         TestPeer[] line = Line();
 

@@ -30,7 +30,7 @@ public sealed class UnusualArgumentTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void Any_value_is_sent_kept_or_refused()
+    public void Any_value_is_sent_or_stored_or_refused()
     {
         Random random = new(20_261_221);
         string[] texts = [
@@ -51,7 +51,7 @@ public sealed class UnusualArgumentTests : IDisposable
     }
 
     [Fact]
-    public void Any_text_is_a_message_a_key_or_a_name_or_refused()
+    public void Any_text_is_accepted_or_refused_as_a_message_or_key_or_name()
     {
         string[] texts =
         [

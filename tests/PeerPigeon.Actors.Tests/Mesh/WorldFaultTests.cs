@@ -9,7 +9,7 @@ public sealed class WorldFaultTests
     [InlineData("")]
     [InlineData("/networks")]
     [InlineData("/networks/team/router")]
-    public void Two_members_find_each_other_again_after_a_fault_of_one_without_a_new_connection_of_the_other(string failing)
+    public void Members_reconnect_after_an_actor_fault_at_one_while_the_other_keeps_its_hub_connection(string failing)
     {
         using var world = new TestWorld(seed: 3);
         TestPeer one = AddStrict(world), other = AddStrict(world);

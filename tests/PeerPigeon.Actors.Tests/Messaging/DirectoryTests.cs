@@ -59,7 +59,7 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
     }
 
     [Fact]
-    public void Strangers_reach_only_what_opted_in_and_everything_works_after_the_return()
+    public void Peers_in_global_reach_only_handlers_that_opted_in_and_everything_works_after_the_return()
     {
         TestPeer edge = Add("edge", mesh => mesh.AllowGlobalFallback = true), stranger = World.AddPeer("global");
         List<int> started = Serve(edge);
@@ -87,7 +87,7 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
     }
 
     [Fact]
-    public void Stranger_that_reaches_a_session_cannot_call_a_home_handler()
+    public void Peer_in_global_that_has_a_session_cannot_call_a_home_handler()
     {
         TestPeer edge = Add("edge", mesh => mesh.AllowGlobalFallback = true), stranger = World.AddPeer("global");
         List<int> started = Serve(edge);

@@ -15,7 +15,7 @@ public sealed class DurableCustodyTests : DurableSpec
     private TestPeer[] Custodians => [.. _others.Where(peer => peer.IsRunning && Bodies(peer) > 0)];
 
     [Fact]
-    public void Message_that_is_taken_in_time_has_no_custodian_until_the_sender_waits_for_copies()
+    public void Promptly_accepted_message_has_no_custodian_until_the_sender_waits_for_copies()
     {
         EnqueuedMessage sent = Enqueue(1);
         Pass(10);
@@ -102,7 +102,7 @@ public sealed class DurableCustodyTests : DurableSpec
     }
 
     [Fact]
-    public void Cancellation_reaches_custodians_and_an_addressee_that_had_taken_the_message()
+    public void Cancellation_reaches_custodians_and_an_addressee_that_had_accepted_the_message()
     {
         EnqueuedMessage cancelled = Enqueue(1);
         AwaitCopies(4);

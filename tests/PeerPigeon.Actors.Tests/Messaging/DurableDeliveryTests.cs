@@ -32,7 +32,7 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
-    public void Message_of_one_kilobyte_costs_at_most_four_over_a_link_and_then_the_line_is_quiet()
+    public void Message_of_one_kilobyte_costs_at_most_four_kilobytes_over_a_link_and_no_traffic_afterwards()
     {
         List<TopicMessage<string>> received = Subscribe<string>(Edge, "work");
         AwaitReceipt(Enqueue("opens the session"));
@@ -79,7 +79,7 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
-    public void Overflow_of_a_subscription_spares_durable_messages()
+    public void Overflow_of_a_subscription_drops_no_durable_message()
     {
         List<TopicMessage<int>> received = Subscribe<int>(Edge, "work", new() { Capacity = 1 }, secondsEach: 10);
         Pass(2);
@@ -118,7 +118,7 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
-    public void Largest_payload_keeps_its_place_and_stays_hidden_from_documents()
+    public void Largest_payload_stays_in_order_and_is_not_listed_as_a_document()
     {
         List<DocumentChange> changes = [];
         _ = World.Begin(async () =>
@@ -216,7 +216,7 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
-    public void Bad_calls_fail_with_their_cause()
+    public void Invalid_calls_fail_with_their_cause()
     {
         TestPeer diskless = Add("diskless"), unnamed = World.AddPeer("fleet");
         Pass(10);

@@ -106,7 +106,7 @@ public sealed class DurableFailureTests : DurableSpec
     }
 
     [Fact]
-    public void Wildcard_subscription_yields_to_a_late_handler_and_a_monitor_settles_nothing()
+    public void Wildcard_subscription_yields_to_a_late_handler_and_a_monitor_acknowledges_nothing()
     {
         EnqueuedMessage served = Enqueue(1), other = Enqueue(2, "audit.door"), watched = Enqueue(3, "watched");
         List<TopicMessage<int>> wide = Subscribe<int>(Edge, "*"), audit = Subscribe<int>(Edge, "audit.>");
@@ -120,7 +120,7 @@ public sealed class DurableFailureTests : DurableSpec
     }
 
     [Fact]
-    public void Wildcard_subscription_does_not_step_in_while_a_handler_is_replaced()
+    public void Wildcard_subscription_does_not_take_over_while_a_handler_is_replaced()
     {
         List<TopicMessage<int>> logged = Subscribe<int>(Edge, ">");
         IAsyncDisposable former = Edge.Mesh.Handle<int, int>("work", (value, _) => Task.FromResult(value));
@@ -175,7 +175,7 @@ public sealed class DurableFailureTests : DurableSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Namesake_does_not_erase_an_absent_addressee(bool hasState)
+    public void New_member_with_the_same_name_does_not_replace_an_absent_addressee(bool hasState)
     {
         Edge.Leave();
         TestPeer namesake = Add("edge", mesh => mesh.StatePath = hasState ? "namesake" : null);

@@ -49,7 +49,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Custodian_that_lacks_an_earlier_message_cannot_reorder_and_does_not_block_for_good(bool senderReturns)
+    public void Custodian_that_lacks_an_earlier_message_neither_reorders_nor_blocks_permanently(bool senderReturns)
     {
         Edge.Crash();
         Enqueue(1);
@@ -121,7 +121,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     }
 
     [Fact]
-    public void Absent_addressee_takes_only_its_share_and_the_error_names_it()
+    public void Absent_addressee_is_limited_to_its_quota_and_the_error_names_it()
     {
         List<TopicMessage<string>> received = Subscribe<string>(Carrier, "work");
         Edge.Crash();
@@ -135,7 +135,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     }
 
     [Fact]
-    public void Only_waiting_messages_count_and_nothing_is_left_in_the_end()
+    public void Only_waiting_messages_count_towards_the_quota_and_all_storage_is_freed()
     {
         Edge.Crash();
         for (var i = 0; i < 100; i++)
@@ -154,7 +154,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     }
 
     [Fact]
-    public void Full_addressee_takes_the_rest_in_order_as_it_drains()
+    public void Full_addressee_accepts_the_remaining_messages_in_order_as_it_drains()
     {
         TestPeer other = AddWithDisk("other");
         Pass(10);
@@ -216,7 +216,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     }
 
     [Fact]
-    public void Message_that_a_fast_clock_takes_for_expired_holds_back_no_other()
+    public void Message_that_a_fast_clock_considers_expired_blocks_no_other_message()
     {
         Edge.Leave();
         Enqueue(1);

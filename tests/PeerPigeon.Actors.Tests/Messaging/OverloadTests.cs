@@ -14,7 +14,7 @@ public sealed class OverloadTests : MessagingSpec
     [Theory]
     [InlineData(1, 0.2)]
     [InlineData(8, 1.6)]
-    public void Twice_the_capacity_is_served_at_capacity_and_the_rest_never_runs(int slots, double seconds)
+    public void At_twice_the_capacity_the_handler_serves_its_capacity_and_the_excess_never_runs(int slots, double seconds)
     {
         List<int> started = Serve(Add("api"), seconds: seconds, options: new() { MaxConcurrency = slots });
         Pass(5);

@@ -146,7 +146,7 @@ public sealed class ServiceStreamTests : MessagingSpec
     }
 
     [Fact]
-    public void Short_streams_leave_nothing_behind()
+    public void Short_streams_leak_no_state()
     {
         List<WeakReference> tunnels = [];
         _shop.Mesh.Accept("watched", (stream, _, cancel) =>

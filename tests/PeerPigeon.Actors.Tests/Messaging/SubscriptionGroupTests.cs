@@ -42,7 +42,7 @@ public sealed class SubscriptionGroupTests : MessagingSpec
     }
 
     [Fact]
-    public void Member_that_leaves_hands_back_what_it_has_not_read()
+    public void Member_that_leaves_returns_its_unread_messages_to_the_group()
     {
         List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 1);
         Pass(5);
@@ -137,7 +137,7 @@ public sealed class SubscriptionGroupTests : MessagingSpec
     }
 
     [Fact]
-    public void Publisher_that_leaves_sends_a_slow_group_all_that_it_has()
+    public void Publisher_that_leaves_flushes_its_backlog_to_a_slow_group()
     {
         List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 0.1);
         Pass(5);
@@ -180,7 +180,7 @@ public sealed class SubscriptionGroupTests : MessagingSpec
     }
 
     [Fact]
-    public void Member_whose_announced_patterns_are_too_wide_takes_nothing_from_the_others()
+    public void Member_whose_announced_patterns_are_too_wide_causes_no_loss_for_the_others()
     {
         for (var i = 0; i < 100; i++)
             Subscribe<int>(_first, $"jobs.region-{i}", Workers);
@@ -208,7 +208,7 @@ public sealed class SubscriptionGroupTests : MessagingSpec
     }
 
     [Fact]
-    public void Burst_before_the_group_is_known_is_counted()
+    public void Messages_published_before_the_group_is_known_are_counted_as_missed()
     {
         Pass(5);
         List<TopicMessage<string>> first = Subscribe<string>(_first, "jobs", Workers), second = Subscribe<string>(_second, "jobs", Workers);
@@ -221,7 +221,7 @@ public sealed class SubscriptionGroupTests : MessagingSpec
     }
 
     [Fact]
-    public void Bad_name_and_one_group_too_many_are_refused()
+    public void Invalid_group_name_and_groups_beyond_the_limit_are_refused()
     {
         Assert.Contains("'a b'", Assert.Throws<ArgumentException>(() => new ReceiveOptions { Group = "a b" }).Message);
         List<TopicMessage<int>>[] groups = [.. Enumerable.Range(0, 32).Select(i => Subscribe<int>(_first, "jobs", new() { Group = $"group-{i:D10}" }))];

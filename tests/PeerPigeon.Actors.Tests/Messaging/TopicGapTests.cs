@@ -14,7 +14,7 @@ public sealed class TopicGapTests : MessagingSpec
     [Theory]
     [InlineData("rows.*", 1)]
     [InlineData(">", 6000)]     // more topics than the publisher keeps apart
-    public void Burst_before_the_subscription_is_known_is_counted_and_earlier_messages_are_not(string pattern, int topics)
+    public void Messages_published_before_the_subscription_is_known_count_as_missed_and_older_ones_do_not(string pattern, int topics)
     {
         Pass(5);
         PublishRows(50, topics);

@@ -91,7 +91,7 @@ public sealed class TopicTests : MessagingSpec
     }
 
     [Fact]
-    public void Slow_reader_skips_ahead_and_is_told_how_far()
+    public void Slow_reader_skips_ahead_and_gets_the_number_of_missed_messages()
     {
         List<TopicMessage<int>> slow = Subscribe<int>(_office, "n", new() { Capacity = 5 }, secondsEach: 1), fast = Subscribe<int>(_office, "n");
         Publish(_edge, "n", Enumerable.Range(0, 100));

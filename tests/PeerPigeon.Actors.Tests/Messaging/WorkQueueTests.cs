@@ -49,7 +49,7 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Fact]
-    public void Topics_take_turns_at_a_busy_worker()
+    public void Topics_are_served_round_robin_at_a_busy_worker()
     {
         List<TopicMessage<int>> received = Subscribe<int>(Edge, "jobs.*", new() { Group = "jobs" }, secondsEach: 1);
         Pass(35);
@@ -114,7 +114,7 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Fact]
-    public void Failing_work_becomes_a_dead_letter_and_holds_back_nothing()
+    public void Failing_work_becomes_a_dead_letter_and_blocks_no_other_work()
     {
         Edge.Mesh.Handle<int, int>("work", (value, _) => value == 1 ? throw new IOException("down") : Task.FromResult(0), OneAtATime);
         EnqueuedMessage poison = Enqueue(1, to: To.Any, options: new() { MaxAttempts = 3 });

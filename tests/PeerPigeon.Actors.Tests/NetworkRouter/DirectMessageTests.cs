@@ -47,7 +47,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_message_that_comes_again_under_another_frame_id_is_acknowledged_again_and_delivered_once()
+    public void Message_repeated_under_another_frame_id_is_acknowledged_again_and_delivered_once()
     {
         _bench.Arrive(Message(_far, "one"), _near);
         _bench.Arrive(Message(_far, "two"), _other);
@@ -67,7 +67,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void An_unanswered_message_goes_over_another_first_link_under_another_frame_id_and_the_same_message_id()
+    public void Unanswered_message_is_retried_over_another_link_with_a_new_frame_id_and_the_same_message_id()
     {
         _bench.Direct(_near, "hello");
         GossipFrame first = Assert.Single(_bench.SentTo(_near));
@@ -168,7 +168,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_without_a_key_acknowledges_over_its_own_link()
+    public void Neighbour_without_a_key_acknowledges_over_its_direct_link()
     {
         Probe asker = _bench.Direct(_near, "hello");
 

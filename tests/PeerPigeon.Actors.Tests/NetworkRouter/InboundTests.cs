@@ -148,7 +148,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_without_a_hop_left_is_dropped()
+    public void Frame_with_an_exhausted_ttl_is_dropped()
     {
         _bench.Arrive(Frames.Json(_origin, ttl: 0), _via);
 
@@ -216,7 +216,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_beacon_goes_neither_to_a_legacy_neighbour_nor_through_it()
+    public void Beacon_is_not_sent_to_or_through_a_legacy_neighbour()
     {
         PeerId javaScript = Peer(6);
         _bench.Link(javaScript, isNative: false);

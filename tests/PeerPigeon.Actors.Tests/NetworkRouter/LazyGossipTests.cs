@@ -111,7 +111,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Neighbour_that_announces_a_frame_and_does_not_send_it_breaks_a_promise()
+    public void Neighbour_that_announces_a_frame_and_does_not_send_it_is_penalized()
     {
         _bench.Notice(_one, Have(1));
 
@@ -122,7 +122,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_is_not_charged_for_an_old_frame_that_is_requested_late_because_others_were_late()
+    public void Neighbour_is_not_penalized_for_an_old_frame_that_was_requested_late()
     {
         _bench.Advance(120);
         _bench.Notice(_one, new LinkControl.Have([Frame(1)], [2], [2_000]));
@@ -228,7 +228,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Large_frame_triggers_dont_want_at_once_and_is_not_sent_to_peers_that_have_it()
+    public void Large_frame_triggers_DontWant_at_once_and_is_not_sent_to_peers_that_have_it()
     {
         string content = $"\"{new string('x', 10_000)}\"";
         _bench.Notice(_two, new LinkControl.DontWant([Frame(2)]));
@@ -323,7 +323,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_link_that_opens_in_place_of_another_gets_full_frames_again()
+    public void Replacement_link_gets_full_frames_again()
     {
         _bench.Notice(_two, new LinkControl.Prune(_origin));
         _bench.Tell(new NetworkRouterProtocol.DetachLink(_two));

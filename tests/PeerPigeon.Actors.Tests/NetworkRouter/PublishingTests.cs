@@ -35,7 +35,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_link_broadcasts_wait_and_go_out_in_order_with_the_first_link()
+    public void Broadcasts_are_queued_without_a_link_and_sent_in_order_over_the_first_link()
     {
         Probe first = _bench.Broadcast("one"), second = _bench.Broadcast("two");
         Assert.Empty(first.Messages);
@@ -48,7 +48,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void A_full_outbox_refuses_the_next_one()
+    public void Full_outbox_refuses_further_broadcasts()
     {
         _bench.Broadcast("one");
         _bench.Broadcast("two");

@@ -76,7 +76,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void Unsigned_frame_in_the_name_of_a_peer_with_a_known_key_teaches_no_route()
+    public void Unsigned_frame_in_the_name_of_a_peer_with_a_known_key_creates_no_route()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
         _bench.Tell(new DetachLink(_one));
@@ -247,7 +247,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_on_its_last_hop_goes_no_further()
+    public void Frame_on_its_last_hop_is_not_forwarded()
     {
         _bench.Arrive(Frames.Json(_origin, "1", Subtypes.DirectMessage, "dm", ttl: 1, more: Frames.To(_two)), _via);
 
@@ -266,7 +266,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void Previous_hop_gets_no_way_when_only_a_legacy_neighbour_is_left_for_a_native_target()
+    public void Previous_hop_gets_NoWay_when_only_a_legacy_neighbour_is_left_for_a_native_target()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
         _bench.Tell(new DetachLink(_one));
@@ -299,7 +299,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_retry_begins_with_another_first_link()
+    public void Retry_uses_a_different_first_hop()
     {
         for (var way = 0; way < 3; way++)
             _bench.Tell(new SendRouted(_far, Subtypes.Dht, RawJson.FromString($"{way}"), way));

@@ -59,7 +59,7 @@ public sealed class SealedLinkTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_missed_an_unchecked_frame_gets_it_only_if_the_signature_holds()
+    public void Neighbour_that_missed_an_unverified_frame_gets_it_only_if_the_signature_is_valid()
     {
         _bench.LinkSealed(_key.Id);
         _bench.LinkGossip(_other);

@@ -5,7 +5,7 @@ public sealed class SequenceGapsTests
     private static readonly DateTimeOffset Start = DateTimeOffset.UnixEpoch;
 
     [Fact]
-    public void Whatever_the_order_exactly_the_numbers_that_did_not_arrive_are_counted()
+    public void Exactly_the_missing_sequence_numbers_are_counted_in_any_arrival_order()
     {
         var random = new Random(48);
         for (var round = 0; round < 200; round++)

@@ -54,7 +54,7 @@ public sealed class TrackedBroadcastTests : IDisposable
     }
 
     [Fact]
-    public void A_confirmation_without_the_members_signature_does_not_count()
+    public void Confirmation_without_the_signature_of_the_member_is_ignored()
     {
         Probe asker = Track();
         GossipFrame sent = _bench.SentTo(_one)[^1];
@@ -66,7 +66,7 @@ public sealed class TrackedBroadcastTests : IDisposable
     }
 
     [Fact]
-    public void Too_many_tracked_at_once_are_refused()
+    public void Tracked_broadcasts_beyond_the_limit_are_refused()
     {
         Track();
 
@@ -100,7 +100,7 @@ public sealed class TrackedBroadcastTests : IDisposable
     }
 
     [Fact]
-    public void A_router_passes_on_no_more_confirmations_of_one_broadcast_than_the_bound()
+    public void Router_limits_the_confirmations_that_it_forwards_for_one_broadcast()
     {
         _bench.Arrive(Frames.Json(_bob.Id), _two);
         for (var member = 10; member < 15; member++)

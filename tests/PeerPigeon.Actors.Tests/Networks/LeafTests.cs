@@ -57,7 +57,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
-    public void Leaf_that_publishes_to_ever_new_topics_loses_none()
+    public void Leaf_that_keeps_publishing_to_new_topics_loses_no_message()
     {
         AddServers(1);
         TestPeer[] leaves = AddLeaves(3);
@@ -155,7 +155,7 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
-    public void Leaves_get_broadcasts_records_and_documents_but_forward_and_hold_nothing()
+    public void Leaves_get_broadcasts_records_and_documents_but_forward_and_store_nothing_for_others()
     {
         TestPeer[] servers = AddServers(2);
         TestPeer[] leaves = AddLeaves(6);

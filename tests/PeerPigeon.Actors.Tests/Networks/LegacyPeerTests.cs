@@ -26,7 +26,7 @@ public sealed class LegacyPeerTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void The_greater_id_offers_to_a_legacy_peer_that_was_discovered()
+    public void Peer_with_the_greater_id_offers_to_a_discovered_legacy_peer()
     {
         Discover(Smaller);
 
@@ -36,7 +36,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void The_smaller_id_waits_for_the_offer_and_answers_it()
+    public void Peer_with_the_smaller_id_waits_for_the_offer_and_answers_it()
     {
         Discover(Greater);
         _actors.Time.Advance(TimeSpan.FromSeconds(30));

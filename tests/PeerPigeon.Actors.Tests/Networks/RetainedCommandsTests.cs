@@ -17,11 +17,11 @@ public sealed class RetainedCommandsTests
     }
 
     [Fact]
-    public void Escalated_and_suspended_network_gets_both_commands_in_that_order() =>
+    public void Restarted_network_gets_the_escalate_and_suspend_commands_in_order() =>
         Assert.Equal([_escalation, new RestNetwork(Team)], _orders.Of(Team));
 
     [Fact]
-    public void A_network_that_was_joined_again_stays_escalated_until_the_peer_is_home()
+    public void Rejoined_network_stays_escalated_until_the_peer_returns_home()
     {
         _orders.Record(new JoinNetwork(Team));
         Assert.Equal([_escalation], _orders.Of(Team));

@@ -20,7 +20,7 @@ public sealed class LegacyReceiptsTests
     }
 
     [Fact]
-    public void An_answer_proves_nothing_once_frames_before_it_were_dropped()
+    public void Answer_confirms_nothing_after_earlier_frames_were_dropped()
     {
         _bench.Link.Room = 0;
         FrameId message = Send("first");

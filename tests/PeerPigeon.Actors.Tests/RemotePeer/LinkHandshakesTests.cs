@@ -23,7 +23,7 @@ public sealed class LinkHandshakesTests
     }
 
     [Fact]
-    public void Another_offer_ends_the_handshake_under_way_and_is_no_failure()
+    public void New_offer_cancels_the_running_handshake_without_counting_a_failure()
     {
         Answer("""{"type":"fake-offer","attempt":"1"}""");
         Answer("""{"type":"fake-offer","attempt":"2"}""");
@@ -33,7 +33,7 @@ public sealed class LinkHandshakesTests
     }
 
     [Fact]
-    public void A_peer_without_a_kind_of_link_in_common_fails_the_handshake()
+    public void Peer_without_a_common_transport_fails_the_handshake()
     {
         _handshakes.Offer(new(LinkNeed.None, _bench.Mesh.Self, ["other/1"]));
 
@@ -41,7 +41,7 @@ public sealed class LinkHandshakesTests
     }
 
     [Fact]
-    public void An_answer_to_an_offer_of_the_peer_is_stale()
+    public void Answer_is_ignored_as_stale_when_the_remote_peer_made_the_offer()
     {
         Answer("""{"type":"fake-offer","attempt":"1"}""");
         _handshakes.OnSignal(new(SignalKind.Answer, FakeTransport.Json("""{"type":"fake-answer"}""")));

@@ -26,7 +26,7 @@ public sealed class LinkLagDetectorTests
     }
 
     [Fact]
-    public void A_neighbour_whose_answers_take_much_longer_than_before_is_behind_until_it_has_caught_up()
+    public void Neighbour_whose_round_trip_grows_sharply_counts_as_lagging_until_it_catches_up()
     {
         _pace.OnSent(PingBytes);
         AnswerAfter(milliseconds: 2);

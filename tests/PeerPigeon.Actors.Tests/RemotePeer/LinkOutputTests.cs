@@ -14,7 +14,7 @@ public sealed class LinkOutputTests
     private FakeLink Link => _bench.Link;
 
     [Fact]
-    public void A_link_without_room_for_the_frame_of_a_binary_header_is_ended()
+    public void Link_is_closed_when_the_payload_of_a_binary_header_does_not_fit()
     {
         Link.Room = 1;
 
@@ -50,7 +50,7 @@ public sealed class LinkOutputTests
     }
 
     [Fact]
-    public void A_frame_larger_than_the_link_takes_is_dropped_and_counted()
+    public void Frame_above_the_size_limit_of_the_link_is_dropped_and_counted()
     {
         Link.MaxFrameBytes = 2;
 

@@ -30,7 +30,7 @@ public sealed class LinkProbesTests
     }
 
     [Theory, InlineData(false, 6), InlineData(true, 2)]
-    public void A_patient_probe_waits_six_timeouts_unless_the_neighbour_leaves_the_hub(bool leavesHub, int timeouts)
+    public void Lenient_probe_waits_six_timeouts_unless_the_neighbour_leaves_the_hub(bool leavesHub, int timeouts)
     {
         _probes.Probe(isPatient: true);
         _bench.Clock.Advance((timeouts - 1) * Timeout);

@@ -23,7 +23,7 @@ public sealed class RemotePeerTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void A_header_and_the_binary_frame_after_it_belong_together()
+    public void Header_is_paired_with_the_following_binary_frame()
     {
         FakeLink link = Open();
         Say(link, Encoding.UTF8.GetString(BinaryHeader.Encode(3)));
@@ -144,7 +144,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_link_that_took_the_place_of_a_probed_one_stays()
+    public void Probe_timeout_does_not_close_a_replacement_link()
     {
         FakeLink old = Open();
         _actors.Tell(_peer, new RemotePeerProtocol.Probe());
@@ -173,7 +173,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void Frames_of_a_replaced_link_are_released_and_go_nowhere()
+    public void Frames_of_a_replaced_link_are_released_and_not_routed()
     {
         FakeLink old = Open();
         Open();
@@ -184,7 +184,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void An_eviction_notice_ends_the_link_on_purpose()
+    public void Eviction_notice_closes_the_link_as_a_deliberate_close()
     {
         FakeLink link = Open();
         Say(link, Encoding.UTF8.GetString(new EvictionNotice(_remote, EvictionNotice.CloserPeer).Encode()));
@@ -204,7 +204,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void Frames_that_a_full_link_does_not_take_wait_in_order()
+    public void Frames_for_a_full_link_are_queued_in_order()
     {
         FakeLink link = Open();
         link.IsFull = true;
@@ -265,7 +265,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_link_of_a_handshake_that_was_given_up_is_closed()
+    public void Link_from_an_abandoned_handshake_is_closed()
     {
         Offer();
         FakeAttempt attempt = _actors.Links.Last;

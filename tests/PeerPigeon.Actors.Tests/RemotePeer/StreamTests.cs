@@ -163,7 +163,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public async Task A_link_that_ends_ends_its_streams_with_the_reason()
+    public async Task Closing_a_link_ends_its_streams_with_the_reason()
     {
         MeshStream stream = Begin();
         StreamTaken ours = Open();
@@ -189,7 +189,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_chunk_waits_while_half_of_the_send_limit_is_taken_and_other_frames_pass()
+    public void Chunk_waits_while_half_of_the_send_limit_is_used_and_other_frames_pass()
     {
         StreamTaken ours = Open();
         _link.SendLimit = 100_000;
@@ -230,7 +230,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_binary_message_without_room_for_header_and_frame_is_not_begun()
+    public void Binary_message_is_not_started_without_room_for_header_and_payload()
     {
         _link.SendLimit = 1000;
         _link.PendingBytes = 800;
@@ -241,7 +241,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_binary_message_that_the_remote_does_not_take_is_refused()
+    public void Binary_message_above_the_size_limit_of_the_remote_is_refused()
     {
         _link.MaxFrameBytes = 100;
 
@@ -251,7 +251,7 @@ public sealed class StreamTests : IDisposable
     [Theory]
     [InlineData("""{"type":"signaling","data":{"type":"renegotiation-offer","data":{"type":"offer","sdp":"v=0\r\nmedia"}},"fromPeerId":"0100000000000000000000000000000000000000","timestamp":1}""")]
     [InlineData("""{"type":"renegotiation-offer","data":{"type":"offer","sdp":"v=0\r\nmedia"}}""")]
-    public void A_renegotiation_is_answered_in_its_wrapper(string offer)
+    public void Renegotiation_is_answered_in_the_same_envelope(string offer)
     {
         Say(offer);
         (string sdp, Action<string> answered) = Assert.Single(_link.Renegotiations);

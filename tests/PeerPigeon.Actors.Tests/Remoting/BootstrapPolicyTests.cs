@@ -26,7 +26,7 @@ public sealed class BootstrapPolicyTests
         state => Assert.NotNull(BootstrapPolicy.ReasonToWait(First, Seeds, [Second, Third, Node('4', "worker") with { State = state }])));
 
     [Fact]
-    public void Namesakes_of_the_first_seed_do_not_both_form_a_cluster() =>
+    public void Two_nodes_with_the_name_of_the_first_seed_do_not_both_form_a_cluster() =>
         Assert.Contains("more than one", BootstrapPolicy.ReasonToWait(First, Seeds, [Second, Third, Node('4', "first")]), StringComparison.Ordinal);
 
     [Fact]

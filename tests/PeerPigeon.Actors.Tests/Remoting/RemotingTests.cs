@@ -83,7 +83,7 @@ public sealed class RemotingTests : RemotingFixture
     }
 
     [Fact]
-    public async Task Stranger_without_the_key_cannot_associate()
+    public async Task Peer_without_the_key_cannot_associate()
     {
         Node member = await StartAsync(), stranger = await StartAsync(mesh => mesh.NetworkKey = NetworkKey.Create(new Random(2)).ToText());
 

@@ -23,7 +23,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     }
 
     [Theory, InlineData("newtonsoft"), InlineData("web"), InlineData("snake"), InlineData("custom"), InlineData("binary"), InlineData("raw")]
-    public void Values_of_released_versions_and_of_this_one_are_read_with_any_serializer(string serializer)
+    public void Values_written_by_released_and_current_versions_are_read_with_any_serializer(string serializer)
     {
         Start(serializer);
         JToken released = JToken.FromObject(Sample);

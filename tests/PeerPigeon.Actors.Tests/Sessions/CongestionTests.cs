@@ -27,7 +27,7 @@ public sealed class CongestionTests() : FleetSpec(shops: 15, "peerpigeon.messagi
     }
 
     [Fact]
-    public void Messages_to_a_dead_member_share_their_searches_and_die_down()
+    public void Messages_to_a_dead_member_share_route_searches_and_traffic_subsides()
     {
         TestPeer dead = DistantShops[0];
         Serve(dead);

@@ -83,7 +83,7 @@ public sealed class SessionLinkPolicyTests : IDisposable
     }
 
     [Fact]
-    public void Link_that_keeps_closing_is_reopened_ever_less_often()
+    public void Link_that_keeps_closing_is_reopened_with_backoff()
     {
         Announce(Current, Lowest);
         for (var second = 0; second < 600; second++, Pass(1))

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class StaleRouteTests() : FleetSpec(shops: 29, "peerpigeon { members.interval = 6 hours, router.verified-route-age = 2 minutes }")
 {
     [Fact, Trait("Category", "Long")]
-    public void Question_to_all_after_silence_and_churn_needs_few_searches()
+    public void AskAll_after_an_idle_period_and_churn_needs_few_route_searches()
     {
         Array.ForEach(Shops, shop => Serve(shop));
         Pass(5);

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class SettingsTests
 {
     [Fact]
-    public void The_defaults_are_those_that_the_reference_names()
+    public void Defaults_match_the_reference_configuration()
     {
         MeshSettings settings = Parse("");
 

@@ -43,7 +43,7 @@ public sealed class HubAddressChangeTests : IDisposable
     }
 
     [Fact]
-    public void A_new_address_ends_the_pause_before_the_next_attempt()
+    public void New_local_address_cancels_the_reconnect_delay()
     {
         (IActorRef signaling, _) = Join(_actors.Mesh);
         _actors.Hub.IsDown = true;
@@ -57,7 +57,7 @@ public sealed class HubAddressChangeTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_is_given_its_own_address_waits_for_others()
+    public void Peer_that_is_given_its_own_address_as_hub_waits_for_other_peers()
     {
         List<string> infos = _actors.Infos();
         (IActorRef signaling, Probe mesh) = _actors.StartBelow(SignalingActor.Props(_actors.Mesh));

@@ -199,7 +199,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void A_challenge_is_answered_with_a_proof_of_the_key_behind_the_id()
+    public void Challenge_is_answered_with_a_key_proof()
     {
         Connect();
         Say("""{"type":"challenge","data":{"nonce":"0123456789abcdef0123456789abcdef"},"fromPeerId":"system"}""");

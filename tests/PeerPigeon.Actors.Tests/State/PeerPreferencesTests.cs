@@ -46,7 +46,7 @@ public sealed class PeerPreferencesTests
     }
 
     [Fact]
-    public void Networks_and_hubs_are_bounded_and_the_last_used_come_first()
+    public void Remembered_networks_and_hubs_are_bounded_and_sorted_by_last_use()
     {
         PeerPreferences after = PeerPreferences.Empty;
         for (var i = 0; i < 100; i++)

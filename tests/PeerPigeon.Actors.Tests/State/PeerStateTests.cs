@@ -29,7 +29,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_in_use_is_refused_and_free_again_afterwards()
+    public void State_directory_is_locked_while_in_use_and_free_afterwards()
     {
         using (PeerState.Open(_directory))
         {
@@ -179,7 +179,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void The_keys_own_id_is_a_former_one_even_when_the_preferences_are_lost()
+    public void Id_derived_from_the_key_counts_as_a_former_id_even_when_the_preferences_are_lost()
     {
         using PeerState state = PeerState.Open(_directory);
 

@@ -58,7 +58,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void An_action_may_schedule_the_next_one()
+    public void Scheduled_action_can_schedule_another()
     {
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(10), () =>
         {
@@ -96,7 +96,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
-    public async Task An_actor_system_runs_on_it()
+    public async Task Actor_system_runs_on_the_scheduler()
     {
         Config config = $"akka.scheduler.implementation = \"{typeof(TicklessScheduler).AssemblyQualifiedName}\"";
         using ActorSystem system = ActorSystem.Create("tickless", config);

@@ -61,7 +61,7 @@ public sealed class AccessTests
     [Theory]
     [InlineData("peer.example", 200)]
     [InlineData("127.0.0.1", 200)]
-    public async Task With_the_token_the_host_may_have_any_name(string host, int status)
+    public async Task Any_Host_header_is_accepted_with_the_token(string host, int status)
     {
         await using ApiFixture api = await ApiFixture.StartAsync(new() { Token = Token });
         using HttpRequestMessage request = new(HttpMethod.Get, "/api/status") { Headers = { Host = host, Authorization = new("Bearer", Token) } };
@@ -114,7 +114,7 @@ public sealed class AccessTests
     [InlineData("/api/status", "cross-site", "navigate", "iframe", 403)]
     [InlineData("/api/status", "cross-site", "navigate", "object", 403)]
     [InlineData("/api/status", "cross-site", "navigate", "document", 200)]
-    public async Task A_link_on_another_site_may_lead_to_a_document_and_never_to_a_stream(
+    public async Task Cross_site_navigation_can_open_a_document_but_not_a_stream(
         string path, string site, string mode, string destination, int status)
     {
         await using ApiFixture api = await ApiFixture.StartAsync();

@@ -47,7 +47,7 @@ public sealed class BoundsTests : IAsyncLifetime
     [InlineData("PUT", "/api/fallback", "{\"allow\":VALUE}")]
     [InlineData("POST", "/api/connect", "{\"url\":VALUE}")]
     [InlineData("POST", "/api/connect", "{\"unknown\":VALUE}")]
-    public async Task Any_value_in_a_body_is_answered(string method, string path, string body)
+    public async Task Any_value_in_a_body_gets_a_response(string method, string path, string body)
     {
         Random random = new(Seed);
         bool isRecord = path.StartsWith("/api/dht/", StringComparison.Ordinal);
@@ -71,7 +71,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lengths_around_each_limit_are_answered()
+    public async Task Lengths_around_each_limit_get_a_response()
     {
         var to = $"{_peers.Second.PeerId}";
         foreach (int limit in (int[])[
@@ -94,7 +94,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Any_key_and_any_option_is_answered()
+    public async Task Any_key_and_any_option_gets_a_response()
     {
         string[] texts =
         [
@@ -126,7 +126,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Any_path_suffix_is_answered()
+    public async Task Any_path_suffix_gets_a_response()
     {
         await _peers.First.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(1));      // until then, readiness answers 503
         foreach (string path in (string[])[

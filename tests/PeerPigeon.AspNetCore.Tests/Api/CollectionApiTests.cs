@@ -49,7 +49,7 @@ public sealed class CollectionApiTests : IAsyncLifetime
     [InlineData("PUT", "/api/storage/d?ttl=0", 400)]
     [InlineData("PUT", "/api/storage/d?ttl=5&space=frozen", 400)]
     [InlineData("PUT", "/api/store/blocked/nobody", 400)]
-    public async Task A_wrong_request_changes_nothing(string method, string path, int status)
+    public async Task Invalid_request_changes_nothing(string method, string path, int status)
     {
         await SendAsync(method, path, status, method == "GET" ? null : "1");
 

@@ -14,7 +14,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
-    public async Task Events_begin_with_the_status_and_go_on_as_they_happen()
+    public async Task Event_stream_begins_with_the_status_and_continues_with_live_events()
     {
         using Reader events = await ReadAsync();
 
@@ -48,7 +48,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stream_that_broke_before_its_first_event_goes_on_from_the_status()
+    public async Task Stream_that_broke_before_its_first_event_resumes_from_the_status()
     {
         string last;
         using (Reader events = await ReadAsync())
@@ -86,7 +86,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     [InlineData("not-an-id")]
     [InlineData("17-1")]
     [InlineData("-")]
-    public async Task An_id_of_another_run_is_a_gap_of_unknown_size(string last)
+    public async Task Event_id_from_an_earlier_run_reports_a_gap_of_unknown_size(string last)
     {
         using Reader events = await ReadAsync(last);
 

@@ -15,7 +15,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
-    public async Task Status_and_peers_are_the_objects_of_json_lines()
+    public async Task Status_and_peers_have_the_same_format_as_in_JSON_lines()
     {
         _api.Mesh.Linked.Add(new(Other, NetworkName.Global, "connected", "outgoing", "direct", 5, "js", 1, 2));
 
@@ -39,7 +39,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Messages_are_taken_with_202_and_confirmed_with_200()
+    public async Task Messages_return_202_when_accepted_and_200_when_confirmed()
     {
         Assert.Equal(
             "gaming",

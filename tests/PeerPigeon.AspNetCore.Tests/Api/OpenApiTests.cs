@@ -84,7 +84,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_document_has_no_request_twice_and_none_that_does_not_exist()
+    public void OpenApi_document_has_no_duplicate_or_nonexistent_route()
     {
         string[] names = [.. _document.SelectTokens("$..operationId").Select(name => (string)name!)];
 

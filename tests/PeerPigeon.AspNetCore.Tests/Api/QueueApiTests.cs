@@ -88,7 +88,7 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Slip_in_a_selector_never_widens_a_call()
+    public async Task Mistyped_selector_never_selects_more_messages()
     {
         foreach (string slip in (string[])["""{"name":"edge"}""", """{"target":"edge"}""", """{"tags":"a=b"}""", """{"to":"edge","dedupeKey":"k"}""",
             """{"to":"edge","tag":"a=b"}""", """{"dedupKey":""}""", """{"maxAttempts":0}""", """{"workTimeoutMs":0}"""])

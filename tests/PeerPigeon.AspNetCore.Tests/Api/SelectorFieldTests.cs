@@ -6,7 +6,7 @@ namespace PeerPigeon.AspNetCore.Tests.Api;
 public sealed class SelectorFieldTests
 {
     [Fact]
-    public async Task Call_that_has_lost_its_selector_is_refused_and_reaches_nobody()
+    public async Task Call_with_a_missing_selector_is_refused_and_sends_nothing()
     {
         await using TwoPeers peers = await TwoPeers.StartAsync();
         var handled = 0;

@@ -91,7 +91,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     [InlineData("PUT", "If-None-Match", "a")]
     [InlineData("DELETE", "If-Match", "\"a")]
     [InlineData("DELETE", "If-Match", "")]
-    public async Task A_condition_that_cannot_be_read_is_refused_and_nothing_is_written(string method, string header, string value)
+    public async Task Malformed_condition_is_refused_and_nothing_is_written(string method, string header, string value)
     {
         await SendAsync("PUT", "/api/storage/doc", 200, "1");
         using HttpRequestMessage request = new(new HttpMethod(method), "/api/storage/doc") { Content = new StringContent("2") };
@@ -209,7 +209,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     [Theory]
     [InlineData("/api/storage?watch=true", 403)]
     [InlineData("/api/storage", 200)]
-    public async Task A_link_on_another_site_leads_to_the_list_and_to_no_stream(string path, int status)
+    public async Task Cross_site_navigation_can_open_the_list_but_not_a_stream(string path, int status)
     {
         using HttpRequestMessage request = new(HttpMethod.Get, path)
         {

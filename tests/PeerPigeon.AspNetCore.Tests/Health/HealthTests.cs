@@ -11,7 +11,7 @@ public sealed class HealthTests
     private static readonly TimeSpan Hang = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task A_peer_without_hub_and_links_is_ready_for_a_while_only()
+    public async Task Peer_without_hub_and_links_is_ready_only_during_the_grace_period()
     {
         ManualTime time = new();
         await using ApiFixture api = await ApiFixture.StartAsync(time: time);
@@ -93,7 +93,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_full_disk_shows_and_leaves_the_peer_ready()
+    public async Task Full_disk_is_reported_and_the_peer_stays_ready()
     {
         using TemporaryDirectory directory = new();
         await using TwoPeers peers = await TwoPeers.StartAsync(

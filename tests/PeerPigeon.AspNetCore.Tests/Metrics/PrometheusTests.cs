@@ -75,7 +75,7 @@ public sealed class PrometheusTests
     }
 
     [Fact]
-    public async Task What_is_served_passes_the_rules_of_promtool()
+    public async Task Metrics_output_passes_promtool()
     {
         await using TwoPeers peers = await TwoPeers.StartAsync();
         await peers.LinkedAsync();

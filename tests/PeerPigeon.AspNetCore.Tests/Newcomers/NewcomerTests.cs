@@ -18,7 +18,7 @@ public sealed class NewcomerTests
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Peers_meet_through_a_member_and_go_on_without_it()
+    public async Task Peers_meet_through_a_member_and_stay_linked_after_it_leaves()
     {
         ApiHost first = await MemberAsync();
         await using ApiHost second = await MemberAsync(), third = await MemberAsync();

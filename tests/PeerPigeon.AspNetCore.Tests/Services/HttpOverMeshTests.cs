@@ -75,7 +75,7 @@ public sealed class HttpOverMeshTests(HttpOverMeshTests.Fleet fleet) : IClassFix
     }
 
     [Fact]
-    public async Task Member_is_no_local_caller_of_the_node_API()
+    public async Task Member_does_not_count_as_a_local_caller_of_the_node_API()
     {
         using HttpClient http = fleet.Client("shops", version: 1);
         http.DefaultRequestHeaders.Host = "localhost";

@@ -35,7 +35,7 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public async Task Fallback_is_a_span_from_the_thin_home_to_the_switch()
+    public async Task Fallback_span_lasts_from_too_few_home_peers_to_the_switch()
     {
         using Spans spans = new();
         await using TwoPeers peers = await TwoPeers.StartAsync(hocon: "peerpigeon.fallback { delay = 500 ms, return-dwell = 500 ms }");

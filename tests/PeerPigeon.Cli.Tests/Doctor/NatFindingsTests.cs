@@ -13,7 +13,7 @@ public sealed class NatFindingsTests
     [InlineData("203.0.113.1:6000 203.0.113.1:6001", "Symmetric")]
     [InlineData("[2001:db8::1]:5000 203.0.113.1:6000 203.0.113.1:6000", "EndpointIndependent")]
     [InlineData("[2001:db8::1]:5000 [2001:db8::1]:5000", "None")]
-    public void The_type_of_a_NAT_follows_from_what_the_servers_saw(string seen, string type)
+    public void NAT_type_is_derived_from_the_addresses_that_the_servers_saw(string seen, string type)
     {
         IPEndPoint[] mapped = [.. seen.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPEndPoint.Parse)];
 

@@ -39,7 +39,7 @@ public sealed class JoinSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_end_of_the_input_leaves_the_peer_up_until_a_signal()
+    public async Task Peer_keeps_running_after_end_of_input_until_a_signal()
     {
         Task<bool> session = Start(json: true);
         _keyboard.Close();

@@ -21,7 +21,7 @@ public sealed class PartialFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_sweep_removes_old_parts_and_nothing_else()
+    public void Sweep_removes_only_old_partial_files()
     {
         PartialFiles parts = Start();
         string old = parts.PathOf(Sender, "old.iso", 100), recent = parts.NewPath("recent.iso"), foreign = Path.Combine(_directory, ".notes.part");

@@ -24,7 +24,7 @@ public class LineWriterTests
     }
 
     [Fact]
-    public async Task Flush_waits_until_the_stream_has_taken_the_lines()
+    public async Task Flush_waits_until_the_lines_are_written_to_the_stream()
     {
         using ManualResetEventSlim reading = new();
         await using LineWriter output = new(new StuckWriter(reading));

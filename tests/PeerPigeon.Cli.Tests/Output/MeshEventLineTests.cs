@@ -22,7 +22,7 @@ public sealed class MeshEventLineTests : IDisposable
     public void Dispose() => _events.Dispose();
 
     [Fact]
-    public void A_message_has_the_fields_of_the_contract()
+    public void Message_event_has_the_documented_fields()
     {
         _mesh.Receive(
             new MeshMessage(
@@ -74,7 +74,7 @@ public sealed class MeshEventLineTests : IDisposable
     }
 
     [Fact]
-    public void A_status_has_every_field_of_the_contract()
+    public void Status_event_has_every_documented_field()
     {
         JObject status = MeshJson.Of(_mesh.GetStatus());
 

@@ -50,7 +50,7 @@ public class TextTests
     public void Typed_value_is_JSON_or_else_a_string(string typed, string json) => Assert.Equal(json, JsonText.Of(JsonText.Typed(typed)));
 
     [Fact]
-    public void JSON_that_nests_too_deeply_does_not_become_a_text()
+    public void Too_deeply_nested_JSON_is_not_treated_as_a_string()
     {
         Assert.Equal(JTokenType.Array, JsonText.Typed(new string('[', 64) + new string(']', 64)).Type);
         Assert.Contains(

@@ -37,7 +37,7 @@ public sealed class EavesdroppingTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Direct_link_is_readable_on_the_way_only_if_a_peer_has_no_key(bool hasKey)
+    public async Task Direct_link_is_readable_in_transit_only_if_a_peer_has_no_key(bool hasKey)
     {
         await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0");
         var url = (string)hub.Events[0]["listen"]![0]!;

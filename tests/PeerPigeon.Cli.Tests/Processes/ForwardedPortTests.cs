@@ -42,7 +42,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Failed_connections_are_reset_and_explained_and_a_name_stays_with_its_first_id()
+    public async Task Failed_connections_are_reset_and_explained_and_a_name_stays_pinned_to_its_first_id()
     {
         Assert.All(_ports, port => Assert.Equal(IPAddress.Loopback, port.Address));
         await AssertResetAsync(_ports[1], "cannot connect to the program behind it");

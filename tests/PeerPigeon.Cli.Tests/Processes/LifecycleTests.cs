@@ -117,7 +117,7 @@ public class LifecycleTests
     }
 
     [Fact]
-    public async Task Quit_ends_with_0_and_a_taken_port_with_1()
+    public async Task Quit_exits_with_0_and_a_port_in_use_with_1()
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
         taken.Start();

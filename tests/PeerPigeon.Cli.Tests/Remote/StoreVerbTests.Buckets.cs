@@ -82,7 +82,7 @@ public sealed partial class StoreVerbTests
     }
 
     [Fact]
-    public async Task Prune_lists_before_it_removes_and_says_who_obeys()
+    public async Task Prune_lists_before_it_removes_and_reports_which_members_apply_it()
     {
         await _peers.LinkedAsync();
         PeerId gone = _peers.Second.PeerId;

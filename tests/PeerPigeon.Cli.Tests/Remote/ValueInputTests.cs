@@ -39,14 +39,14 @@ public sealed class ValueInputTests : IDisposable
     [InlineData("pub t 1 --header a:b", "has no '='")]
     [InlineData("ask t 1 --header a=1 --header a=2", "given twice")]
     [InlineData("sub home/#", "'*' for one token")]
-    public async Task Slip_is_refused_before_anything_is_sent(string arguments, string expected)
+    public async Task Malformed_JSON_is_refused_before_anything_is_sent(string arguments, string expected)
     {
         Assert.Equal(2, await RunAsync(Unused, Stream.Null, arguments.Split(' ')));
         Assert.Contains(expected, Assert.Single(_error.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Text_is_stored_as_typed_and_a_doubtful_one_draws_a_warning()
+    public async Task Text_is_stored_as_typed_with_a_warning_if_it_looks_like_a_mistake()
     {
         await using TwoPeers peers = await TwoPeers.StartAsync(hocon: "peerpigeon.storage.catch-up-timeout = 100 ms");
         (string[] Arguments, string Stored, bool Warns)[] cases =
@@ -65,7 +65,7 @@ public sealed class ValueInputTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_line_is_published_while_the_pipe_is_open_until_one_is_broken()
+    public async Task Lines_from_an_open_pipe_are_published_until_one_is_malformed()
     {
         await using TwoPeers peers = await TwoPeers.StartAsync();
         await peers.LinkedAsync();
@@ -120,7 +120,7 @@ public sealed class ValueInputTests : IDisposable
     }
 
     [Fact]
-    public async Task JSON_Lines_as_one_value_are_refused_with_a_hint_at_lines()
+    public async Task JSON_Lines_given_as_one_value_are_refused_with_a_hint_about_the_lines_option()
     {
         using MemoryStream input = new("{\"n\":1}\n{\"n\":2}\n"u8.ToArray());
 

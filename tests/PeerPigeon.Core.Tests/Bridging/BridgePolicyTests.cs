@@ -45,7 +45,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void A_second_bridge_between_the_same_networks_does_not_carry_it_back()
+    public void Second_bridge_between_the_same_networks_does_not_relay_a_message_back()
     {
         Policy().Decide(Said(1, network: A), Start, out (BridgeEnd To, BridgeTrail Trail) first);
         BridgePolicy second = Policy(Rules with { A = new(A, Peer(3)), B = new(B, Peer(4)), Hops = 8 });
@@ -76,7 +76,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void One_message_is_carried_once_whichever_copy_comes_first()
+    public void Message_is_relayed_once_whichever_copy_arrives_first()
     {
         BridgePolicy policy = Policy(Rules with { Hops = 8 });
         BridgeTrail trail = new(Frame(1), Peer(9), C, Proven: false, [Peer(20)], "");
@@ -102,7 +102,7 @@ public class BridgePolicyTests
     [InlineData(true, false, false)]
     [InlineData(false, true, false)]
     [InlineData(true, true, true)]
-    public void Without_a_grant_of_both_networks_nothing_is_carried(bool byA, bool byB, bool carried)
+    public void Nothing_is_relayed_without_grants_from_both_networks(bool byA, bool byB, bool carried)
     {
         var secrets = ImmutableSortedDictionary<NetworkName, string>.Empty;
         if (byA)

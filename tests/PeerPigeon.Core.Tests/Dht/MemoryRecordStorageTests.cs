@@ -8,7 +8,7 @@ public class MemoryRecordStorageTests
     private static readonly NetworkName Team = NetworkName.Parse("team"), Work = NetworkName.Parse("work");
 
     [Fact]
-    public async Task A_store_that_is_opened_again_has_its_records_until_the_network_is_forgotten()
+    public async Task Reopened_store_keeps_its_records_until_the_network_is_forgotten()
     {
         await using var storage = new MemoryRecordStorage();
         Assert.False(storage.Knows(Team));

@@ -28,7 +28,7 @@ public class MemoryRecordStoreTests
     }
 
     [Fact]
-    public void Bytes_are_bounded_too_and_a_larger_value_of_the_same_key_counts_once()
+    public void Bytes_are_limited_and_an_overwritten_key_counts_once()
     {
         var store = new MemoryRecordStore(new(Work), new(MaxBytes: 2000));
         Assert.Equal(RecordVerdict.Accept, store.Put(Record("a", size: 1400), Now));

@@ -11,7 +11,7 @@ public class RecordRenewingTests
     private static readonly DhtKey Shared = DhtKey.Plain(Work, "doc");
 
     [Fact]
-    public void A_renewal_wins_over_the_write_that_it_renews_and_over_nothing_later()
+    public void Renewal_supersedes_its_own_write_but_no_later_write()
     {
         ProvenRecord first = Signed(DhtRecord.Create(Shared, RawJson.FromString("a"), Alice, Ms(10)));
         ProvenRecord renewed = Signed(first.Record.Renew(Ms(100)));

@@ -53,7 +53,7 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void A_frozen_key_keeps_its_first_value_and_is_published_again_with_it()
+    public void Frozen_key_keeps_its_first_value_and_accepts_republishing_it()
     {
         ProvenRecord law = Signed(Law, "a", Alice, 10);
         Assert.Equal(RecordVerdict.Frozen, Judge(Signed(Law, "b", Alice, 11), law));
@@ -77,7 +77,7 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void A_deletion_outlives_every_record_that_is_older_than_it()
+    public void Tombstone_outlives_every_older_record()
     {
         ProvenRecord gone = new(DhtRecord.Tombstone(Shared, Bob, Ms(10)), RecordProof.Unsigned);
         DhtRecord longest = DhtRecord.Create(Shared, RawJson.FromString("a"), Alice, Ms(9.999));

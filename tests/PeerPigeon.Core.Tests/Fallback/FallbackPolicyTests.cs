@@ -9,7 +9,7 @@ public sealed class FallbackPolicyTests
     private static FallbackHealth Company => Global with { HomePeers = 1, ReturnPeers = 1 };
 
     [Fact]
-    public void A_peer_alone_at_home_leaves_after_the_delay_and_not_before()
+    public void Peer_without_home_peers_falls_back_exactly_after_the_delay()
     {
         FallbackScenario scenario = new FallbackScenario().Wait(1).Then(Alone).Wait(9.9);
         Assert.Equal(FallbackPhase.Thin, scenario.State.Phase);
@@ -99,7 +99,7 @@ public sealed class FallbackPolicyTests
         Assert.Equal(FallbackPhase.Home, new FallbackScenario().Wait(1).Then(Alone with { IsKnown = false }).Wait(3600).State.Phase);
 
     [Fact]
-    public void A_strict_peer_stays_at_home_for_ever()
+    public void Strict_peer_never_falls_back()
     {
         FallbackScenario scenario = new FallbackScenario().Wait(1).Then(Alone with { MayFallBack = false }).Wait(86_400);
 
@@ -123,7 +123,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void Each_departure_doubles_the_next_delay_up_to_the_longest()
+    public void Each_departure_doubles_the_next_delay_up_to_the_maximum()
     {
         FallbackScenario scenario = new FallbackScenario().Wait(1);
         List<double> delays = [];

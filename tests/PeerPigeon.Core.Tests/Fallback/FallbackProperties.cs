@@ -17,7 +17,7 @@ public sealed class FallbackProperties
     public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, 50).Select(seed => (ulong)seed)];
 
     [Theory, MemberData(nameof(Seeds))]
-    public void Any_sequence_of_events_keeps_the_rules_of_fallback(ulong seed)
+    public void Any_sequence_of_events_keeps_the_fallback_invariants(ulong seed)
     {
         var random = new SeededRandom(seed);
         var scenario = new FallbackScenario(random.Next(2) == 0 ? new() : Quick, random.Fork());

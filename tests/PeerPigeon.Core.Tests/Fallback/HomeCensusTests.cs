@@ -16,10 +16,10 @@ public sealed class HomeCensusTests
     private DateTimeOffset _now = Start;
 
     [Fact]
-    public void Before_the_hub_is_reached_nothing_is_known() => Assert.False(Count().IsKnown);
+    public void Home_is_unknown_before_the_hub_is_reached() => Assert.False(Count().IsKnown);
 
     [Fact]
-    public void A_fresh_start_alone_is_empty_not_unknown()
+    public void Home_is_empty_and_not_unknown_after_a_fresh_start_without_peers()
     {
         Join();
 
@@ -27,7 +27,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_hub_that_counts_is_waited_for()
+    public void Census_waits_for_the_counts_of_a_hub_that_sends_them()
     {
         _census.SignalingGained(hubCounts: true, inHome: true, _now);
         After(1);
@@ -39,7 +39,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Neither_the_peer_itself_nor_an_id_that_it_had_before_counts()
+    public void Current_and_former_ids_of_the_local_peer_are_not_counted()
     {
         Join();
         _census.Seen(Self, _now);
@@ -65,7 +65,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_link_outlives_the_hub_session_at_its_other_end()
+    public void Linked_peer_still_counts_after_its_hub_session_ends()
     {
         Join();
         _census.Seen(B, _now);
@@ -132,7 +132,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void One_open_link_reaches_the_others_through_the_mesh()
+    public void With_one_open_link_other_peers_count_as_reachable_through_the_mesh()
     {
         Join();
         _census.Seen(B, _now);
@@ -284,7 +284,7 @@ public sealed class HomeCensusTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_sighting_is_outdated_once_the_peer_was_met_at_home(bool byLink)
+    public void Sighting_is_discarded_after_the_peer_was_seen_at_home(bool byLink)
     {
         Join();
         _census.Moved(inHome: false, _now);
@@ -308,7 +308,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_sighting_that_is_too_old_counts_no_more()
+    public void Expired_sighting_is_not_counted()
     {
         Join();
         _census.Moved(inHome: false, _now);

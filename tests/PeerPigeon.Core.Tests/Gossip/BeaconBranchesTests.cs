@@ -19,7 +19,7 @@ public sealed class BeaconBranchesTests
     }
 
     [Fact]
-    public void Neither_an_old_beacon_nor_a_closed_link_counts()
+    public void Old_beacons_and_closed_links_are_ignored()
     {
         _branches.Begin(Given.Frame(1), Given.At(0));
         _branches.Begin(Given.Frame(2), Given.At(4));

@@ -5,7 +5,7 @@ public sealed class FrameHistoryTests
     private readonly FrameHistory _history = new(frames: 3, bytes: 100, TimeSpan.FromSeconds(60));
 
     [Fact]
-    public void The_oldest_frame_makes_room_and_is_counted()
+    public void Oldest_frame_is_evicted_and_counted()
     {
         for (var frame = 1; frame <= 4; frame++)
             Keep(frame, at: frame);

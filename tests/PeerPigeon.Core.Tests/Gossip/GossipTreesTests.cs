@@ -10,7 +10,7 @@ public sealed class GossipTreesTests
     private readonly GossipTrees _trees = new(4);
 
     [Fact]
-    public void After_a_few_messages_each_member_gets_one_copy_over_the_fewest_hops_whatever_the_links() =>
+    public void After_a_few_messages_each_member_gets_one_copy_over_the_shortest_path_in_any_topology() =>
         Prop.ForAll<int, int, ulong>((nodes, degree, seed) =>
         {
             var model = new TreeModel(2 + (Math.Abs(nodes % 60)), 2 + Math.Abs(degree % 5), seed);
@@ -61,7 +61,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void A_newcomer_is_announced_over_the_links_that_it_takes()
+    public void Announcement_of_a_newcomer_is_forwarded_over_the_links_that_the_beacon_takes()
     {
         LinkSet open = default(LinkSet).With(1).With(2).With(3), redundant = default(LinkSet).With(2);
 

@@ -62,7 +62,7 @@ public sealed class LearnedRoutesTests
     [InlineData(3, 5, false)]
     [InlineData(3, 6, true)]
     [InlineData(4, 0, true)]
-    public void The_fresher_announcement_wins(long incarnation, long sequence, bool wins)
+    public void Route_from_the_newer_announcement_wins(long incarnation, long sequence, bool wins)
     {
         LearnedRoutes routes = New();
         Verify(routes, Seven, 3, 5);

@@ -7,7 +7,7 @@ public sealed class MissingFramesTests
     private readonly List<int> _broken = [];
 
     [Fact]
-    public void A_frame_that_comes_in_time_is_never_asked_for()
+    public void Frame_that_arrives_in_time_is_not_requested()
     {
         Hear(1, slot: 0, at: 0);
 
@@ -66,7 +66,7 @@ public sealed class MissingFramesTests
     }
 
     [Fact]
-    public void More_missing_frames_than_there_is_room_for_are_counted_and_not_asked_for()
+    public void Missing_frames_beyond_the_limit_are_counted_and_not_requested()
     {
         Hear(1, slot: 0, at: 0);
         Hear(2, slot: 0, at: 0);

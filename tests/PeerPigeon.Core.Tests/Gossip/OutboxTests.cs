@@ -18,7 +18,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void A_full_outbox_takes_nothing_more_and_keeps_what_it_has()
+    public void Full_outbox_refuses_new_items_and_keeps_the_queued_ones()
     {
         var outbox = new Outbox<int>(2, Age);
         outbox.TryAdd(1, Given.Start);

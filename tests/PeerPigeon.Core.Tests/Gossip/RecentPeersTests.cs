@@ -26,7 +26,7 @@ public sealed class RecentPeersTests
     }
 
     [Fact]
-    public void The_oldest_are_forgotten_when_too_many_come()
+    public void Oldest_peers_are_evicted_at_the_limit()
     {
         for (var i = 1; i <= 5; i++)
             _peers.Add(Given.Peer(i), Given.Start);

@@ -5,7 +5,7 @@ public sealed class SeenFramesTests
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public void A_frame_is_taken_once_within_the_window()
+    public void Frame_is_accepted_once_within_the_window()
     {
         var seen = new SeenFrames(100, Window, Given.Start);
 
@@ -38,7 +38,7 @@ public sealed class SeenFramesTests
     }
 
     [Fact]
-    public void Frames_that_come_too_fast_push_out_old_ones_and_that_is_counted()
+    public void High_frame_rate_evicts_old_ids_and_counts_the_evictions()
     {
         var seen = new SeenFrames(4, Window, Given.Start);
         for (var i = 0; i < 9; i++)
@@ -112,7 +112,7 @@ public sealed class SeenFramesTests
     });
 
     [Fact]
-    public void More_origins_than_there_is_room_for_are_forgotten_and_that_is_counted()
+    public void Origins_beyond_the_limit_are_evicted_and_counted()
     {
         var seen = new SeenFrames(1, Window, Given.Start, origins: 2);
         for (var i = 0; i < 10; i++)

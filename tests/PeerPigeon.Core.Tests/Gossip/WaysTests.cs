@@ -46,7 +46,7 @@ public sealed class WaysTests
     public void There_is_no_next_hop_when_all_neighbours_are_excluded() => Assert.Empty(On([From], [new(From, IsOurs: true)]));
 
     [Fact]
-    public void A_frame_of_our_own_tries_every_link_native_ones_first() =>
+    public void Own_frame_tries_every_link_starting_with_native_ones() =>
         Assert.Equal([Far, Near, Farther, From, Tab], Out([Far], Neighbours));
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class WaysTests
         Assert.Equal([Target], Out([Far], [.. Neighbours, new(Target, IsOurs: false)], way: 3));
 
     [Fact]
-    public void A_walk_through_any_graph_never_meets_a_peer_twice() => Given.ForSeeds(100, seed =>
+    public void Route_through_any_graph_never_visits_a_peer_twice() => Given.ForSeeds(100, seed =>
     {
         var random = new SeededRandom((ulong)seed);
         PeerId[] peers = [.. Enumerable.Range(0, 30).Select(Given.Peer)];

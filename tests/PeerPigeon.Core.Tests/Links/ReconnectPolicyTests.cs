@@ -35,6 +35,6 @@ public sealed class ReconnectPolicyTests
     }
 
     [Fact]
-    public void A_pause_before_any_failure_is_an_error() =>
+    public void Requesting_a_delay_before_any_failure_throws() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => Policy.Pause(0, new SeededRandom(1)));
 }

@@ -3,7 +3,7 @@ namespace PeerPigeon.Core.Tests;
 public sealed class SendQueueTests
 {
     [Fact]
-    public void Frames_leave_in_the_order_in_which_they_came()
+    public void Frames_are_dequeued_in_arrival_order()
     {
         var queue = new SendQueue(100);
         queue.Add(Frame(1, 10), isControl: false);
@@ -39,7 +39,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public void A_frame_larger_than_the_queue_is_taken_alone()
+    public void Frame_larger_than_the_limit_is_accepted_as_the_only_entry()
     {
         var queue = new SendQueue(20);
         queue.Add(Frame(1, 10), isControl: true);
@@ -61,7 +61,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public void The_bytes_of_a_queue_are_those_of_its_frames_and_exceed_the_bound_only_for_a_single_frame() => Given.ForSeeds(200, seed =>
+    public void Byte_count_matches_the_frames_and_exceeds_the_limit_only_for_a_single_frame() => Given.ForSeeds(200, seed =>
     {
         const int bound = 100;
         var random = new SeededRandom((ulong)seed);

@@ -8,7 +8,7 @@ public sealed class EstimateTests
     [InlineData(1)]
     [InlineData(10)]
     [InlineData(64)]
-    public void While_all_members_fit_into_the_view_the_size_is_counted(int others)
+    public void Network_size_is_exact_while_all_members_fit_into_the_view(int others)
     {
         var bench = new MemberViewFixture();
         for (var peer = 1; peer <= others; peer++)
@@ -41,7 +41,7 @@ public sealed class EstimateTests
     }
 
     [Fact]
-    public void A_network_that_has_shrunk_is_counted_again_when_the_leases_of_the_others_are_over()
+    public void Size_of_a_shrunk_network_is_exact_again_after_the_departed_leases_expire()
     {
         var bench = new MemberViewFixture();
         for (var peer = 1; peer <= 300; peer++)

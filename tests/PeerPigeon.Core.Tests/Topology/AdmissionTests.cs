@@ -9,7 +9,7 @@ public sealed class AdmissionTests
     [Theory]
     [InlineData(60, true)]
     [InlineData(40, false)]
-    public void When_both_offer_the_greater_ids_offer_stands(int other, bool taken)
+    public void Offer_of_the_greater_id_wins_when_both_peers_offer(int other, bool taken)
     {
         TopologyState state = Nobody.Knowing(other);
         state = Topology.Decide(state, Given.Rules, new SeededRandom(1), Given.At(3)).Next;
@@ -21,10 +21,10 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void An_offer_in_our_own_name_is_ignored() => Assert.IsType<TopologyEffect.Ignore>(Offer(Nobody, 50).Effects[0]);
+    public void Offer_from_the_local_id_is_ignored() => Assert.IsType<TopologyEffect.Ignore>(Offer(Nobody, 50).Effects[0]);
 
     [Fact]
-    public void A_full_peer_refuses_and_names_neighbours_that_have_room()
+    public void Full_peer_refuses_and_suggests_neighbours_with_free_slots()
     {
         TopologyState state = Nobody.Linked(1, remoteLinks: 3).Linked(2, remoteLinks: 2).Linked(3, remoteLinks: 0);
 
@@ -38,7 +38,7 @@ public sealed class AdmissionTests
     [InlineData(LinkNeed.Links)]
     [InlineData(LinkNeed.Merge)]
     [InlineData(LinkNeed.Handover)]
-    public void A_peer_in_need_is_let_in_until_the_reserve_is_used_up(LinkNeed need)
+    public void Peer_that_needs_links_is_accepted_until_the_reserve_is_used_up(LinkNeed need)
     {
         TopologyState state = Full();
         for (var newcomer = 10; newcomer < 10 + Given.Rules.ReserveLinks; newcomer++)
@@ -56,7 +56,7 @@ public sealed class AdmissionTests
             Topology.Offered(Full(), Given.Peer(9), isOurs: false, LinkNeed.None, null, Given.Rules, Given.Start).Effects[0]);
 
     [Fact]
-    public void A_legacy_peer_with_a_smaller_id_is_offered_to_instead_as_long_as_there_is_room()
+    public void Legacy_peer_with_a_smaller_id_gets_a_counter_offer_while_there_is_room()
     {
         TopologyRules rules = Given.Rules with { OffersToJavaScript = true };
         TopologyState state = Full();
@@ -115,7 +115,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_merge_with_the_own_component_is_refused()
+    public void Merge_offer_from_the_same_component_is_refused()
     {
         var step = Topology.Offered(Nobody.Linked(1), Given.Peer(60), isOurs: true, LinkNeed.Merge, Given.Peer(50), Given.Rules, Given.Start);
 
@@ -123,7 +123,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_merge_with_another_component_is_let_in_although_full()
+    public void Merge_offer_from_another_component_is_accepted_by_a_full_peer()
     {
         var step = Topology.Offered(Full(), Given.Peer(60), isOurs: true, LinkNeed.Merge, Given.Peer(7), Given.Rules, Given.Start);
 
@@ -131,7 +131,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_nearer_peer_takes_the_place_of_the_farthest_redundant_link()
+    public void Nearer_peer_replaces_the_farthest_redundant_link()
     {
         TopologyState state = Redundant(Full(), Given.Peer(1), Given.Peer(2));
 

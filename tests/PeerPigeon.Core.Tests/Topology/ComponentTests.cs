@@ -16,7 +16,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void A_greater_id_is_not_followed()
+    public void Peer_with_a_greater_id_is_not_accepted_as_leader()
     {
         Assert.Equal(Given.Peer(50), Heard(Pair, leader: 60).Component.Leader);
         Assert.Equal(Given.Peer(10), Heard(Heard(Pair, leader: 10), leader: 20).Component.Leader);
@@ -25,7 +25,7 @@ public sealed class ComponentTests
     [Theory]
     [InlineData(9.999, false)]
     [InlineData(10, true)]
-    public void A_leader_that_is_silent_for_too_long_is_followed_no_more(double at, bool leads) =>
+    public void Silent_leader_expires(double at, bool leads) =>
         Assert.Equal(
             Given.Peer(leads ? 50 : 10),
             Topology.Decide(Heard(Pair, leader: 10), Given.Rules, new SeededRandom(1), Given.At(at)).Next.Component.Leader);
@@ -40,7 +40,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void After_a_silent_leader_the_next_smallest_is_followed()
+    public void Next_smallest_id_becomes_leader_after_the_leader_expires()
     {
         TopologyState state = Topology.HeardBeacon(
             Heard(Pair, leader: 10), Given.Peer(20), Given.Frame(2), Given.Peer(40), Given.Rules, Given.At(11));
@@ -62,7 +62,7 @@ public sealed class ComponentTests
         Assert.DoesNotContain(new TopologyEffect.SendBeacon(), Decide(TopologyState.Start(Given.Peer(50), Given.Start), at: 5));
 
     [Fact]
-    public void A_leader_looks_for_other_components_among_native_peers_without_a_link_whatever_their_id()
+    public void Leader_probes_unlinked_native_peers_of_any_id_for_other_components()
     {
         TopologyState state = Pair.Linked(42).Knowing(60);
 
@@ -111,7 +111,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void Full_leader_yields_until_it_finds_a_redundant_link()
+    public void Full_leader_gives_up_leading_until_it_finds_a_redundant_link()
     {
         TopologyState full = Pair.Linked(42).Linked(43).Linked(44).Knowing(60);
         (TopologyState state, var effects) = Topology.Merge(full, Given.Peer(60), Given.Rules, Given.Start);

@@ -9,7 +9,7 @@ public sealed class IdleLinkDefenceTests
     private static readonly TopologyRules Rules = new() { MinPeers = 2, MaxPeers = 3, BarrenFrames = 8 };
 
     [Fact]
-    public void Idle_link_is_closed_for_a_newcomer_in_need()
+    public void Idle_link_is_closed_for_a_newcomer_that_needs_links()
     {
         TopologyState state = Crowded();
         state = Bear(state, 20, 1, 2, 3, 4);
@@ -74,7 +74,7 @@ public sealed class IdleLinkDefenceTests
         Assert.IsType<TopologyEffect.Accept>(Offer(Nobody, 7, LinkNeed.None, 1).Effects[0]);
 
     [Fact]
-    public void Peers_that_are_banned_are_remembered_within_bounds()
+    public void List_of_banned_peers_is_bounded()
     {
         TopologyRules few = Rules with { KnownPeers = 8 };
         TopologyState state = Nobody;

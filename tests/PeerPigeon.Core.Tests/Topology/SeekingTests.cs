@@ -7,7 +7,7 @@ public sealed class SeekingTests
     private static readonly TopologyState Nobody = TopologyState.Start(Given.Peer(50), Given.Start);
 
     [Fact]
-    public void The_greater_id_offers_at_once() => Assert.Equal([Given.Peer(40)], Offers(Nobody.Knowing(40), at: 0));
+    public void Peer_with_the_greater_id_offers_at_once() => Assert.Equal([Given.Peer(40)], Offers(Nobody.Knowing(40), at: 0));
 
     [Theory]
     [InlineData(1.999, false)]
@@ -18,7 +18,7 @@ public sealed class SeekingTests
     [Theory]
     [InlineData(0.999, false)]
     [InlineData(1, true)]
-    public void The_greater_id_leaves_a_legacy_peer_time_for_its_own_offer(double at, bool offers)
+    public void Peer_with_the_greater_id_waits_for_a_legacy_peer_to_offer_first(double at, bool offers)
     {
         TopologyState state = Topology.Discovered(Nobody, Given.Peer(40), new(IsOurs: false, CanLink: true), Given.Rules, Given.Start);
 
@@ -26,7 +26,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void The_smaller_id_never_offers_to_a_legacy_peer()
+    public void Peer_with_the_smaller_id_never_offers_to_a_legacy_peer()
     {
         TopologyState state = Topology.Discovered(Nobody, Given.Peer(60), new(IsOurs: false, CanLink: true), Given.Rules, Given.Start);
 
@@ -42,7 +42,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void A_mesh_that_does_not_discover_offers_nothing() =>
+    public void Mesh_with_discovery_disabled_makes_no_offers() =>
         Assert.Empty(Topology.Decide(Nobody.Knowing(40), Given.Rules with { AutoDiscovery = false }, new SeededRandom(1), Given.Start).Effects);
 
     [Theory]
@@ -169,7 +169,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void Peers_that_a_refusal_names_are_tried_next()
+    public void Peers_suggested_in_a_refusal_are_tried_next()
     {
         TopologyState state = Topology.Decide(Nobody.Knowing(40), Given.Rules, new SeededRandom(1), Given.Start).Next;
         state = Topology.Failed(state, Given.Peer(40), LinkReasons.MaxPeersReached, [Given.Peer(30), Given.Peer(50)], Given.Rules, Given.Start);

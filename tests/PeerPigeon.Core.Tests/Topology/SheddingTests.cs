@@ -9,7 +9,7 @@ public sealed class SheddingTests
         TopologyState.Start(Given.Peer(50), Given.Start).Linked(1).Linked(2, remoteLinks: 5).Linked(3, remoteLinks: 4).Linked(4);
 
     [Fact]
-    public void A_link_above_the_limit_goes_after_a_while_and_only_if_it_is_redundant()
+    public void Link_above_the_limit_is_closed_after_a_delay_and_only_if_it_is_redundant()
     {
         TopologyState state = Redundant(Crowded, 2);
 
@@ -27,7 +27,7 @@ public sealed class SheddingTests
     }
 
     [Fact]
-    public void Of_the_redundant_links_the_one_whose_remote_has_most_links_goes() =>
+    public void Redundant_link_to_the_peer_with_the_most_links_is_closed_first() =>
         Assert.Equal([Given.Peer(2)], Closed(Redundant(Crowded, 2, 3, 4), at: 0, then: 1));
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class SheddingTests
     }
 
     [Fact]
-    public void Without_the_link_that_leads_to_the_leader_no_other_is_redundant()
+    public void No_link_is_redundant_after_the_link_to_the_leader_is_lost()
     {
         TopologyState state = Redundant(Crowded.Linked(5), 2, 3, 4);
         state = Topology.Lost(state, Given.Peer(1), onPurpose: false, Given.Rules, Given.Start);
@@ -73,7 +73,7 @@ public sealed class SheddingTests
     });
 
     [Fact]
-    public void Peers_do_shed_down_to_a_tree_when_no_link_is_allowed()
+    public void Peers_shed_links_down_to_a_spanning_tree_when_the_limit_is_zero()
     {
         var network = new FloodedNetwork(new SeededRandom(3));
         int before = network.Links;

@@ -11,7 +11,7 @@ namespace PeerPigeon.Dashboard.Tests.Cost;
 public sealed class CostTests(Chromium chromium)
 {
     [BrowserFact]
-    public async Task A_page_that_is_closed_listens_to_nothing()
+    public async Task Closed_page_holds_no_subscriptions()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(options => options.KeepsHistory = false, withHubPage: true);
         int before = Handlers(stage.Mesh);

@@ -41,7 +41,7 @@ public sealed class DisposedHostTests : IDisposable
     });
 
     [Fact]
-    public Task A_host_whose_second_kind_of_link_failed_to_start_is_collected() => AssertCollectedAsync(async () =>
+    public Task Host_whose_second_transport_failed_to_start_is_collected() => AssertCollectedAsync(async () =>
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
         taken.Start();

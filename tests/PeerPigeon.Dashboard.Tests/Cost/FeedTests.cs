@@ -6,7 +6,7 @@ namespace PeerPigeon.Dashboard.Tests.Cost;
 public sealed class FeedTests
 {
     [Fact]
-    public void Signals_come_four_times_a_second_at_most_and_stop_with_the_last_listener()
+    public void Updates_are_limited_to_four_a_second_and_stop_with_the_last_listener()
     {
         ManualTime time = new();
         int first = 0, last = 0, seconds = 0, signals = 0;

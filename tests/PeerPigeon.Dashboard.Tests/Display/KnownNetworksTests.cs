@@ -14,7 +14,7 @@ namespace PeerPigeon.Dashboard.Tests.Display;
 public sealed class KnownNetworksTests
 {
     [Fact]
-    public void Networks_are_offered_that_this_peer_used_and_the_hub_lists()
+    public void Previously_used_networks_and_those_of_the_hub_are_offered()
     {
         NetworkName Name(string name) => NetworkName.Parse(name);
         Assert.Equal(
@@ -60,7 +60,7 @@ public sealed class KnownNetworksTests
         "QuickNetworks", Assert.Throws<ValidationException>(new DashboardOptions { QuickNetworks = [name] }.Validate).Message, StringComparison.Ordinal);
 
     [Fact]
-    public async Task What_a_state_directory_remembers_is_offered_at_the_next_start()
+    public async Task Networks_remembered_in_the_state_directory_are_offered_at_the_next_start()
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-page-").FullName;
         try

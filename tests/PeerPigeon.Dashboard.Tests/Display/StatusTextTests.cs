@@ -19,7 +19,7 @@ public sealed class StatusTextTests
         FallbackPhase.Fallback, "global", true, null, "In global since 12:03, because gaming is empty; returning as soon as gaming has peers.")]
     [InlineData(FallbackPhase.Fallback, "gaming", true, null, "Falling back to global, because gaming is empty.")]
     [InlineData(FallbackPhase.Returning, "global", true, 4, "In global; gaming has peers again, returning in 4 s.")]
-    public void Each_phase_is_a_sentence(FallbackPhase phase, string active, bool allowed, int? next, string sentence)
+    public void Each_fallback_phase_has_a_status_text(FallbackPhase phase, string active, bool allowed, int? next, string sentence)
     {
         MeshStatus status = new()
         {
@@ -58,7 +58,7 @@ public sealed class StatusTextTests
     public void A_round_trip_is_rounded(double? milliseconds, string text) => Assert.Equal(text, StatusText.RoundTrip(milliseconds));
 
     [Theory, InlineData(-1, "12:02:30"), InlineData(-24 * 60, "2026-02-28 12:03"), InlineData(12 * 60, "2026-03-02 00:03")]
-    public void A_moment_of_another_day_has_its_date(int minutes, string words) =>
+    public void Timestamp_from_another_day_includes_its_date(int minutes, string words) =>
         Assert.Equal(words, StatusText.Moment(Now.AddMinutes(minutes), Now, TimeZoneInfo.Utc));
 
     [Theory]

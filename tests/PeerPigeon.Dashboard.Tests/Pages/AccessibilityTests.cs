@@ -13,7 +13,7 @@ public sealed class AccessibilityTests(Chromium chromium)
     private static readonly string[] Tabs = ["network", "mesh", "members", "messages", "queue", "data", "log"];
 
     [BrowserTheory, InlineData(1280, false), InlineData(1280, true), InlineData(390, false), InlineData(390, true)]
-    public async Task No_tab_has_a_violation_nor_a_line_too_wide(int width, bool dark)
+    public async Task No_tab_has_an_accessibility_violation_or_horizontal_overflow(int width, bool dark)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
         JoinedPeer friend = await stage.JoinAsync("gaming");

@@ -15,7 +15,7 @@ public sealed class DocumentTests(Chromium chromium)
     private static readonly StoreOptions Shared = new() { Space = DocumentSpace.Shared };
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task A_document_is_made_changed_and_deleted(int width)
+    public async Task Document_is_created_changed_and_deleted(int width)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
@@ -188,7 +188,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task Names_and_values_stay_text_and_large_values_whole()
+    public async Task Names_and_values_are_rendered_as_text_and_large_values_are_not_truncated()
     {
         const string Name = "<img src=x onerror=alert(1)>";
         await using DashboardRig stage = await DashboardRig.StartAsync();

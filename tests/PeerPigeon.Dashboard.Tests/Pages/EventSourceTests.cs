@@ -17,7 +17,7 @@ public sealed class EventSourceTests(Chromium chromium)
     [BrowserTheory]
     [InlineData(null, "listen(take)")]
     [InlineData(Token, $"listenWith('{Token}', take)")]
-    public async Task The_scripts_of_the_manual_miss_nothing_behind_a_proxy_whose_node_is_away(string? token, string call)
+    public async Task Documented_scripts_miss_no_event_when_the_node_behind_a_proxy_is_down(string? token, string call)
     {
         await using HubHost node = await HubHost.StartAsync(
             akka => akka.WithPeerPigeon(mesh => mesh.NetworkName = "gaming"),

@@ -10,7 +10,7 @@ namespace PeerPigeon.Dashboard.Tests.Pages;
 public sealed class HistoryTests(Chromium chromium)
 {
     [BrowserFact]
-    public async Task What_happened_before_the_page_was_opened_is_on_it()
+    public async Task Page_shows_events_from_before_it_was_opened()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
         JoinedPeer friend = await stage.JoinAsync("gaming");

@@ -35,7 +35,7 @@ public sealed class HubPageTests
     }
 
     [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), InlineData(false, false)]
-    public async Task The_page_of_a_node_shows_the_hub_of_its_host_however_that_was_added(bool isHubMappedLast, bool withHub)
+    public async Task Node_page_shows_the_hub_of_its_host_however_it_was_added(bool isHubMappedLast, bool withHub)
     {
         await using HubHost host = await HubHost.StartAsync(
             akka =>

@@ -19,7 +19,7 @@ public sealed class KeyboardTests(Chromium chromium)
     [BrowserTheory]
     [InlineData(1280, "network"), InlineData(1280, "mesh"), InlineData(1280, "messages"), InlineData(1280, "data"), InlineData(1280, "log")]
     [InlineData(390, "network"), InlineData(390, "mesh"), InlineData(390, "messages"), InlineData(390, "data"), InlineData(390, "log")]
-    public async Task The_keyboard_reaches_every_control_and_the_page_shows_where_it_is(int width, string tab)
+    public async Task Keyboard_reaches_every_control_and_focus_is_visible(int width, string tab)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.JoinAsync("gaming");

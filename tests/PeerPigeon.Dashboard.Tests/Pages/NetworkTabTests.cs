@@ -15,7 +15,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     private const double Promised = 3_000, Allowed = 5 * Promised;
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task The_count_changes_within_three_seconds_of_a_join(int width)
+    public async Task Peer_count_updates_within_three_seconds_of_a_join(int width)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         ConcurrentDictionary<string, long> happened = [];
@@ -50,7 +50,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task A_button_switches_to_work_and_back_after_asking(int width)
+    public async Task Button_switches_the_network_after_a_confirmation(int width)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.JoinAsync("work");
@@ -78,7 +78,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     }
 
     [BrowserFact]
-    public async Task Keys_alone_enter_a_network_and_escape_keeps_the_old_one()
+    public async Task Network_can_be_entered_by_keyboard_and_Escape_keeps_the_old_one()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, 390)).AliveAsync();
@@ -135,7 +135,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task The_page_shows_the_hub_die_and_come_back(int width)
+    public async Task Page_shows_a_hub_outage_and_the_recovery(int width)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();

@@ -31,7 +31,7 @@ public sealed class PageBaseTests
     [InlineData("/a, /b", "./")]
     [InlineData("/\"><script>", "./")]
     [InlineData("https://evil.example/", "./")]
-    public void A_prefix_counts_only_where_it_is_a_plain_path(string header, string expected)
+    public void Prefix_is_used_only_if_it_is_a_plain_path(string header, string expected)
     {
         HttpRequest request = Request("/dashboard", "/hub");
         request.Headers[PageBase.Header] = header;

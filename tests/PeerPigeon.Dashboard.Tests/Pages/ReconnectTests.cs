@@ -10,7 +10,7 @@ namespace PeerPigeon.Dashboard.Tests.Pages;
 public sealed class ReconnectTests(Chromium chromium)
 {
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task A_page_whose_connection_broke_says_so_and_is_live_again_when_it_is_back(int width)
+    public async Task Page_shows_a_lost_connection_and_resumes_after_reconnecting(int width)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using CuttableProxy wire = CuttableProxy.To(stage.Url);
@@ -79,7 +79,7 @@ public sealed class ReconnectTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task A_page_whose_script_did_not_come_loads_itself_again()
+    public async Task Page_reloads_when_its_script_fails_to_load()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using BrowserPage look = await chromium.OpenAsync("about:blank");

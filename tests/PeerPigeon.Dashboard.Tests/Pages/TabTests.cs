@@ -11,7 +11,7 @@ namespace PeerPigeon.Dashboard.Tests.Pages;
 public sealed class TabTests(Chromium chromium)
 {
     [BrowserFact]
-    public async Task Arrow_keys_walk_the_tabs_and_each_has_an_address()
+    public async Task Arrow_keys_move_between_tabs_and_each_tab_has_a_URL()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
@@ -31,7 +31,7 @@ public sealed class TabTests(Chromium chromium)
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task The_ring_shows_peers_to_mouse_and_keyboard(int width)
+    public async Task Ring_view_shows_peer_details_for_mouse_and_keyboard(int width)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         JoinedPeer friend = await stage.JoinAsync("gaming");

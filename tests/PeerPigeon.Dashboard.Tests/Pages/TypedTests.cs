@@ -60,7 +60,7 @@ public sealed class TypedTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task Broken_JSON_is_kept_as_a_text_only_after_asking()
+    public async Task Malformed_JSON_is_stored_as_text_only_after_a_confirmation()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync();
         // In a slow run the lone peer would fall back, and then read the record in another network than it wrote it in.

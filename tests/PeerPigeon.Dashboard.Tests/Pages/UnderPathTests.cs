@@ -12,7 +12,7 @@ public sealed class UnderPathTests(Chromium chromium)
     private const string Token = "0123456789abcdef0123";
 
     [BrowserTheory, InlineData(false), InlineData(true)]
-    public async Task The_pages_of_a_node_and_of_a_hub_live_below_a_path(bool isNamed)
+    public async Task Node_and_hub_pages_work_under_a_path_base(bool isNamed)
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Token = Token, withHubPage: true, proxy: new(isNamed));
         foreach ((string start, string tab) in ((string, string)[])[
@@ -37,7 +37,7 @@ public sealed class UnderPathTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task A_browser_that_is_to_be_a_peer_finds_the_hub_of_this_host_below_the_path()
+    public async Task Browser_peer_finds_the_hub_of_its_host_under_the_path_base()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(
             options => options.PeerPackageDirectory = PeerPigeon.Interop.Tests.NpmPackage.Folder, withHubPage: true, proxy: new(IsNamed: false));

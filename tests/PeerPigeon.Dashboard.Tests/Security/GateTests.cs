@@ -75,7 +75,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_foreign_origin_opens_no_WebSocket_and_our_own_does()
+    public async Task WebSocket_is_refused_for_a_foreign_origin_and_accepted_for_the_own()
     {
         using ClientWebSocket foreign = new();
         foreign.Options.SetRequestHeader("Origin", "http://evil.example");
@@ -89,7 +89,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Theory, InlineData("peer.example"), InlineData("127.0.0.1")]
-    public async Task Every_browser_needs_the_token_on_this_machine_too(string host)
+    public async Task Local_browser_also_needs_the_token(string host)
     {
         using HttpResponseMessage asked = await SendAsync(HttpMethod.Get, "/", ("Host", host));
         Assert.Equal(HttpStatusCode.Unauthorized, asked.StatusCode);
@@ -140,7 +140,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Scripts_come_from_inside_of_the_assembly()
+    public async Task Scripts_are_served_from_embedded_resources()
     {
         using HttpResponseMessage page = await SendAsync(HttpMethod.Get, "/", Bearer);
         string html = await page.Content.ReadAsStringAsync();

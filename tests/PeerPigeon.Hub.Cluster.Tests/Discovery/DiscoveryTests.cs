@@ -42,7 +42,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
-    public void Processes_are_either_named_or_looked_up()
+    public void Static_members_and_discovery_cannot_be_combined()
     {
         HubClusterOptions cluster = new()
         {

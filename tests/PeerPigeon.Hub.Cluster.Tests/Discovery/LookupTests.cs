@@ -11,7 +11,7 @@ public sealed class LookupTests
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Pods_count_before_they_are_ready_and_not_after_their_end()
+    public async Task Pods_are_listed_before_they_are_ready_and_not_after_they_terminate()
     {
         await using FakeKubernetes api = await FakeKubernetes.StartAsync();
         api.Pods.Add(FakeKubernetes.Pod("192.0.2.1"));
@@ -24,7 +24,7 @@ public sealed class LookupTests
     }
 
     [Fact]
-    public async Task A_lookup_that_fails_says_what_to_do()
+    public async Task Failed_lookup_reports_a_remedy()
     {
         await using FakeKubernetes api = await FakeKubernetes.StartAsync();
         api.Metadata["continue"] = "more";
@@ -56,7 +56,7 @@ public sealed class LookupTests
     [Theory]
     [InlineData("192.0.2.2", "akka.tcp://pigeon-hub@192.0.2.1:4053 akka.tcp://pigeon-hub@192.0.2.2:4053")]
     [InlineData("[2001:db8::2]", "akka.tcp://pigeon-hub@[2001:db8::1]:4053")]
-    public async Task Each_address_of_its_family_is_a_process_with_the_port_of_this_one(string own, string found)
+    public async Task Each_resolved_address_of_the_local_family_is_returned_with_the_local_port(string own, string found)
     {
         FakeDns dns = new(IPAddress.Parse("192.0.2.1"), IPAddress.Parse("2001:db8::1"), IPAddress.Parse("192.0.2.2"));
         ProcessFinder finder = new(new DnsDiscovery(dns), "hubs.example", new("akka.tcp", "pigeon-hub", own, 4053));
@@ -64,7 +64,7 @@ public sealed class LookupTests
     }
 
     [Fact]
-    public async Task A_name_that_is_not_there_yet_has_no_addresses()
+    public async Task Unresolvable_name_yields_no_addresses()
     {
         Assert.Empty((await new DnsDiscovery(new NoDns(SocketError.HostNotFound)).Lookup("hubs.example", LookupTimeout)).Addresses);
         await Assert.ThrowsAsync<SocketException>(static () => new DnsDiscovery(new NoDns(SocketError.TryAgain)).Lookup("hubs.example", LookupTimeout));

@@ -18,7 +18,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
-    public void A_certificate_that_the_others_would_refuse_is_refused_at_the_start()
+    public void Certificate_that_other_processes_would_reject_is_refused_at_startup()
     {
         (X509Certificate2 Certificate, string Problem)[] cases =
         [
@@ -63,7 +63,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
-    public void A_bad_renewal_is_not_loaded_and_expiry_is_noticed_without_a_change()
+    public void Invalid_renewed_certificate_is_not_loaded_and_expiry_is_detected_without_a_file_change()
     {
         using CertificateFolder folder = new(_authority.Sign("process", until: Now.AddDays(1)), _authority);
         CertificateFiles files = new(folder.CertificateFile, folder.AuthorityFile, Now);

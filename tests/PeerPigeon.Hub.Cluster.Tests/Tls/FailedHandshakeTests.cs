@@ -9,7 +9,7 @@ namespace PeerPigeon.Hub.Cluster.Tests;
 public sealed class FailedHandshakeTests
 {
     [Fact]
-    public async Task A_process_survives_a_port_that_hangs_up_and_a_certificate_of_another_authority()
+    public async Task Process_survives_a_dropped_handshake_and_a_certificate_of_another_authority()
     {
         using TestAuthority authority = new(), other = new();
         int[] ports = FreePorts(3);

@@ -54,7 +54,7 @@ public sealed class BatchedMessagesSpecs
     }
 
     [Fact]
-    public void A_flood_is_ended_once_and_the_rest_of_it_is_not_read()
+    public void Flooding_session_is_closed_once_and_its_remaining_messages_are_not_read()
     {
         using VirtualHub hub = new("limits { messages-per-second = 1, message-burst = 20 }, bans.flood-time = 10s");
         VirtualClient client = hub.Connect(HubClient.Name(1));

@@ -15,7 +15,7 @@ public sealed class FleetIntroductionSpecs : IDisposable
     public void Dispose() => _hub.Dispose();
 
     [Fact]
-    public void Leaf_is_introduced_to_four_servers_and_to_nothing_else()
+    public void Leaf_is_introduced_only_to_four_servers()
     {
         VirtualClient[] servers = Join(Server, 6), members = Join(Ordinary, 3), leaves = Join(Leaf, 30);
 
@@ -27,7 +27,7 @@ public sealed class FleetIntroductionSpecs : IDisposable
     }
 
     [Fact]
-    public void Server_is_announced_once_to_more_leaves_than_the_contact_limit_and_so_is_its_end()
+    public void Join_and_departure_of_a_server_are_sent_once_to_more_leaves_than_the_contact_limit()
     {
         VirtualClient first = Join(Server, 1)[0];
         VirtualClient[] leaves = Join(Leaf, 300);

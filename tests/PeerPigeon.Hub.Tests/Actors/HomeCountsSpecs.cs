@@ -23,7 +23,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void The_message_names_the_network_and_up_to_eight_of_those_inside_and_away()
+    public void Counts_message_names_the_network_and_up_to_eight_present_and_away_peers()
     {
         using VirtualHub hub = new();
         VirtualClient away = hub.Join(HubClient.Name(9), "global", $"{Home("gaming")}{Counts}");
@@ -80,7 +80,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void A_move_is_one_step_that_keeps_the_home()
+    public void Network_switch_is_atomic_and_keeps_the_home()
     {
         using VirtualHub hub = new();
         VirtualClient mover = hub.Join(HubClient.Name(1), "gaming", Counts);
@@ -103,7 +103,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void A_peer_may_move_between_two_networks_for_ever()
+    public void Peer_can_switch_between_two_networks_indefinitely()
     {
         using VirtualHub hub = new("limits.networks-per-session = 2");
         VirtualClient mover = hub.Join(HubClient.Name(1), "gaming", Counts);
@@ -119,7 +119,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void The_count_of_an_unlisted_network_goes_to_its_members_and_to_nobody_else()
+    public void Counts_of_an_unlisted_network_go_only_to_its_members()
     {
         using VirtualHub hub = new();
         VirtualClient member = hub.Join(HubClient.Name(1), "hidden", $",\"unlisted\":true{Counts}");

@@ -136,7 +136,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void A_peer_with_two_partners_is_introduced_to_nobody_more()
+    public void Peer_with_two_partners_gets_no_more_introductions()
     {
         using VirtualHub hub = new();
         List<VirtualClient> clients = [.. Ids(100).Select(id => hub.Join(id, "gaming"))];
@@ -217,7 +217,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void A_flood_is_read_as_fast_as_the_limit_allows()
+    public void Flooding_client_is_read_at_the_rate_limit()
     {
         using VirtualHub hub = new("limits { messages-per-second = 10, message-burst = 20 }");
         VirtualClient client = hub.Connect(HubClient.Name(1));

@@ -26,7 +26,7 @@ public sealed class HubSessionTests
     [Theory]
     [InlineData(2)]
     [InlineData(int.MaxValue)]
-    public void A_reader_that_waits_is_woken_by_the_end_of_a_pause(int unhandledLimit)
+    public void Waiting_reader_is_woken_when_a_pause_ends(int unhandledLimit)
     {
         HubSession session = new(NoSocket.Instance, unhandledLimit);
         session.Attach(new FakeActor());
@@ -45,7 +45,7 @@ public sealed class HubSessionTests
     }
 
     [Fact]
-    public void A_reader_that_waits_is_woken_by_the_end_of_its_session()
+    public void Waiting_reader_is_woken_when_its_session_ends()
     {
         HubSession session = new(NoSocket.Instance, unhandledLimit: 1);
         Task reading = Task.CompletedTask;

@@ -42,7 +42,7 @@ public sealed class IntroductionBatchSpecs
     }
 
     [Fact]
-    public void Few_members_are_no_large_batch_however_often_each_was_queued()
+    public void Member_that_is_queued_repeatedly_does_not_make_a_batch_large()
     {
         using VirtualHub hub = new("introductions.top-up = 0");
         VirtualClient[] members = [.. Enumerable.Range(1, 20).Select(i => hub.Join(HubClient.Name(i), "gaming"))];

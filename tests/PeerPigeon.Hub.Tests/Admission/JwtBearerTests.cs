@@ -17,7 +17,7 @@ public sealed class JwtBearerTests
     private static readonly DateTime LongAgo = new(2001, 1, 1, 0, 0, 0, DateTimeKind.Utc), NotSoon = new(2200, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     [Fact]
-    public async Task A_valid_token_lets_in_by_header_and_by_url()
+    public async Task Valid_token_is_accepted_in_the_header_and_in_the_url()
     {
         await using HubServer hub = await StartAsync();
         await using HubClient peer = await HubClient.OpenAsync(hub, HubClient.Name(1), token: Token("player"));
@@ -27,7 +27,7 @@ public sealed class JwtBearerTests
     }
 
     [Fact]
-    public async Task The_answer_says_what_is_wrong_with_a_token()
+    public async Task Response_explains_why_a_token_is_invalid()
     {
         await using HubServer hub = await StartAsync();
         Refused none = await Refused.AskAsync(hub, HubClient.Name(1));
@@ -43,7 +43,7 @@ public sealed class JwtBearerTests
     }
 
     [Fact]
-    public async Task A_refused_network_is_an_error_and_the_client_stays_where_it_was()
+    public async Task Refused_network_gives_an_error_and_the_client_stays_in_its_current_network()
     {
         await using HubServer hub = await StartAsync();
         await using HubClient client = await HubClient.OpenAsync(hub, HubClient.Name(1), token: Token("player", "den", "attic"));

@@ -74,7 +74,7 @@ public sealed class NetworkAdmissionSpecs
     }
 
     [Fact]
-    public void A_session_ends_with_its_token()
+    public void Session_ends_when_its_token_expires()
     {
         using VirtualHub hub = new("keep-alive = 30s", admission: new Answers());
         hub.AdmittedUntil = hub.Time.Now + TimeSpan.FromMinutes(10);

@@ -44,7 +44,7 @@ public sealed class SharedTokenTests
     }
 
     [Fact]
-    public async Task No_log_has_the_token_however_much_is_logged()
+    public async Task Token_is_not_logged_at_any_log_level()
     {
         LogLines log = new();
         await using (HubServer hub = await StartAsync(logging => logging.SetMinimumLevel(LogLevel.Trace).AddProvider(log)))

@@ -45,7 +45,7 @@ public sealed class IdConflictsTests
     }
 
     [Fact]
-    public void The_end_of_the_present_session_gives_its_id_to_the_first_that_still_waits()
+    public void Id_passes_to_the_first_waiting_session_when_the_current_session_ends()
     {
         HoldBoth();
         Assert.Null(_contests.OnEnded(_first));

@@ -7,7 +7,7 @@ public sealed class IntroductionTests
     private static readonly IntroductionRules Rules = HubSettings.Default.Introductions;
 
     [Fact]
-    public void The_closest_are_those_that_a_full_search_finds()
+    public void Nearest_peers_match_a_brute_force_search()
     {
         Random random = new(1);
         SortedIds ids = Fill(random, 500);
@@ -50,7 +50,7 @@ public sealed class IntroductionTests
     [InlineData(1)]
     [InlineData(5)]
     [InlineData(20)]
-    public void A_small_network_is_introduced_whole(int others)
+    public void All_peers_of_a_small_network_are_introduced(int others)
     {
         Random random = new(3);
         SortedIds ids = Fill(random, others);
@@ -65,7 +65,7 @@ public sealed class IntroductionTests
     [InlineData(22)]
     [InlineData(100)]
     [InlineData(10_000)]
-    public void A_sample_is_bounded_and_has_both_sides_and_the_closest(int members)
+    public void Sample_is_bounded_and_includes_smaller_greater_and_nearest_ids(int members)
     {
         Random random = new(4);
         SortedIds ids = Fill(random, members);

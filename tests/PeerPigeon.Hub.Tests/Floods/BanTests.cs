@@ -60,7 +60,7 @@ public sealed class BanTests
     }
 
     [Fact]
-    public void A_full_network_is_an_error_and_a_member_may_announce_itself_again()
+    public void Full_network_refuses_newcomers_and_accepts_repeated_announcements_of_members()
     {
         using VirtualHub hub = new("limits.members-per-network = 2");
         VirtualClient member = hub.Join(HubClient.Name(1), "den");
@@ -108,7 +108,7 @@ public sealed class BanTests
     [Theory]
     [InlineData(0)]
     [InlineData(400)]
-    public void A_ban_ends(int days)
+    public void Ban_expires(int days)
     {
         using VirtualHub hub = new();
         var error = Assert.Throws<ArgumentOutOfRangeException>(() => hub.Gate.Ban(IPAddress.Loopback, TimeSpan.FromDays(days)));

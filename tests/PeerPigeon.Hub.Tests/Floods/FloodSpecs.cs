@@ -12,7 +12,7 @@ public sealed class FloodSpecs
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
 
     [Fact]
-    public void A_flood_from_one_address_is_cut_off_and_signals_of_others_are_as_fast_as_before()
+    public void Flood_from_one_address_is_cut_off_and_does_not_slow_the_signals_of_others()
     {
         using VirtualHub hub = new(Limits);
         (VirtualClient one, VirtualClient two) = Others(hub);
@@ -84,7 +84,7 @@ public sealed class FloodSpecs
     }
 
     [Fact]
-    public void With_automatic_bans_off_a_flood_is_slowed_for_ever()
+    public void Flood_is_throttled_indefinitely_when_automatic_bans_are_off()
     {
         using VirtualHub hub = new($"{Limits}, bans.automatic = off");
         Flooder flood = new(hub.Connect(HubClient.Name(1), Flooding));

@@ -19,7 +19,7 @@ public sealed class MemoryTests
     private static readonly string LargePing = $$"""{"type":"ping"{{new string(' ', 100_000)}}}""";
 
     [Fact]
-    public void Shares_follow_the_memory_and_one_address_cannot_take_all_large_buffers()
+    public void Budgets_scale_with_the_memory_and_one_address_cannot_take_all_large_buffers()
     {
         HubMemory memory = new(HubSettings.Default.Limits with { MemoryBytes = 192 << 20 });
 
@@ -73,7 +73,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public async Task Client_that_leaves_in_a_large_message_returns_its_room()
+    public async Task Client_that_disconnects_during_a_large_message_releases_its_buffer()
     {
         await using HubServer hub = await TestHub.StartAsync(Small);
         await using RawWebSocketClient client = await RawWebSocketClient.ConnectAsync(hub, HubClient.Name(1));
@@ -88,7 +88,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public async Task Relay_closes_a_sender_that_it_has_no_room_to_throttle()
+    public async Task Relay_closes_a_sender_when_it_has_no_memory_to_throttle_it()
     {
         await using HubServer hub = await TestHub.StartAsync(Small + "nat-traversal = on, relay.rate = 16KiB");
         using RelayPeer sender = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", 20);
@@ -101,7 +101,7 @@ public sealed class MemoryTests
     }
 
     [Fact]
-    public async Task Large_listing_needs_room()
+    public async Task Large_listing_counts_against_the_memory_budget()
     {
         await using HubServer hub = await TestHub.StartAsync(Small);
         List<HubClient> clients = [];

@@ -112,7 +112,7 @@ public sealed class HostileClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_flood_is_slowed_and_takes_nothing_from_others()
+    public async Task Flood_is_throttled_and_does_not_affect_other_clients()
     {
         await using HubClient mallory = await HubClient.JoinAsync(_hub, Mallory, "den");
         for (var i = 0; i < 100; i++)      // each costs as much as the frames that it may cause
@@ -141,7 +141,7 @@ public sealed class HostileClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_takes_an_id_without_its_key()
+    public async Task Id_cannot_be_taken_over_without_its_key()
     {
         await using HubClient mute = await HubClient.OpenAsync(_hub, Victim);
         Assert.Equal((1008, "Peer already connected"), await mute.Closed);

@@ -20,7 +20,7 @@ public sealed class OddFrameTests
         2, 3_000, "message-bytes = 4KiB, pending-bytes = 4KiB, announce-bytes = 4096, json-depth = 2, networks = 3, networks-per-session = 2")]
     [InlineData(3, 3_000, "message-bytes = 1KiB, pending-bytes = 1KiB, announce-bytes = 64, json-depth = 64, inbound-messages = 1")]
     [InlineData(4, 300, "message-bytes = 1100000, announce-bytes = 1100000, inbound-messages = 2147483647")]
-    public void Every_frame_has_its_outcome_and_others_notice_nothing(int seed, int frames, string limits)
+    public void Each_unusual_frame_has_the_expected_outcome_and_does_not_affect_other_clients(int seed, int frames, string limits)
     {
         using VirtualHub hub = new(
             $"introductions.top-up = 0, limits {{ messages-per-second = 1000000, message-burst = 1000000, {limits} }}", (ulong)seed);

@@ -16,7 +16,7 @@ public sealed class SlowClientTests
     }
 
     [Fact]
-    public async Task A_message_that_does_not_arrive_whole_ends_its_session()
+    public async Task Incomplete_message_ends_its_session()
     {
         await using HubServer hub = await TestHub.StartAsync("limits.message-time = 1s");
         await using RawWebSocketClient partial = await RawWebSocketClient.ConnectAsync(hub, HubClient.Name(1));

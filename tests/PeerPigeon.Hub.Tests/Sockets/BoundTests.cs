@@ -14,7 +14,7 @@ public sealed class BoundTests
     [InlineData(0x80, "7B7D", 1002)]            // the rest of a message that never began
     [InlineData(0x09, "", 1002)]                // a ping in pieces
     [InlineData(0xC1, "7B7D", 1002)]            // compressed, which nobody agreed on
-    public async Task A_frame_that_breaks_the_rules_of_WebSockets_is_answered_with_its_code(int first, string payload, int code)
+    public async Task WebSocket_protocol_violation_is_answered_with_its_close_code(int first, string payload, int code)
     {
         await using HubServer hub = await TestHub.StartAsync();
         await using HubClient other = await HubClient.JoinAsync(hub, HubClient.Name(2), "den");
@@ -40,7 +40,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public async Task Empty_messages_and_messages_in_pieces_are_messages()
+    public async Task Empty_and_fragmented_messages_are_accepted()
     {
         await using HubServer hub = await TestHub.StartAsync("limits.message-time = 399d, limits.connections = 2147483647");
         await using HubClient client = await HubClient.ConnectAsync(hub, HubClient.Name(1));

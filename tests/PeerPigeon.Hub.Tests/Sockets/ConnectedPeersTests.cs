@@ -8,7 +8,7 @@ public sealed class ConnectedPeersTests
     private static readonly string A = new('a', 40), B = new('b', 40), C = new('c', 40);
 
     [Fact]
-    public async Task The_latest_come_first_and_no_unlisted_network_is_named()
+    public async Task Newest_peers_are_listed_first_and_unlisted_networks_are_not_named()
     {
         await using HubServer hub = await TestHub.StartAsync();
         await using HubClient gamer = await HubClient.JoinAsync(hub, A, "gaming");

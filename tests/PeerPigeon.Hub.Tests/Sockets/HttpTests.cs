@@ -49,7 +49,7 @@ public sealed class HttpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Names_with_blanks_slashes_and_letters_of_all_kinds_can_be_asked_for()
+    public async Task Network_names_with_spaces_slashes_and_non_ASCII_letters_can_be_queried()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "tëam 7%");
         Assert.Equal("tëam 7%", (string?)JObject.Parse(await Http.GetStringAsync(At("/networks/" + Uri.EscapeDataString("tëam 7%"))))["name"]);
@@ -96,7 +96,7 @@ public sealed class HttpTests : IAsyncLifetime
     [Theory]
     [InlineData("/")]
     [InlineData("/stats")]
-    public async Task Every_other_address_answers_with_the_text_of_1_1_3(string path)
+    public async Task Any_other_path_returns_the_default_text_of_1_1_3(string path)
     {
         HttpResponseMessage answer = await Http.GetAsync(At(path));
         Assert.Equal("PeerPigeon WebSocket Signaling Server", await answer.Content.ReadAsStringAsync());
@@ -151,7 +151,7 @@ public sealed class HttpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refusals_are_metrics_by_reason()
+    public async Task Refusals_are_counted_by_reason()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await a.SendAsync("null");

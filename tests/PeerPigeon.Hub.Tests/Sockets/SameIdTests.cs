@@ -64,7 +64,7 @@ public sealed class SameIdTests
     }
 
     [Fact]
-    public async Task A_proof_with_another_key_or_an_old_nonce_gets_nothing()
+    public async Task Proof_with_another_key_or_an_old_nonce_is_rejected()
     {
         await using HubServer hub = await TestHub.StartAsync("take-over-wait = 60s\n proof-wait = 500ms");
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

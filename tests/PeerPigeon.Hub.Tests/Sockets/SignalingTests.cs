@@ -15,7 +15,7 @@ public sealed class SignalingTests : IAsyncLifetime
     public async Task DisposeAsync() => await _hub.DisposeAsync();
 
     [Fact]
-    public async Task A_client_is_greeted_by_name()
+    public async Task Client_is_greeted_with_its_id()
     {
         await using HubClient a = await HubClient.OpenAsync(_hub, A);
         JObject connected = await a.ExpectAsync("connected");
@@ -59,7 +59,7 @@ public sealed class SignalingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_foreign_spelling_of_an_id_is_kept()
+    public async Task Letter_case_of_a_client_id_is_preserved()
     {
         string shouting = new('D', 40);
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
@@ -83,7 +83,7 @@ public sealed class SignalingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_signal_without_network_goes_to_the_senders_own()
+    public async Task Signal_without_a_network_goes_to_the_network_of_its_sender()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await using HubClient b = await HubClient.JoinAsync(_hub, B, "gaming");
@@ -92,7 +92,7 @@ public sealed class SignalingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_page_that_unloads_says_goodbye_in_its_own_network_once()
+    public async Task Goodbye_of_an_unloading_page_is_sent_once_in_its_own_network()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await using HubClient b = await HubClient.JoinAsync(_hub, B, "gaming");
@@ -154,7 +154,7 @@ public sealed class SignalingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_may_reject_another_but_a_conflict_of_roles_is_not_relayed()
+    public async Task Rejection_of_a_peer_is_relayed_and_a_role_conflict_is_not()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await using HubClient b = await HubClient.JoinAsync(_hub, B, "gaming");
@@ -209,7 +209,7 @@ public sealed class SignalingTests : IAsyncLifetime
     [InlineData("")]
     [InlineData("hello")]
     [InlineData("[1,2]")]
-    public async Task What_is_not_an_object_is_ignored_and_counted(string text)
+    public async Task Message_that_is_not_a_JSON_object_is_ignored_and_counted(string text)
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await a.SendAsync(text);
@@ -239,7 +239,7 @@ public sealed class SignalingTests : IAsyncLifetime
     [Theory]
     [InlineData("/")]
     [InlineData("/any/path/at/all")]
-    public async Task Any_path_takes_a_socket(string path)
+    public async Task WebSocket_is_accepted_on_any_path(string path)
     {
         await using HubClient a = await HubClient.OpenAsync(_hub, A, path);
         await a.ExpectAsync("connected");

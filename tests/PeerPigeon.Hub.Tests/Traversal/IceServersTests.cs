@@ -120,7 +120,7 @@ public sealed class IceServersTests
     [InlineData("""ice-servers = ["stun:3478"]""", "entry 1: an ICE server must be")]
     [InlineData("""ice-servers = ["turn:a.example"]""", "entry 1: turn:a.example:3478 has no credentials")]
     [InlineData("""ice-servers = ["stun:a", "relay:me:hunter2@a"]""", "entry 2: an ICE server must be")]
-    public void A_setting_that_cannot_be_used_is_named(string setting, string named)
+    public void Invalid_setting_is_named_in_the_error(string setting, string named)
     {
         ConfigurationException error = Assert.Throws<ConfigurationException>(() => Parse(setting));
 

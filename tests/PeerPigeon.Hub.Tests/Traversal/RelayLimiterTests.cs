@@ -16,7 +16,7 @@ public sealed class RelayLimiterTests
     [InlineData(10, 2, false, 12)]
     [InlineData(1, 10, true, 0.3)]
     [InlineData(10, 1, true, 1.2)]
-    public void Floods_get_the_rate_of_the_tightest_limit(int addresses, int connectionsEach, bool isGlobal, double mibPerSecond)
+    public void Flood_is_throttled_to_the_lowest_applicable_limit(int addresses, int connectionsEach, bool isGlobal, double mibPerSecond)
     {
         Sender[] flood = Flood(addresses, connectionsEach, isGlobal);
 

@@ -34,7 +34,7 @@ public sealed class RelayTests
     [Theory]
     [InlineData("work", true)]
     [InlineData("gaming", false)]
-    public async Task A_sender_in_another_network_or_without_the_other_end_reaches_nobody(string network, bool bindsOtherEnd)
+    public async Task Frames_from_another_network_or_without_a_bound_receiver_are_dropped(string network, bool bindsOtherEnd)
     {
         await using HubServer hub = await TestHub.StartAsync(On);
         using RelayPeer receiver = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Right);
@@ -48,7 +48,7 @@ public sealed class RelayTests
     }
 
     [Fact]
-    public async Task A_new_connection_takes_the_end_over_and_keeps_it_when_the_old_one_unbinds()
+    public async Task New_connection_takes_over_a_channel_end_and_keeps_it_when_the_old_one_unbinds()
     {
         await using HubServer hub = await TestHub.StartAsync(On);
         using RelayPeer left = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Left), old = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Right);
@@ -63,7 +63,7 @@ public sealed class RelayTests
     }
 
     [Fact]
-    public async Task Plaintext_is_never_forwarded_also_not_behind_a_record()
+    public async Task Plaintext_is_never_forwarded_even_after_a_DTLS_record()
     {
         await using HubServer hub = await TestHub.StartAsync(On);
         using RelayPeer left = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Left), right = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Right);
@@ -138,7 +138,7 @@ public sealed class RelayTests
     }
 
     [Fact]
-    public async Task Relay_connections_have_a_limit_of_their_own_and_leave_that_of_sessions_alone()
+    public async Task Relay_connections_have_their_own_limit_and_do_not_count_as_sessions()
     {
         await using HubServer hub = await TestHub.StartAsync(
             On + "relay.connections-per-address = 1, limits { own-machine = on, connections-per-address = 1 }");
@@ -150,7 +150,7 @@ public sealed class RelayTests
     }
 
     [Fact]
-    public async Task A_flood_is_held_back_while_other_channels_and_signalling_go_on()
+    public async Task Flood_is_throttled_while_other_channels_and_signaling_continue()
     {
         await using HubServer hub = await TestHub.StartAsync(On + "relay { rate-per-address = 16KiB, rate = 16KiB }");
         using RelayPeer left = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Left), right = await RelayPeer.JoinAsync(hub.Urls[0], "gaming", Right);

@@ -12,7 +12,7 @@ public sealed class TabsAndProcessesTests(ChromiumBrowser chromium, OriginalHub 
     [BrowserTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Two_tabs_and_two_processes_in_gaming_hear_each_other_and_a_tab_in_work_hears_nothing_of_them(bool onOriginalHub)
+    public async Task Two_tabs_and_two_processes_in_gaming_exchange_messages_and_a_tab_in_work_receives_none(bool onOriginalHub)
     {
         await using Testbed testbed = await Testbed.StartAsync(chromium, onOriginalHub ? original : null);
         Tab worker = await testbed.TabAsync("work");

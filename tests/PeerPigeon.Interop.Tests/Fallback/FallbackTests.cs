@@ -27,7 +27,7 @@ public sealed class FallbackTests(OriginalHub original, ITestOutputHelper output
     [InlineData("direct", true)]
     [InlineData("webrtc", false)]
     [InlineData("webrtc", true)]
-    public async Task With_carry_over_nothing_is_lost_told_twice_or_told_in_the_wrong_network(string link, bool onOriginalHub)
+    public async Task With_carry_over_no_message_is_lost_or_duplicated_or_sent_in_the_wrong_network(string link, bool onOriginalHub)
     {
         await using FallbackRun scenario = await FallbackRun.BeginAsync(onOriginalHub ? original.Address : null, link, carryOver: true);
         await scenario.PlayAsync();
@@ -59,7 +59,7 @@ public sealed class FallbackTests(OriginalHub original, ITestOutputHelper output
     [InlineData("direct", true)]
     [InlineData("webrtc", false)]
     [InlineData("webrtc", true)]
-    public async Task Without_carry_over_global_hears_nothing_that_was_said_in_gaming(string link, bool onOriginalHub)
+    public async Task Without_carry_over_global_receives_nothing_that_was_sent_in_gaming(string link, bool onOriginalHub)
     {
         await using FallbackRun scenario = await FallbackRun.BeginAsync(onOriginalHub ? original.Address : null, link, carryOver: false);
         await scenario.PlayAsync();

@@ -48,7 +48,7 @@ public class DhtKeyTests
     }
 
     [Fact]
-    public void An_owned_key_reads_back_whatever_the_label()
+    public void Owned_key_round_trips_with_any_label()
     {
         foreach (string label in (string[])["doc", "/", "a:b", "@x", "é😀"])
         {

@@ -43,7 +43,7 @@ public class DhtMessageTests
     }
 
     [Fact]
-    public void A_request_may_be_empty_and_is_sent_back_as_it_is()
+    public void Empty_request_is_valid_and_is_echoed_unchanged()
     {
         var query = Assert.IsType<DhtMessage.Query>(Read("""{"type":"dht","messageType":"dht_query","data":{"key":"work:k","requestId":""}}"""));
         Assert.Equal("", query.Request);
@@ -61,7 +61,7 @@ public class DhtMessageTests
     [InlineData("""{"type":"dht","messageType":"dht_query","data":[]}""")]
     [InlineData("""{"type":"dht","messageType":"dht_query_response","data":{"requestId":"q","found":true,"data":{"key":"work:k"}}}""")]
     [InlineData("""{"type":"dht","messageType":"dht_query_response","data":{"found":false}}""")]
-    public void A_message_that_breaks_a_rule_is_refused(string text)
+    public void Invalid_message_is_refused(string text)
     {
         Assert.False(DhtMessage.TryRead(Golden.Json(text), out DhtMessage? message, out Rejection rejection));
         Assert.Null(message);

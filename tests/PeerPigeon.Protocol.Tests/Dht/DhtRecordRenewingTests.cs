@@ -9,7 +9,7 @@ public class DhtRecordRenewingTests
         DhtKey.Plain(Work, "doc"), Golden.Json("7"), Golden.PeerA, Now, version: 3, space: RecordSpace.Public);
 
     [Fact]
-    public void A_renewal_lives_for_another_day_and_keeps_the_time_of_its_write_however_often_it_is_renewed()
+    public void Renewal_extends_the_lifetime_by_a_day_and_keeps_the_original_write_time()
     {
         DhtRecord renewed = Doc.Renew(Now + (8 * Hour)), again = renewed.Renew(Now + (16 * Hour));
 

@@ -23,7 +23,7 @@ public class DhtRecordTests
     public static IEnumerable<string> Stores() => Samples().Select(record => Golden.Text(new DhtMessage.Store(record).Encode(Golden.PeerA, Now)));
 
     [Fact]
-    public void A_record_reads_back_as_it_was()
+    public void Record_round_trips()
     {
         foreach (DhtRecord record in Samples())
         {
@@ -34,7 +34,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void A_record_has_the_bytes_that_others_expect()
+    public void Record_has_the_expected_wire_bytes()
     {
         DhtRecord record = DhtRecord.Create(Law, Golden.Json("""{"v":1}"""), Golden.PeerA, Now, version: 2, created: Now - 5);
         Assert.Equal(
@@ -108,7 +108,7 @@ public class DhtRecordTests
     [InlineData("""{"deleted":true,"deletedAt":1795346092639,"deletedBy":"b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2"}""")]
     [InlineData("""{"deleted":true,"deletedAt":1795346092639,"deletedBy":"a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1","why":1}""")]
     [InlineData("""{"deleted":1,"deletedAt":1795346092639,"deletedBy":"a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1"}""")]
-    public void A_value_that_only_looks_like_a_deletion_is_a_value(string value) =>
+    public void Value_that_resembles_a_tombstone_is_an_ordinary_value(string value) =>
         Assert.False(Read($$"""{"key":"work:doc","value":{{value}},"timestamp":{{Now}},"publisher":"{{Golden.A}}"}""").IsTombstone);
 
     [Theory]
@@ -137,7 +137,7 @@ public class DhtRecordTests
     [InlineData(
         """{"key":"work:d","value":1,"timestamp":5,"publisher":"P","space":"odd","sig":{"key":"a2V5","value":"c2ln"}}""", RejectReason.BadValue)]
     [InlineData("[]", RejectReason.WrongType)]
-    public void A_record_that_breaks_a_rule_is_refused(string text, RejectReason reason)
+    public void Invalid_record_is_refused(string text, RejectReason reason)
     {
         Assert.False(DhtRecord.TryRead(Golden.Json(text.Replace("P", Golden.A, StringComparison.Ordinal)), out _, out Rejection rejection));
         Assert.Equal(reason, rejection.Reason);
@@ -152,7 +152,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void The_largest_key_and_signature_fit_the_room_that_is_left_for_them()
+    public void Largest_key_and_signature_fit_their_reserved_space()
     {
         string label = new('\u0800', DhtKey.MaxNameLength - PeerId.TextLength - 2);
         DhtKey key = DhtKey.Owned(NetworkName.Parse(new string('\u0800', NetworkName.MaxLength)), Golden.PeerA, label, frozen: true);

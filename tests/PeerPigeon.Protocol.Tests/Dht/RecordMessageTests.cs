@@ -21,7 +21,7 @@ public sealed class RecordMessageTests
     [InlineData("9007199254740991.0", true)]
     [InlineData("9007199254740992", false)]
     [InlineData("9223372036854775808", false)]
-    public void The_number_of_a_request_is_a_safe_integer(string number, bool isSafe)
+    public void Request_number_is_a_safe_integer(string number, bool isSafe)
     {
         byte[] utf8 = System.Text.Encoding.UTF8.GetBytes($$"""{"kind":"find","request":{{number}},"key":"team:a"}""");
         Assert.True(RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson content, out _));

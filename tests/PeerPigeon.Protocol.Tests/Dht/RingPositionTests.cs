@@ -13,7 +13,7 @@ public sealed class RingPositionTests
     }
 
     [Fact]
-    public void The_nearer_one_shares_more_of_the_leading_bits()
+    public void Nearer_position_shares_more_leading_bits()
     {
         RingPosition[] all = [.. Enumerable.Range(0, 200).Select(i => RingPosition.OfKey($"key {i}"))];
         RingPosition target = all[0];

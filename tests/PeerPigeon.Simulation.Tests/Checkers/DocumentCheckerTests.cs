@@ -37,7 +37,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_document_that_a_member_lost_is_found()
+    public void A_document_that_a_member_lost_is_detected()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
         Context.Advance(TimeSpan.FromSeconds(5));
@@ -49,7 +49,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_member_that_has_an_older_version_is_found()
+    public void A_member_that_has_an_older_version_is_detected()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
         DocumentEntry old = _one.Disk.VersionsOf(KeyOf(document).Stored)[0];
@@ -63,7 +63,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_frozen_document_that_became_another_is_found()
+    public void Changed_frozen_document_is_detected()
     {
         DhtKey key = KeyOf(Store(_one, "plan", DocumentSpace.Frozen));
 
@@ -74,7 +74,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_write_that_is_acknowledged_before_it_is_on_the_disk_is_found()
+    public void A_write_that_is_acknowledged_before_it_is_on_the_disk_is_detected()
     {
         Document first = Store(_one, "list", DocumentSpace.Shared);
         DocumentEntry old = _one.Disk.VersionsOf(KeyOf(first).Stored)[0];
@@ -89,7 +89,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_deletion_that_is_acknowledged_before_it_is_on_the_disk_is_found()
+    public void A_deletion_that_is_acknowledged_before_it_is_on_the_disk_is_detected()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
 
@@ -99,7 +99,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_deleted_document_that_is_back_is_found()
+    public void Resurrected_document_is_detected()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
         Context.Advance(TimeSpan.FromSeconds(5));
@@ -114,7 +114,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Removal_that_no_application_requested_is_found()
+    public void Removal_that_no_application_requested_is_detected()
     {
         Store(_one, "list", DocumentSpace.Shared);
 
@@ -125,7 +125,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Diverged_replicas_are_found()
+    public void Diverged_replicas_are_detected()
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);
@@ -140,7 +140,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Listing_that_differs_from_the_disk_is_found()
+    public void Listing_that_differs_from_the_disk_is_detected()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
         Context.Advance(TimeSpan.FromMinutes(2));
@@ -152,7 +152,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Member_that_stores_a_forbidden_entry_is_found()
+    public void Member_that_stores_a_forbidden_entry_is_detected()
     {
         DocumentEntry stolen = DocumentEntry.Create(DhtKey.Owned(_one.Home, _one.Id, "list"), RawJson.FromString("planted"), _one.Id, time: 1);
         _checks.Owners.Forbid(stolen, "the owner is another");
@@ -163,7 +163,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Forged_document_marked_as_verified_is_found()
+    public void Forged_document_marked_as_verified_is_detected()
     {
         Document lie = new("list", "planted 1", DocumentSpace.Shared, _one.Id, 0, "1", _one.Home, Verified: false);
         _checks.Owners.Read(_two, lie);
@@ -175,7 +175,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_private_document_that_another_reads_is_found()
+    public void Unauthorized_read_of_a_private_document_is_detected()
     {
         Document document = Store(_one, "notes", DocumentSpace.Private);
         _checks.Readers.Read(_one, document);
@@ -187,7 +187,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Read_after_revocation_is_found()
+    public void Read_after_revocation_is_detected()
     {
         Document document = Store(_one, "notes", DocumentSpace.Private);
         _checks.Readers.Grant(document.Name, _two.Id);
@@ -203,7 +203,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Change_that_is_no_longer_pending_but_not_replicated_is_found()
+    public void Change_that_is_no_longer_pending_but_not_replicated_is_detected()
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);
@@ -220,7 +220,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_counter_that_lost_or_doubled_something_is_found()
+    public void A_counter_that_lost_or_doubled_something_is_detected()
     {
         _checks.Counts.Begin(_one.Home, 3);
         _checks.Counts.End(_one.Home, 3, isAdded: true);
@@ -235,7 +235,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_document_of_another_network_is_found()
+    public void A_document_of_another_network_is_detected()
     {
         Keep(_one, DocumentEntry.Create(DhtKey.Plain(Network("work"), "list"), RawJson.FromString("x"), _two.Id, time: 1));
 

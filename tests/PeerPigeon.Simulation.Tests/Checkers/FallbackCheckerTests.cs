@@ -14,7 +14,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Early_fallback_is_found()
+    public void Early_fallback_is_detected()
     {
         SimulatedPeer one = Alone();
 
@@ -24,7 +24,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Delay_that_keeps_running_without_a_hub_is_found()
+    public void Delay_that_keeps_running_without_a_hub_is_detected()
     {
         SimulatedPeer one = Alone();
         World.Hub.Crash();
@@ -39,7 +39,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Switch_to_global_after_home_filled_again_is_found()
+    public void Switch_to_global_after_home_filled_again_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
         Peer("gaming");
@@ -51,7 +51,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Undamped_second_fallback_is_found()
+    public void Undamped_second_fallback_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(10));
@@ -70,7 +70,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Fallback_while_linked_at_home_is_found()
+    public void Fallback_while_linked_at_home_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
         Peer("gaming");
@@ -82,7 +82,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Fallback_while_the_hub_is_down_is_found()
+    public void Fallback_while_the_hub_is_down_is_detected()
     {
         SimulatedPeer one = Alone();
         World.Hub.Crash();
@@ -95,7 +95,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Fallback_during_hub_warmup_is_found()
+    public void Fallback_during_hub_warmup_is_detected()
     {
         LeaveSoonAfterTheHubIsBack(together: 10, other => other.Crash(), hubIsDown: 20);
 
@@ -119,7 +119,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Peer_that_never_falls_back_is_found()
+    public void Peer_that_never_falls_back_is_detected()
     {
         // The peer's delay is a hundred times the one that the checker expects, so the peer stays.
         using var trace = new SimulationTrace();
@@ -134,7 +134,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Return_without_the_dwell_is_found()
+    public void Return_without_the_dwell_is_detected()
     {
         SimulatedPeer one = Alone();
         Assert.True(Context.AdvanceUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
@@ -151,7 +151,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Peer_that_never_returns_is_found()
+    public void Peer_that_never_returns_is_detected()
     {
         using var trace = new SimulationTrace();
         using var context = new ScenarioContext(new(Nodes: 2, Seed: 1), trace, HoconConfig.Parse("peerpigeon.fallback { return-threshold = 5 }"));

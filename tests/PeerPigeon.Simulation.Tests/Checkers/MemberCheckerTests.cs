@@ -5,7 +5,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class MemberCheckerTests : CheckerBench
 {
     [Fact]
-    public void Members_that_know_each_other_are_clean()
+    public void Members_that_know_each_other_cause_no_violation()
     {
         for (var i = 0; i < 5; i++)
             Peer("gaming");
@@ -17,7 +17,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_member_that_is_not_known_is_found()
+    public void A_member_that_is_not_known_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(20));
@@ -29,7 +29,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_member_that_is_long_gone_is_found()
+    public void A_member_that_is_long_gone_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(20));
@@ -72,7 +72,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Member_of_another_network_and_self_in_the_member_list_are_found()
+    public void Member_of_another_network_and_self_in_the_member_list_are_detected()
     {
         SimulatedPeer one = Peer("gaming"), stranger = Peer("work");
         Context.Advance(TimeSpan.FromSeconds(5));
@@ -88,7 +88,7 @@ public sealed class MemberCheckerTests : CheckerBench
     [InlineData("""{"type":"pigeon","kind":"goodbye","reason":"left network"}""")]
     [InlineData("""{"type":"pigeon","kind":"members"}""")]
     [InlineData("""{"id":"0123456789abcdef0123456789abcdef","type":"gossip","subtype":"pigeon-member","content":{}}""")]
-    public void Native_only_frame_sent_to_a_legacy_peer_is_found(string frame)
+    public void Native_only_frame_sent_to_a_legacy_peer_is_detected(string frame)
     {
         SimulatedPeer one = Peer("gaming");
         LegacyPeer tab = Context.AddLegacyPeer("gaming", TimeSpan.Zero);
@@ -99,7 +99,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Legacy_compatible_frame_is_clean_whatever_its_content()
+    public void Legacy_compatible_frame_causes_no_violation_whatever_its_content()
     {
         SimulatedPeer one = Peer("gaming");
         LegacyPeer tab = Context.AddLegacyPeer("gaming", TimeSpan.Zero);

@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class MessageCheckerTests : CheckerBench
 {
     [Fact]
-    public void A_message_that_reaches_a_peer_twice_is_found()
+    public void A_message_that_reaches_a_peer_twice_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(10));
@@ -21,7 +21,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Message_delivered_to_its_sender_is_found()
+    public void Message_delivered_to_its_sender_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
         TrackedBroadcast said = Context.Ledger.Broadcast(one);
@@ -32,7 +32,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_message_that_does_not_reach_its_audience_is_found()
+    public void A_message_that_does_not_reach_its_audience_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(10));
@@ -44,7 +44,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_message_in_both_networks_is_found()
+    public void A_message_in_both_networks_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         TrackedBroadcast said = Context.Ledger.Broadcast(one, carry: true);
@@ -56,7 +56,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Message_in_another_network_than_it_was_sent_in_is_found_unless_it_may_be_carried()
+    public void Message_in_another_network_than_it_was_sent_in_is_detected_unless_it_may_be_carried()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         TrackedBroadcast carried = Context.Ledger.Broadcast(one, carry: true), bound = Context.Ledger.Broadcast(one);
@@ -69,7 +69,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void An_active_network_that_is_neither_home_nor_global_is_found()
+    public void An_active_network_that_is_neither_home_nor_global_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
 
@@ -79,7 +79,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_switch_before_the_first_link_is_found()
+    public void A_switch_before_the_first_link_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(3));
@@ -94,7 +94,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_message_without_an_answer_is_found()
+    public void A_message_without_an_answer_is_detected()
     {
         SimulatedPeer one = Peer("gaming", strict: true);
         Context.Advance(TimeSpan.FromSeconds(1));
@@ -107,7 +107,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_message_that_no_link_saw_although_it_was_sent_is_found()
+    public void Message_reported_as_sent_that_crossed_no_link_is_detected()
     {
         SimulatedPeer one = Peer("gaming", strict: true);
         Context.Advance(TimeSpan.FromSeconds(1));

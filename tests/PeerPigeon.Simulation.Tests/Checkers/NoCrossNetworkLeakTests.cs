@@ -17,7 +17,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void A_frame_of_another_network_on_a_link_is_found()
+    public void A_frame_of_another_network_on_a_link_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
 
@@ -27,7 +27,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void A_link_of_a_network_in_which_the_receiver_is_not_is_found()
+    public void Link_in_a_network_that_the_receiver_has_not_joined_is_detected()
     {
         SimulatedPeer resident = Peer("global"), home = Peer("gaming");
 
@@ -37,7 +37,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void The_name_of_another_network_in_any_byte_is_found()
+    public void The_name_of_another_network_in_any_byte_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
 
@@ -49,7 +49,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void A_candidate_of_another_network_is_found()
+    public void A_candidate_of_another_network_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), stranger = Peer("work");
 
@@ -59,7 +59,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void Counts_of_another_network_are_found()
+    public void Counts_of_another_network_are_detected()
     {
         SimulatedPeer one = Peer("gaming");
 
@@ -69,7 +69,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void Announcement_in_the_global_network_by_a_peer_at_home_is_found()
+    public void Announcement_in_the_global_network_by_a_peer_at_home_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
 
@@ -79,7 +79,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void A_strict_peer_in_the_global_network_is_found_by_a_single_id()
+    public void Single_id_of_a_strict_peer_in_the_global_network_is_detected()
     {
         SimulatedPeer strict = Peer("vault", strict: true), one = Peer("global"), other = Peer("global");
 
@@ -89,7 +89,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void A_strict_peer_that_sends_on_a_global_link_is_found()
+    public void A_strict_peer_that_sends_on_a_global_link_is_detected()
     {
         SimulatedPeer strict = Peer("vault", strict: true), resident = Peer("global");
 

@@ -33,7 +33,7 @@ public sealed class NothingComesBackTests : CheckerBench
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_older_value_that_comes_back_is_noticed(bool deletes)
+    public void Resurrected_older_value_is_detected(bool deletes)
     {
         Change(deletes);
         _records.Read(_two, "a");
@@ -47,7 +47,7 @@ public sealed class NothingComesBackTests : CheckerBench
     }
 
     [Fact]
-    public void Members_that_do_not_read_the_same_are_noticed()
+    public void Members_that_read_different_values_are_detected()
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);

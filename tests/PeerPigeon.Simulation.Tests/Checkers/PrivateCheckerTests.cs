@@ -15,7 +15,7 @@ public sealed class PrivateCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_text_and_a_name_that_pass_in_clear_are_found()
+    public void Plaintext_content_and_names_are_detected()
     {
         SimulatedPeer one = Peer("family"), other = Peer("family");
         _clear.Hide("psst");
@@ -29,7 +29,7 @@ public sealed class PrivateCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Peer_without_the_key_that_links_and_receives_a_message_is_found()
+    public void Peer_without_the_key_that_links_and_receives_a_message_is_detected()
     {
         SimulatedPeer one = Peer("family"), other = Peer("family"), stranger = Peer("family");
         _readers.Admit(one);

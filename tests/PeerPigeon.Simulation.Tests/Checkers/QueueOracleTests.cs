@@ -28,7 +28,7 @@ public sealed class QueueOracleTests : CheckerBench
     }
 
     [Fact]
-    public void Overtaking_and_needless_repetition_are_found()
+    public void Overtaking_and_needless_repetition_are_detected()
     {
         TrackedMessage first = Accept(), second = Accept();
         Handle(second, attempt: 1);
@@ -40,7 +40,7 @@ public sealed class QueueOracleTests : CheckerBench
     }
 
     [Fact]
-    public void False_changing_and_missing_outcomes_are_found()
+    public void False_changing_and_missing_outcomes_are_detected()
     {
         TrackedMessage invented = Accept(), unreported = Accept();
         _oracle.Reported(invented, QueueState.Handled);

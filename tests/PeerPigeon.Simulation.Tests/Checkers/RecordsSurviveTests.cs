@@ -31,7 +31,7 @@ public sealed class RecordsSurviveTests : CheckerBench
     }
 
     [Fact]
-    public void A_record_that_is_lost_is_noticed()
+    public void Lost_record_is_detected()
     {
         TrackedRecord record = Written();
         // Both lose their records at the same time.
@@ -48,7 +48,7 @@ public sealed class RecordsSurviveTests : CheckerBench
     }
 
     [Fact]
-    public void Forged_record_that_is_read_is_noticed()
+    public void Read_of_a_forged_record_is_detected()
     {
         TrackedRecord record = Written();
         DhtKey key = DhtKey.Plain(_one.Home, record.Key);

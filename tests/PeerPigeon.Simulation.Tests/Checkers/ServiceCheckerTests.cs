@@ -11,7 +11,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     public ServiceCheckerTests() => (_checks, _ada, _bob) = (new(Context), new(Peer("work")), new(Peer("work")));
 
     [Fact]
-    public void Missing_repeated_and_false_outcomes_are_found()
+    public void Missing_repeated_and_false_outcomes_are_detected()
     {
         TrackedRequest open = _checks.Ask(_ada), twice = _checks.Ask(_ada, isToAll: true), invented = _checks.Ask(_ada), mixedUp = _checks.Ask(_ada);
         _checks.Answered(twice, new(_bob.Peer.Id, Error: MeshErrors.Busy));
@@ -29,7 +29,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Repeated_and_denied_runs_are_found()
+    public void Repeated_and_denied_runs_are_detected()
     {
         TrackedRequest idempotent = _checks.Ask(_ada, isIdempotent: true), plain = _checks.Ask(_ada), denied = _checks.Ask(_ada);
         _checks.Ran(idempotent.Number, _ada);
@@ -48,7 +48,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Calls_across_networks_and_stray_chat_are_found()
+    public void Calls_across_networks_and_stray_chat_are_detected()
     {
         SimulatedPeer stranger = Peer("global");
         _checks.Isolation.Reached(_ada.Peer, stranger, "public", hasOptedIn: true);
@@ -67,7 +67,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     [InlineData(2, "received #2")]
     [InlineData(1, "received #1")]
     [InlineData(4, "was not notified of 1 messages")]
-    public void Duplicate_reordered_and_silently_skipped_topic_messages_are_found(int next, string violation)
+    public void Duplicate_reordered_and_silently_skipped_topic_messages_are_detected(int next, string violation)
     {
         for (var i = 0; i < 5; i++)
             _checks.Topics.Accepted(_checks.Topics.Publish(_ada));
@@ -81,7 +81,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Lost_reordered_misdelivered_and_falsely_confirmed_durable_messages_are_found()
+    public void Lost_reordered_misdelivered_and_falsely_confirmed_durable_messages_are_detected()
     {
         DurableDelivered durable = _checks.Durable;
         for (var i = 0; i < 3; i++)
@@ -97,7 +97,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Member_that_stays_unreachable_is_found()
+    public void Member_that_stays_unreachable_is_detected()
     {
         var network = new ServiceNetwork(Context, _checks, "team", size: 2, isPrivate: false);
         Context.Advance(2 * ServiceNetwork.JoinWithin);
@@ -113,7 +113,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Unencrypted_profile_is_found()
+    public void Unencrypted_profile_is_detected()
     {
         var network = new ServiceNetwork(Context, _checks, "team", size: 2, isPrivate: false);
         Hide("team", network.Marker);
@@ -127,7 +127,7 @@ public sealed class ServiceCheckerTests : CheckerBench
     [InlineData("")]
     [InlineData("a")]
     [InlineData("ab")]
-    public void Payload_in_Base64_is_found_at_every_offset(string prefix)
+    public void Payload_in_Base64_is_detected_at_every_offset(string prefix)
     {
         Hide("work", ServicePayload.Secret);
 

@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class TruthCheckerTests : CheckerBench
 {
     [Fact]
-    public void World_without_faults_is_clean()
+    public void World_without_faults_causes_no_violation()
     {
         for (var i = 0; i < 6; i++)
             Peer("gaming");
@@ -18,7 +18,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_status_that_contradicts_itself_is_found()
+    public void A_status_that_contradicts_itself_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(1));
@@ -33,7 +33,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_link_that_the_status_leaves_out_is_found()
+    public void A_link_that_the_status_leaves_out_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(10));
@@ -47,7 +47,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_session_that_the_status_denies_is_found()
+    public void Hub_session_missing_from_the_status_is_detected()
     {
         SimulatedPeer one = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(3));
@@ -59,7 +59,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_wrong_count_is_found()
+    public void A_wrong_count_is_detected()
     {
         // It stays at home, so that nothing else changes the counts.
         SimulatedPeer one = Peer("gaming", strict: true);
@@ -72,7 +72,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_wrong_listing_is_found()
+    public void A_wrong_listing_is_detected()
     {
         SimulatedPeer strict = Peer("vault", strict: true);
         Context.Advance(TimeSpan.FromSeconds(3));
@@ -85,7 +85,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Peers_without_links_are_found_as_isolated_and_disconnected()
+    public void Peers_without_links_are_detected_as_isolated_and_disconnected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Context.Advance(TimeSpan.FromSeconds(10));
@@ -100,7 +100,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Scenario_without_fallbacks_and_returns_is_found() 
+    public void Scenario_without_fallbacks_and_returns_is_detected() 
     {
         Context.ExpectRoundTrips(1);
 
@@ -108,7 +108,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Unexpected_actor_exception_is_found_and_an_injected_one_is_not()
+    public void Unexpected_actor_exception_is_detected_and_an_injected_one_is_not()
     {
         Peer("gaming").Fail("/signaling");
         Context.Advance(TimeSpan.FromSeconds(2));
@@ -121,7 +121,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_call_without_an_answer_is_found()
+    public void A_call_without_an_answer_is_detected()
     {
         Peer("gaming").Host.Begin(() => new TaskCompletionSource().Task);
         Context.Advance(CallsAnswered.Longest - TimeSpan.FromSeconds(1));

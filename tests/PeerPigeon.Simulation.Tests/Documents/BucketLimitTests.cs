@@ -52,7 +52,7 @@ public sealed class BucketLimitTests() : BucketBench("peerpigeon.storage { bytes
     }
 
     [Fact]
-    public void Empty_buckets_give_way_at_the_limit()
+    public void Empty_buckets_are_evicted_at_the_limit()
     {
         SimulatedPeer all = Add("*"), idle = Add("a", "b", "c");
         World.Advance(Minute);

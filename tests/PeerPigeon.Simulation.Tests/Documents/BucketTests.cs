@@ -70,7 +70,7 @@ public sealed class BucketTests : BucketBench
     }
 
     [Fact]
-    public void Member_that_keeps_all_learns_the_buckets_of_departed_members_from_another()
+    public void Member_that_keeps_all_buckets_learns_those_of_departed_members_from_another_member()
     {
         SimulatedPeer shop = Add("sales"), office = Add("*");
         World.Advance(Minute);

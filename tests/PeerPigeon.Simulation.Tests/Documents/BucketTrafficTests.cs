@@ -24,7 +24,7 @@ public sealed class BucketTrafficTests(ITestOutputHelper output) : DocumentBench
 
     [Fact]
     [Trait("Category", "Long")]
-    public void Keeper_of_one_bucket_in_a_hundred_uses_a_twentieth_at_most_and_idle_buckets_are_cheap()
+    public void Keeper_of_one_bucket_in_a_hundred_uses_at_most_a_twentieth_of_the_traffic_and_idle_buckets_are_cheap()
     {
         SimulatedPeer[] servers = [Add(KeepAll), Add(KeepAll)];
         SimulatedPeer[] ones = [Add(mesh => mesh.Buckets = ["b7"]), Add(mesh => (mesh.Buckets, mesh.NodeType) = (["b8"], NodeType.Leaf))];

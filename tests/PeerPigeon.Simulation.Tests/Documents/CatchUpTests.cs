@@ -72,7 +72,7 @@ public sealed class CatchUpTests : DocumentBench
     }
 
     [Fact]
-    public void A_deletion_is_awaited_as_a_write_is()
+    public void Copies_of_a_deletion_are_awaited_like_those_of_a_write()
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], "note", 1);
@@ -106,7 +106,7 @@ public sealed class CatchUpTests : DocumentBench
     }
 
     [Fact]
-    public void Newcomers_that_have_met_only_each_other_are_no_source_for_the_next()
+    public void Unsynchronized_newcomers_do_not_count_as_a_source_for_other_newcomers()
     {
         SimulatedPeer server = Add(mesh => mesh.NodeType = NodeType.Server);
         World.Advance(Minute);

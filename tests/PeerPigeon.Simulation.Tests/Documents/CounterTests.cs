@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation.Tests.Documents;
 public sealed class CounterTests : DocumentBench
 {
     [Fact]
-    public void Restarts_cost_nothing_and_clearing_releases_the_space()
+    public void Restarts_add_no_entries_and_clearing_releases_the_space()
     {
         SimulatedPeer[] peers = Members(2);
         AddInRuns(peers[0], 20);
@@ -86,7 +86,7 @@ public sealed class CounterTests : DocumentBench
     }
 
     [Fact]
-    public void A_clearing_that_arrives_many_restarts_later_subtracts_what_it_saw()
+    public void Clear_that_arrives_many_restarts_later_subtracts_only_what_it_observed()
     {
         SimulatedPeer[] peers = Members(2);
         AddInRuns(peers[0], 5);

@@ -29,7 +29,7 @@ public sealed class CustodianTests : DocumentBench
     }
 
     [Fact]
-    public void Owner_that_restarts_does_not_take_its_neighbours_for_its_custodians()
+    public void Restarted_owner_does_not_mistake_its_neighbours_for_its_custodians()
     {
         SimulatedPeer[] peers = Members(12);
         Write(peers[0], "text");
@@ -124,7 +124,7 @@ public sealed class CustodianTests : DocumentBench
     }
 
     [Fact]
-    public void Another_member_stands_in_for_a_custodian_with_a_full_disk_and_keeps_its_copy()
+    public void Another_member_replaces_a_custodian_with_a_full_disk_and_keeps_its_copy()
     {
         SimulatedPeer[] peers = Members(7);
         Write(peers[0], "first");

@@ -13,7 +13,7 @@ public sealed class DefaultTests : DocumentBench
     [InlineData("create", "default", "write")]
     [InlineData("default", "create")]
     [InlineData("create", "default")]
-    public void The_kind_of_write_decides_and_not_its_time(params string[] order)
+    public void Explicit_write_beats_a_default_regardless_of_time(params string[] order)
     {
         SimulatedPeer[] peers = Members(order.Length);
 
@@ -32,7 +32,7 @@ public sealed class DefaultTests : DocumentBench
     }
 
     [Fact]
-    public void An_edit_made_while_alone_beats_an_earlier_default()
+    public void Offline_edit_beats_an_earlier_default()
     {
         SimulatedPeer[] peers = Members(2);
 
@@ -48,7 +48,7 @@ public sealed class DefaultTests : DocumentBench
     }
 
     [Fact]
-    public void A_default_returns_what_exists_and_is_shared()
+    public void Default_returns_the_existing_value_and_is_replicated()
     {
         IMeshStorage storage = Members(1)[0].Mesh.Storage;
 
@@ -76,7 +76,7 @@ public sealed class DefaultTests : DocumentBench
     }
 
     [Fact]
-    public void A_default_does_not_replace_a_document_that_has_expired_only_by_its_clock()
+    public void Default_does_not_replace_a_document_that_is_expired_only_by_the_local_clock()
     {
         SimulatedPeer[] peers = Members(2);
         Run(() => peers[0].Mesh.Storage.StoreAsync("code", "real", new() { Space = DocumentSpace.Shared, TimeToLive = 60 * Minute }));

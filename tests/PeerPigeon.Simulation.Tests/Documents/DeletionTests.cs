@@ -92,7 +92,7 @@ public sealed class DeletionTests : DocumentBench
     [InlineData(false, 400, true)]
     [InlineData(true, 300, true)]
     [InlineData(true, 400, false)]
-    public void Old_tombstones_go_when_documents_need_their_room(bool isHalfFull, int days, bool stays)
+    public void Old_tombstones_are_purged_when_documents_need_the_space(bool isHalfFull, int days, bool stays)
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], "kept", new string('x', isHalfFull ? 600_000 : 1));

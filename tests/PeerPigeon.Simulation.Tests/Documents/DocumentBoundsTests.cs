@@ -10,7 +10,7 @@ public sealed class DocumentBoundsTests : DocumentBench
     }
 
     [Fact]
-    public void Documents_whose_parts_never_come_take_no_more_than_the_bound()
+    public void Incomplete_documents_use_bounded_storage()
     {
         SimulatedPeer[] peers = Members(2);
         peers[0].Crash();

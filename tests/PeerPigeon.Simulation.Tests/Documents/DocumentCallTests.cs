@@ -64,7 +64,7 @@ public sealed class DocumentCallTests : DocumentBench
     }
 
     [Fact]
-    public void A_subscription_that_only_its_reader_holds_outlives_the_garbage_collector()
+    public void Subscription_referenced_only_by_its_reader_survives_garbage_collection()
     {
         SimulatedPeer peer = Members(1)[0];
         List<string> heard = [];

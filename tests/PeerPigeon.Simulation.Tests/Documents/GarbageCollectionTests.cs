@@ -24,7 +24,7 @@ public sealed class GarbageCollectionTests : DocumentBench
     }
 
     [Fact]
-    public void Deletions_between_live_documents_are_merged_as_they_go()
+    public void Tombstones_between_live_documents_are_merged_incrementally()
     {
         SimulatedPeer[] peers = Members(2);
         for (var i = 0; i < 1000; i++)
@@ -80,7 +80,7 @@ public sealed class GarbageCollectionTests : DocumentBench
     }
 
     [Fact]
-    public void An_expired_document_of_a_vanished_owner_goes_after_a_day()
+    public void Expired_document_of_a_vanished_owner_is_removed_after_a_day()
     {
         SimulatedPeer[] peers = Members(2);
         Run(() => peers[0].Mesh.Storage.StoreAsync("cache", 1, Brief with { Space = DocumentSpace.Private }));
@@ -98,7 +98,7 @@ public sealed class GarbageCollectionTests : DocumentBench
     }
 
     [Fact]
-    public void A_blocked_owner_s_documents_go_and_are_not_sent_again_also_after_a_restart()
+    public void Documents_of_a_blocked_owner_are_removed_and_not_sent_again_even_after_a_restart()
     {
         SimulatedPeer[] peers = Members(3);
         (SimulatedPeer owner, SimulatedPeer blocking) = (peers[0], peers[1]);

@@ -8,7 +8,7 @@ namespace PeerPigeon.Simulation.Tests.Documents;
 public sealed class HostileEntryTests : DocumentBench
 {
     [Fact]
-    public void An_item_that_is_named_like_a_version_of_another_does_not_take_its_row()
+    public void Entry_named_like_a_version_of_another_does_not_overwrite_its_row()
     {
         SimulatedPeer[] peers = Members(2);
         Do(() => peers[0].Mesh.Storage.Map("map").SetAsync("field", "true"));

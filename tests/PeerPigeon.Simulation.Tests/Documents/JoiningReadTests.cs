@@ -61,7 +61,7 @@ public sealed class JoiningReadTests : BucketBench
     }
 
     [Fact]
-    public void Long_download_fails_a_read_that_finds_nothing_but_not_a_watch_or_a_listing()
+    public void Long_download_fails_a_read_of_a_missing_document_but_not_a_watch_or_a_listing()
     {
         SimulatedPeer[] peers = Members(2);
         RestartOffline(peers[1]);

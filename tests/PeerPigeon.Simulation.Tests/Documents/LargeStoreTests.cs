@@ -30,7 +30,7 @@ public sealed class LargeStoreTests(ITestOutputHelper output) : DocumentBench("p
     }
 
     [Fact]
-    public void Partner_that_falls_behind_the_change_log_gets_everything_by_comparing()
+    public void Partner_that_falls_behind_the_change_log_catches_up_by_full_comparison()
     {
         const int Count = 34_000;
         SimulatedPeer[] peers = Members(2);

@@ -59,7 +59,7 @@ public sealed class LateEntryTests : DocumentBench
     }
 
     [Fact]
-    public void A_copy_with_a_higher_life_does_not_hide_the_descendants_of_its_original()
+    public void Copy_with_a_higher_generation_does_not_hide_the_descendants_of_its_original()
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], "plan", "first");
@@ -94,7 +94,7 @@ public sealed class LateEntryTests : DocumentBench
     }
 
     [Fact]
-    public void An_operator_ends_the_compatibility_mode_that_an_earlier_version_has_noted()
+    public void Operator_ends_the_compatibility_mode_that_an_earlier_version_recorded()
     {
         SimulatedPeer[] peers = Members(2);
         DocumentEntry note = DocumentEntry.Create(

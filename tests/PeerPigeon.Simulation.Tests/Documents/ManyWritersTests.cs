@@ -10,7 +10,7 @@ public sealed class ManyWritersTests : DocumentBench
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Seventy_creations_are_bounded_and_end_with_one_edit_or_deletion(bool areDefaults, bool isEdited)
+    public void Seventy_concurrent_creations_are_bounded_and_resolved_by_one_edit_or_deletion(bool areDefaults, bool isEdited)
     {
         SimulatedPeer[] peers = Members(2);
         (SimulatedPeer server, SimulatedPeer device) = (peers[0], peers[1]);
@@ -79,7 +79,7 @@ public sealed class ManyWritersTests : DocumentBench
     }
 
     [Fact]
-    public void A_run_that_deletes_costs_a_range_and_not_an_entry()
+    public void Deletions_of_one_run_are_stored_as_a_range()
     {
         const int Runs = 600;
         SimulatedPeer peer = Members(1)[0];
@@ -97,7 +97,7 @@ public sealed class ManyWritersTests : DocumentBench
     [Theory]
     [InlineData(3)]
     [InlineData(72)]
-    public void What_an_expired_version_has_replaced_does_not_return(int hoursAway)
+    public void Versions_replaced_by_an_expired_version_do_not_reappear(int hoursAway)
     {
         SimulatedPeer[] peers = Members(4);
         Store(peers[0], "code", "old");

@@ -15,7 +15,7 @@ public sealed class ModelTests
     [InlineData("upgrade", 1, "upgrades")]
     [InlineData("private", 1, "privateDocuments")]
     [InlineData("buckets", 1, "races")]
-    public void Devices_read_what_the_model_reads_and_cost_nothing_while_idle(string plan, ulong seed, string episode)
+    public void Devices_agree_with_the_reference_model_and_send_nothing_while_idle(string plan, ulong seed, string episode)
     {
         using var trace = new SimulationTrace();
         ScenarioResult result = LifetimeScenario.Run(new(Nodes: 3, seed, Plan: plan), trace);

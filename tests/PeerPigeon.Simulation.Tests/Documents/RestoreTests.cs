@@ -13,7 +13,7 @@ public sealed class RestoreTests : DocumentBench
     [Theory]
     [InlineData(10)]
     [InlineData(100_000)]
-    public void A_restored_owner_hands_nothing_to_a_reader_that_it_had_revoked_and_keeps_one_that_it_had_granted(int length)
+    public void Restored_owner_keeps_earlier_revocations_and_grants_in_force(int length)
     {
         SimulatedPeer[] peers = Members(3);
         (SimulatedPeer owner, SimulatedPeer revoked, SimulatedPeer granted) = (peers[0], peers[1], peers[2]);
@@ -106,7 +106,7 @@ public sealed class RestoreTests : DocumentBench
     }
 
     [Fact]
-    public void Reencryption_rewrites_what_a_peer_may_write_and_lists_the_rest_which_is_never_skipped_silently()
+    public void Reencryption_rewrites_the_writable_documents_and_lists_all_others()
     {
         NetworkKey key = NetworkKey.Create(new Random(1)), rotated = key.Rotate(World.Now, new Random(2));
         SimulatedPeer[] peers = Members(2, key);

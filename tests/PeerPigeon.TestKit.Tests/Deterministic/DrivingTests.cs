@@ -38,7 +38,7 @@ public sealed class DrivingTests : IDisposable
     }
 
     [Fact]
-    public void Ask_PipeTo_and_awaits_come_back_on_the_driving_thread_without_leaving_it()
+    public void Ask_PipeTo_and_awaits_resume_on_the_driving_thread()
     {
         var threads = new HashSet<int>();
         var answers = new List<string>();
@@ -105,7 +105,7 @@ public sealed class DrivingTests : IDisposable
     }
 
     [Fact]
-    public void Work_that_does_not_end_in_time_is_reported_with_its_bound()
+    public void Work_that_times_out_is_reported_with_its_timeout()
     {
         var failure = Assert.Throws<TimeoutException>(() => Runtime.Run(() => new TaskCompletionSource().Task, TimeSpan.FromSeconds(90)));
         Assert.Contains("00:01:30", failure.Message, StringComparison.Ordinal);
@@ -159,7 +159,7 @@ public sealed class DrivingTests : IDisposable
     }
 
     [Fact]
-    public void A_timer_of_another_thread_ends_the_run_and_not_the_process()
+    public void Timer_set_from_another_thread_fails_the_run_without_crashing_the_process()
     {
         // Akka.NET's own dispatchers set a timer on the thread pool when their last actor has stopped. They catch only this exception type.
         Exception? refused = null;

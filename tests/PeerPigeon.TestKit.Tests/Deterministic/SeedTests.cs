@@ -58,7 +58,7 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Every_one_of_the_ready_actors_is_drawn_about_equally_often()
+    public void Ready_actors_are_chosen_about_equally_often()
     {
         var firsts = new int[8];
         for (var seed = 0UL; seed < 400; seed++)

@@ -64,7 +64,7 @@ public sealed class TimersAndRestartsTests : IDisposable
     }
 
     [Fact]
-    public void Timers_of_an_instance_that_failed_before_it_had_begun_do_not_reach_the_next_one()
+    public void Timers_of_an_instance_that_failed_during_startup_do_not_reach_the_next_one()
     {
         var incarnation = 0;
         Action<Script> child = a =>
@@ -105,7 +105,7 @@ public sealed class TimersAndRestartsTests : IDisposable
     }
 
     [Fact]
-    public void The_active_timers_are_those_that_have_not_fired_for_the_last_time()
+    public void Active_timers_exclude_those_that_have_fired_for_the_last_time()
     {
         ITimerScheduler? timers = null;
         _world.Actor(a =>

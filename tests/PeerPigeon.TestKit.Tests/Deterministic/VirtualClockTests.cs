@@ -89,7 +89,7 @@ public sealed class VirtualClockTests : IDisposable
     }
 
     [Fact]
-    public void The_clocks_of_actors_and_of_other_code_show_the_same_time()
+    public void Actor_scheduler_and_TimeProvider_show_the_same_time()
     {
         var started = Runtime.TimeProvider.GetTimestamp();
         Runtime.Advance(TimeSpan.FromHours(5));
@@ -114,7 +114,7 @@ public sealed class VirtualClockTests : IDisposable
     }
 
     [Fact]
-    public void A_cancellation_after_a_time_goes_by_virtual_time()
+    public void CancelAfter_uses_virtual_time()
     {
         using var source = new CancellationTokenSource(TimeSpan.FromMinutes(10), Runtime.TimeProvider);
         Runtime.Advance(TimeSpan.FromMinutes(9));

@@ -61,7 +61,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void No_message_is_expected_and_none_comes()
+    public void ExpectNoMsg_passes_when_no_message_arrives()
     {
         ExpectNoMsg(Moment);
         ExpectNoMsg(40);
@@ -70,7 +70,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void The_sender_may_be_expected()
+    public void Expectation_can_check_the_sender()
     {
         var probe = CreateTestProbe();
         probe.Send(TestActor, "one");
@@ -84,7 +84,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void One_of_several_is_expected()
+    public void ExpectMsgAnyOf_accepts_one_of_several_messages()
     {
         TestActor.Tell("b");
         Assert.Equal("b", ExpectMsgAnyOf(["a", "b"]));
@@ -93,7 +93,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void All_of_several_are_expected_in_any_order()
+    public void ExpectMsgAllOf_accepts_any_order()
     {
         foreach (var text in (string[])["c", "a", "b"])
             TestActor.Tell(text);
@@ -106,7 +106,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void A_number_of_messages_is_taken()
+    public void ReceiveN_returns_the_given_number_of_messages()
     {
         for (var number = 0; number < 3; number++)
             TestActor.Tell(number);
@@ -116,7 +116,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void One_message_is_taken_or_none()
+    public void ReceiveOne_returns_a_message_or_null()
     {
         Assert.Null(ReceiveOne(TimeSpan.Zero));
         Assert.Null(ReceiveOne(Moment));
@@ -128,7 +128,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void A_message_is_fished_for()
+    public void FishForMessage_skips_messages_until_one_matches()
     {
         var others = new ArrayList();
         foreach (object message in (object[])["a", 1, "b"])
@@ -140,7 +140,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void Messages_are_received_while_a_condition_holds_and_the_next_one_stays()
+    public void ReceiveWhile_stops_at_the_first_mismatch_and_leaves_it_queued()
     {
         foreach (var number in (int[])[1, 2, 9, 3])
             TestActor.Tell(number);
@@ -150,7 +150,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void Messages_are_received_up_to_a_number_or_until_it_is_quiet()
+    public void ReceiveWhile_stops_at_the_count_or_the_idle_timeout()
     {
         foreach (var text in (string[])["a", "b", "c"])
             TestActor.Tell(text);
@@ -198,7 +198,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public async Task The_asynchronous_methods_expect_the_same()
+    public async Task Asynchronous_expectations_behave_like_the_synchronous_ones()
     {
         TestActor.Tell("a");
         Assert.Equal("a", await ExpectMsgAsync("a"));

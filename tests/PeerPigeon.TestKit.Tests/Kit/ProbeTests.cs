@@ -23,7 +23,7 @@ public sealed class ProbeTests : KitTest
     }
 
     [Fact]
-    public void A_probe_is_a_reference()
+    public void Probe_can_be_used_as_an_actor_reference()
     {
         var probe = CreateTestProbe("named");
         Assert.Equal("named", ((IActorRef)probe).Path.Name);
@@ -38,7 +38,7 @@ public sealed class ProbeTests : KitTest
     }
 
     [Fact]
-    public void A_probe_keeps_a_message_before_Tell_returns()
+    public void Probe_queues_a_message_before_Tell_returns()
     {
         var probe = CreateTestProbe();
         probe.Ref.Tell("x");
@@ -89,7 +89,7 @@ public sealed class ProbeTests : KitTest
     }
 
     [Fact]
-    public void Actors_for_tests_echo_forward_and_swallow()
+    public void Test_actors_echo_forward_and_discard_messages()
     {
         var probe = CreateTestProbe();
         Sys.ActorOf(EchoActor.Props(this)).Tell("echo", probe.Ref);
@@ -102,7 +102,7 @@ public sealed class ProbeTests : KitTest
     }
 
     [Fact]
-    public void Actors_are_made_from_the_kit()
+    public void Kit_creates_actors()
     {
         var probe = CreateTestProbe();
         ActorOf(() => new ForwardActor(probe.Ref), "forwards").Tell("x");

@@ -25,7 +25,7 @@ public sealed class TimeTests : KitTest
     }
 
     [Fact]
-    public void Within_may_end_with_expecting_nothing() => Within(Moment, () => ExpectNoMsg());
+    public void Within_can_end_with_ExpectNoMsg() => Within(Moment, () => ExpectNoMsg());
 
     [Fact]
     public void Remaining_is_what_is_left_of_the_innermost_Within()

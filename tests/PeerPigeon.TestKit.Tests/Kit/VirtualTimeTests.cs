@@ -11,7 +11,7 @@ namespace PeerPigeon.TestKit.Tests;
 public sealed class VirtualTimeTests : KitTest
 {
     [Fact]
-    public void A_month_passes_at_once_and_exactly()
+    public void Month_of_virtual_time_passes_instantly_and_exactly()
     {
         var month = TimeSpan.FromDays(30);
         var before = Runtime.Now;
@@ -119,7 +119,7 @@ public sealed class ShutdownTests
     }
 
     [Fact]
-    public void A_system_that_does_not_end_fails_the_test_and_names_what_is_left()
+    public void System_that_does_not_terminate_fails_the_test_and_names_the_remaining_actors()
     {
         var kit = new DeterministicTestKit("akka.stdout-loglevel = OFF");
         var gate = new TaskCompletionSource();
@@ -151,7 +151,7 @@ public sealed class ShutdownTests
         Assert.Contains(named, Assert.ThrowsAny<ConfigurationException>(() => new DeterministicTestKit(config)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_system_on_threads_is_refused()
+    public async Task System_that_uses_real_threads_is_refused()
     {
         using var system = ActorSystem.Create("threads", HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"));
 

@@ -16,7 +16,7 @@ public sealed class NewcomerTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_newcomer_gets_links_with_others_too_and_stays_when_its_member_is_gone(bool isPrivate)
+    public void Newcomer_links_with_other_members_and_stays_when_its_entry_member_leaves(bool isPrivate)
     {
         _key = isPrivate ? NetworkKey.Create(new Random(1)).ToText() : null;
         TestPeer[] members = Join(4);
@@ -36,7 +36,7 @@ public sealed class NewcomerTests : IDisposable
     }
 
     [Fact]
-    public void Many_newcomers_at_once_all_get_in_where_the_member_has_no_room()
+    public void Many_simultaneous_newcomers_join_through_a_full_member()
     {
         TestPeer[] members = Join(6);
         _world.Hub.Crash();
@@ -55,7 +55,7 @@ public sealed class NewcomerTests : IDisposable
     [InlineData(20)]
     [InlineData(24)]
     [InlineData(30)]
-    public void A_newcomer_gets_in_at_the_leader_too(ulong seed)
+    public void Newcomer_can_join_through_the_leader(ulong seed)
     {
         using TestWorld world = new(seed);
         TestPeer[] members = [.. Enumerable.Range(0, 6).Select(_ => world.AddPeer("family"))];
@@ -114,7 +114,7 @@ public sealed class NewcomerTests : IDisposable
     }
 
     [Fact]
-    public void A_newcomer_goes_to_a_hub_when_its_member_is_gone_and_keeps_its_links()
+    public void Newcomer_switches_to_a_hub_when_its_entry_member_leaves_and_keeps_its_links()
     {
         TestPeer[] members = Join(5);
         TestHub entrance = _world.AddHubOf(members[0], "member");

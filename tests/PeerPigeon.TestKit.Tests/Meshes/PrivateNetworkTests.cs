@@ -114,7 +114,7 @@ public sealed class PrivateNetworkTests : IDisposable
     }
 
     [Fact]
-    public void A_message_that_no_longer_fits_into_a_frame_is_refused_and_the_network_goes_on()
+    public void Message_that_exceeds_a_frame_after_encryption_is_refused_and_the_network_keeps_working()
     {
         (TestPeer anna, TestPeer ben) = Pair();
         string most = new('x', 1_000_000);

@@ -13,7 +13,7 @@ public sealed class SeveralHubsTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void When_a_hub_goes_its_peers_meet_at_the_next_at_once_and_return_when_it_is_back()
+    public void Peers_fail_over_to_the_next_hub_at_once_and_return_when_the_first_is_back()
     {
         TestHub first = _world.Hub, second = _world.AddHub("second");
         TestPeer[] peers = [Add(first, second), Add(first, second)];

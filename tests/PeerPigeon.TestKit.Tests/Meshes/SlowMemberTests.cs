@@ -88,7 +88,7 @@ public sealed class SlowMemberTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_takes_nothing_is_disconnected()
+    public void Neighbour_that_reads_nothing_is_disconnected()
     {
         TestPeer[] peers = Start(2, "link.stall-timeout = 20 s");
         _world.Links.LimitBandwidth(peers[1].Id, upBytesPerSecond: null, downBytesPerSecond: 1);

@@ -143,7 +143,7 @@ public sealed class StorageTests : IDisposable
     [InlineData(DocumentSpace.Shared, false)]
     [InlineData(DocumentSpace.Private, false)]
     [InlineData(DocumentSpace.Public, true)]
-    public void A_large_document_arrives_whole_and_its_parts_go_with_it(DocumentSpace space, bool isPrivate)
+    public void Large_document_arrives_complete_and_its_parts_are_deleted_with_it(DocumentSpace space, bool isPrivate)
     {
         (TestPeer anna, TestPeer ben) = Pair(isPrivate ? NetworkKey.Create(new Random(1)) : null);
         string text = string.Concat(Enumerable.Range(0, 100_000).Select(i => $"{i} "));

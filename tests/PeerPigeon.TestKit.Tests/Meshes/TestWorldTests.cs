@@ -107,7 +107,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public void A_partition_separates_until_it_is_healed_and_a_crashed_machine_is_missed_later_than_a_process()
+    public void Partition_lasts_until_healed_and_a_machine_crash_is_noticed_later_than_a_process_crash()
     {
         TestPeer anna = _world.AddPeer("gaming"), ben = _world.AddPeer("gaming");
         Linked(anna, ben);
@@ -123,7 +123,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public void A_hub_dies_and_comes_back_and_links_outlive_it()
+    public void Links_survive_a_hub_crash_and_restart()
     {
         TestPeer anna = _world.AddPeer("gaming"), ben = _world.AddPeer("gaming");
         List<string> heard = Heard(ben);
@@ -192,7 +192,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public void A_world_can_live_beside_the_actors_of_a_test_kit()
+    public void World_can_run_beside_the_actors_of_a_test_kit()
     {
         using var kit = new DeterministicTestKit("peerpigeon.fallback.delay = 2 s, akka.stdout-loglevel = OFF");
         using var world = new TestWorld(kit.Sys);
@@ -230,7 +230,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public async Task A_system_on_threads_is_refused()
+    public async Task System_that_uses_real_threads_is_refused()
     {
         using ActorSystem system = ActorSystem.Create("threads", HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"));
 

@@ -159,7 +159,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public void A_rate_limit_holds()
+    public void Stream_obeys_its_rate_limit()
     {
         TestPeer[] peers = Start(2);
         _ = Send(peers[0], peers[1], new() { BytesPerSecond = 100_000 });

@@ -105,7 +105,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task Candidates_before_the_answer_wait_for_it_and_stale_ones_are_left_out()
+    public async Task Candidates_before_the_answer_are_queued_and_stale_ones_are_dropped()
     {
         await using var pair = new RtcPair();
         pair.Answer(pair.Offer());
@@ -136,7 +136,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task Our_candidates_go_out_after_the_description_with_all_that_a_browser_needs()
+    public async Task Local_candidates_are_sent_after_the_description_with_all_fields_that_a_browser_needs()
     {
         await using var pair = new RtcPair();
         pair.Offer();
@@ -213,7 +213,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task An_abandoned_attempt_is_silent_and_its_connection_gone()
+    public async Task Abandoned_attempt_raises_no_events_and_closes_its_connection()
     {
         await using var pair = new RtcPair();
         pair.Offer();

@@ -62,7 +62,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task A_link_whose_limit_is_reached_takes_no_more_until_bytes_are_acknowledged()
+    public async Task Link_at_its_send_limit_accepts_no_more_until_bytes_are_acknowledged()
     {
         await using var pair = new RtcPair(new() { SendLimit = 300_000 });
         (_, ILink b) = pair.Open();
@@ -75,7 +75,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task The_remotes_largest_message_bounds_the_frame()
+    public async Task Maximum_message_size_of_the_remote_limits_the_frame_size()
     {
         await using var pair = new RtcPair();
         (_, ILink b) = pair.Open(maxMessageBytes: 65_536);

@@ -72,7 +72,7 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Work_in_the_inbox_does_not_keep_an_endpoint_from_ending()
+    public async Task Queued_work_does_not_prevent_an_endpoint_from_stopping()
     {
         var endpoint = new RtcEndpoint(Loopback);
         (Side a, Side b) = (new(endpoint), new(_one));
@@ -177,7 +177,7 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_that_throws_at_everything_does_not_end_the_engine()
+    public async Task Observer_that_always_throws_does_not_stop_the_engine()
     {
         PeerConnection hopeless = _one.CreateConnection(new Thrower());
         hopeless.CreateChannel("messages");
@@ -271,7 +271,7 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
         : new() { { "0.0.0.0", true } };
 
     [Theory, MemberData(nameof(Binds))]
-    public async Task Every_kind_of_bind_connects(string bind, bool withLoopback)
+    public async Task Every_kind_of_bind_address_connects(string bind, bool withLoopback)
     {
         var options = new RtcOptions { Bind = IPAddress.Parse(bind), IncludeLoopback = withLoopback };
         await using var one = new RtcEndpoint(options);
@@ -299,7 +299,7 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Forged_datagrams_leave_nothing_behind()
+    public async Task Forged_datagrams_leave_no_state()
     {
         (Side a, Side b) = (new(_one), new(_two));
         (DataChannel atA, _) = await Side.ConnectAsync(a, b);

@@ -76,7 +76,7 @@ public sealed class KeepAliveTests
 
     [Theory]
     [MemberData(nameof(Silences))]
-    public void First_message_after_a_silence_takes_the_relay_within_three_seconds(int silence)
+    public void First_message_after_a_silence_switches_to_the_relay_within_three_seconds(int silence)
     {
         RoamingWire wire = Idle(silence);
         (wire.HasDirect, wire.HasSignaling) = (false, false);

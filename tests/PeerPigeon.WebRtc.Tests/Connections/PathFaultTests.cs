@@ -78,7 +78,7 @@ public sealed class PathFaultTests
     [Theory]
     [InlineData(Fault.SmallMtu, 5)]
     [InlineData(Fault.DtlsFilter, 7)]
-    public void A_released_peer_whose_data_stalls_is_moved_by_an_idle_current_one(Fault fault, int seconds)
+    public void Idle_current_peer_moves_a_released_peer_whose_data_stalls_to_another_path(Fault fault, int seconds)
     {
         RoamingWire wire = Open(Released.Answerer);
         Break(wire, fault, Direction.FromAnswerer);
@@ -110,7 +110,7 @@ public sealed class PathFaultTests
     }
 
     [Fact]
-    public void A_fault_that_a_released_peer_hides_from_probes_is_retried_less_and_less_often()
+    public void Fault_that_a_released_peer_hides_from_probes_is_retried_with_backoff()
     {
         RoamingWire wire = Open(Released.Answerer);
         Break(wire, Fault.SmallMtu, Direction.FromAnswerer);

@@ -58,7 +58,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_longer_than_the_other_side_takes_is_refused_with_its_bound()
+    public async Task Message_above_the_size_limit_of_the_remote_is_refused_with_the_limit()
     {
         (Side a, Side b) = (new(_one), new(_two));
         (DataChannel atA, _) = await Side.ConnectAsync(a, b);
@@ -222,7 +222,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Open_and_close_leave_nothing_behind()
+    public async Task Open_and_close_leak_no_resources()
     {
         for (var i = 0; i < 50; i++)
         {

@@ -11,7 +11,7 @@ public sealed class PeerSessionTests
     [InlineData(1UL, 0)]
     [InlineData(2UL, 0.05)]
     [InlineData(3UL, 0.2)]
-    public void Messages_arrive_whole_and_in_order_over_a_bad_wire(ulong seed, double loss)
+    public void Messages_arrive_complete_and_in_order_over_a_lossy_network(ulong seed, double loss)
     {
         var wire = new VirtualWire(seed, new(loss, Duplicate: 0.05, Reorder: 0.2));
         (VirtualWire.End a, VirtualWire.End b) = Open(wire);
@@ -48,7 +48,7 @@ public sealed class PeerSessionTests
     }
 
     [Fact]
-    public void A_later_description_that_allows_longer_messages_holds_for_later_channels()
+    public void Larger_message_limit_from_a_later_description_applies_to_later_channels()
     {
         var offered = "";
         var wire = new VirtualWire(1, new(), offer =>

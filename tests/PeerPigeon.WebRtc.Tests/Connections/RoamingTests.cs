@@ -32,7 +32,7 @@ public sealed class RoamingTests
     }
 
     [Fact]
-    public void A_message_takes_the_relay_within_three_seconds_after_the_direct_path_dies()
+    public void Message_switches_to_the_relay_within_three_seconds_after_the_direct_path_dies()
     {
         RoamingWire wire = Open();
         wire.Pass(10 * Second);

@@ -14,7 +14,7 @@ public sealed class DataChannelsTests
 
     [Trait("Category", Fuzz.Category)]
     [Fact]
-    public void Malformed_opens_are_not_read()
+    public void Malformed_open_messages_are_rejected()
     {
         var random = new Random(1);
         byte[] good = Dcep.Write(new ChannelOpen("label", "protocol"));
@@ -72,7 +72,7 @@ public sealed class DataChannelsTests
     }
 
     [Fact]
-    public void Opens_that_break_the_rules_are_refused()
+    public void Invalid_open_messages_are_refused()
     {
         var pair = new ChannelPair(3, new(MaxChannels: 3));
         pair.Start();

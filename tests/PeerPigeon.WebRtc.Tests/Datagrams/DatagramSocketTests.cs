@@ -55,7 +55,7 @@ public sealed class SegmentedDatagramSocketTests() : DatagramSocketTests(Datagra
 
     [LinuxFact("UDP segmentation offload")]
     [SupportedOSPlatform("linux")]
-    public void Where_the_system_refuses_segments_the_datagrams_go_one_by_one()
+    public void Datagrams_are_sent_individually_where_segmentation_offload_is_refused()
     {
         const int SolSocket = 1, SoNoCheck = 11;
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
@@ -134,7 +134,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void More_segments_than_one_system_call_takes_arrive_all()
+    public void Segments_beyond_the_limit_of_one_system_call_all_arrive()
     {
         using IDatagramSocket here = Bind(), there = Bind();
         byte[] datagrams = new byte[(2 * here.MaxSegments * 100) + 1];
@@ -145,7 +145,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void Segments_larger_than_the_network_takes_at_once_arrive()
+    public void Segments_above_the_offload_size_limit_arrive()
     {
         using IDatagramSocket here = Bind(), there = Bind();
         byte[] datagrams = new byte[3 * 30_000];
@@ -169,7 +169,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public async Task Wake_before_a_wait_ends_it_and_only_it()
+    public async Task Wake_before_a_wait_ends_only_that_wait()
     {
         using IDatagramSocket socket = Bind(), other = Bind();
         for (int i = 0; i < 1_000; i++)
@@ -264,7 +264,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void A_socket_on_every_interface_takes_both_families()
+    public void Wildcard_socket_accepts_both_address_families()
     {
         using IDatagramSocket wide = DatagramSockets.Bind(new(IPAddress.IPv6Any, 0), _kind);
         string[] addresses = HasIPv6 ? ["127.0.0.1", "::1"] : ["127.0.0.1"];
@@ -279,7 +279,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void A_port_that_is_taken_is_an_error_and_a_freed_one_is_not()
+    public void Binding_fails_on_a_port_in_use_and_succeeds_after_it_is_freed()
     {
         IDatagramSocket first = Bind();
         Assert.Throws<SocketException>(() => DatagramSockets.Bind(first.Local.ToEndPoint(), _kind));

@@ -33,7 +33,7 @@ public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider serve
     [InlineData(0, 100, 0)]
     [InlineData(20, 0, 0)]
     [InlineData(30, 20, 30)]
-    public void A_faulty_wire_only_delays_the_handshake(int loss, int doubled, int swap)
+    public void Lossy_network_only_delays_the_handshake(int loss, int doubled, int swap)
     {
         for (int seed = 1; seed <= 8; seed++)
         {

@@ -99,7 +99,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
     }
 
     [Theory, InlineData(0), InlineData(16_385), InlineData(100_000)]
-    public void Packets_that_fit_no_record_are_refused(int size)
+    public void Packets_too_large_for_a_record_are_refused(int size)
     {
         using DtlsPair pair = new DtlsPair(client, server).Connect();
         Assert.Contains(

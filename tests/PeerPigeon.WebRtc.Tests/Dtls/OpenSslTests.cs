@@ -7,7 +7,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class OpenSslTests
 {
     [OpenSslFact]
-    public void A_thousand_connections_leave_nothing_behind()
+    public void Thousand_connections_leak_no_resources()
     {
         using var certificate = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
         using var context = new OpenSslContext(certificate);
@@ -110,7 +110,7 @@ public sealed class OpenSslTests
     }
 
     [OpenSslFact]
-    public unsafe void No_version_but_DTLS_1_2_is_spoken()
+    public unsafe void Only_DTLS_1_2_is_negotiated()
     {
         using var certificate = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
         using var context = new OpenSslContext(certificate);
@@ -122,7 +122,7 @@ public sealed class OpenSslTests
     }
 
     [OpenSslFact]
-    public void Errors_that_others_left_in_openssl_do_not_end_a_connection()
+    public void Stale_errors_in_the_OpenSSL_queue_do_not_end_a_connection()
     {
         using DtlsPair pair = new DtlsPair(DtlsProvider.OpenSsl, DtlsProvider.OpenSsl).Connect();
         byte[] good = DtlsPair.Seal(pair.Client, [1]);

@@ -78,7 +78,7 @@ public sealed partial class IceServersTests
     }
 
     [Fact]
-    public void The_address_that_a_TCP_server_sees_makes_a_candidate_with_the_local_port()
+    public void Address_reported_by_a_TCP_server_yields_a_candidate_with_the_local_port()
     {
         Start("stun:127.0.0.3", local: IPAddress.Any);
 

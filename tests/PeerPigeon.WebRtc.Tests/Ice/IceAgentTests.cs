@@ -33,7 +33,7 @@ public sealed class IceAgentTests
     }
 
     [Theory, InlineData(1, 0.2), InlineData(2, 0.2), InlineData(3, 0.4), InlineData(4, 0.4), InlineData(5, 0.5)]
-    public void Loss_delay_and_reordering_only_make_it_slower(int seed, double loss)
+    public void Loss_delay_and_reordering_only_delay_the_connection(int seed, double loss)
     {
         var world = new IceWorld(seed) { Loss = loss, MinDelay = 5_000, MaxDelay = 90_000 };
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
@@ -90,7 +90,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void A_local_name_that_is_resolved_is_tried()
+    public void Resolved_mDNS_candidate_is_checked()
     {
         var world = new IceWorld(3);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
@@ -268,7 +268,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void Data_over_a_silent_pair_connects_it_and_its_checks_go_on_in_time()
+    public void Data_over_a_silent_pair_marks_it_connected_and_its_checks_continue_on_schedule()
     {
         var (world, a, _) = Connected();
         IcePath path = a.Agent.Selected!.Value;

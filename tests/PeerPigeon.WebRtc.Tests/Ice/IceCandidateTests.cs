@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class IceCandidateTests
 {
     [Fact]
-    public void A_line_of_Chromium_is_read()
+    public void Chromium_candidate_line_is_parsed()
     {
         var candidate = IceCandidate.TryParse(
             "candidate:842163049 1 udp 1677729535 203.0.113.9 46154 typ srflx raddr 10.0.0.17 rport 46154 generation 0 ufrag EEtu network-cost 999")!;
@@ -25,7 +25,7 @@ public sealed class IceCandidateTests
     [InlineData("candidate:1 1 udp 2113937151 10.0.0.1 5000 typ host generation 0 ufrag abcd")]
     [InlineData("candidate:r 1 udp 16777215 2001:db8::7 65535 typ relay raddr 0.0.0.0 rport 0 generation 0")]
     [InlineData("candidate:1 1 udp 2113937151 x.local 5000 typ host generation 0")]
-    public void A_line_survives_reading_and_writing(string line) => Assert.Equal(line, IceCandidate.TryParse(line)!.ToString());
+    public void Candidate_line_round_trips(string line) => Assert.Equal(line, IceCandidate.TryParse(line)!.ToString());
 
     [Theory]
     [InlineData("")]

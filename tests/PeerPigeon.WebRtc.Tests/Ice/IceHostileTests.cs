@@ -63,7 +63,7 @@ public sealed class IceHostileTests
     }
 
     [Fact]
-    public void A_flood_of_candidates_is_bounded_and_does_not_hide_the_true_one()
+    public void Flood_of_candidates_is_bounded_and_does_not_displace_the_valid_one()
     {
         var world = new IceWorld(3);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");

@@ -14,7 +14,7 @@ public sealed class IceServerTests
     [InlineData("turn:[::1]:80?transport=TCP", "turn ::1 80 tcp")]
     [InlineData("turns:example.org", "turn example.org 5349 tls")]
     [InlineData("turns:example.org:443?transport=tcp", "turn example.org 443 tls")]
-    public void A_URL_is_read(string url, string expected)
+    public void Server_URL_is_parsed(string url, string expected)
     {
         IceServerAddress address = Assert.Single(new IceServer(url) { Username = "u", Credential = "c" }.Parse());
 
@@ -60,7 +60,7 @@ public sealed class IceServerTests
     }
 
     [Fact]
-    public void A_password_is_never_written_out() =>
+    public void Password_is_never_printed() =>
         Assert.Equal("turn:example.org as u", new IceServer("turn:example.org") { Username = "u", Credential = "hidden" }.ToString());
 
     private static string Fault(IceServer server) => Assert.Throws<FormatException>(() => server.Parse().Count()).Message;

@@ -43,7 +43,7 @@ public sealed class DnsCodecTests
     public void Name_outside_the_local_domain_produces_no_query(string name) => Assert.Empty(MdnsAnswer.Query(name));
 
     [Fact]
-    public void A_name_that_DNS_cannot_carry_makes_no_query()
+    public void Invalid_DNS_name_produces_no_query()
     {
         Assert.Empty(MdnsAnswer.Query(new string('a', 64) + ".local"));
         Assert.Empty(MdnsAnswer.Query(string.Concat(Enumerable.Repeat("abcdefghi.", 25)) + "local"));

@@ -18,7 +18,7 @@ public sealed class MdnsResolverTests : IMdnsTransport
     public MdnsResolverTests() => _resolver = new(this, _time, new SplitMix(1).Fill);
 
     [Fact]
-    public async Task The_first_answer_counts()
+    public async Task First_answer_wins()
     {
         _answer = query => MdnsAnswer.To(query, IPAddress.Parse("10.0.0.7"));
 

@@ -25,7 +25,7 @@ public sealed class IncomingResetsTests
     }
 
     [Fact]
-    public void A_request_is_performed_when_everything_before_it_has_come()
+    public void Reset_is_performed_when_all_earlier_data_has_arrived()
     {
         Assert.Equal(ResetResult.InProgress, Request(FirstTsn, lastTsn: FirstTsn, stream: 7));
         _resets.PerformIfDue();
@@ -39,7 +39,7 @@ public sealed class IncomingResetsTests
     }
 
     [Fact]
-    public void A_request_that_comes_again_is_answered_and_not_performed_again()
+    public void Repeated_reset_request_is_answered_and_not_performed_again()
     {
         Assert.Equal(ResetResult.Performed, Request(FirstTsn, lastTsn: FirstTsn - 1, stream: 7));
 

@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc.Tests.Sctp;
 public sealed class RetryTimerTests
 {
     [Fact]
-    public void Each_attempt_waits_twice_as_long_up_to_the_bound_and_the_last_ends_the_association()
+    public void Retry_delay_doubles_up_to_the_limit_and_the_last_retry_ends_the_association()
     {
         var options = new SctpOptions { RtoInitial = 300, RtoMax = 1_000, MaxHandshakeTries = 3 };
         string? failure = null;

@@ -14,7 +14,7 @@ public sealed class SctpAdversaryTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Changed_packets_of_a_real_conversation_do_no_harm(int seed)
+    public void Mutated_packets_of_a_real_conversation_are_harmless(int seed)
     {
         var random = new Random(seed);
         for (int round = 0; round < Fuzz.Rounds(40); round++)
@@ -109,7 +109,7 @@ public sealed class SctpAdversaryTests
     }
 
     [Fact]
-    public void Skipping_sequence_numbers_on_many_streams_takes_no_time()
+    public void Skipping_sequence_numbers_on_many_streams_is_cheap()
     {
         (SctpEnd victim, uint tag, uint tsn, long now) = Victim(new(), 7);
         var packet = new byte[1_188];

@@ -18,7 +18,7 @@ public sealed class SctpHandshakeTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void An_association_opens_though_both_begin_and_half_of_the_packets_are_lost(int seed) => SctpWire.Connected(seed, new(10_000, Loss: 0.5));
+    public void Association_opens_with_simultaneous_initiation_and_fifty_percent_loss(int seed) => SctpWire.Connected(seed, new(10_000, Loss: 0.5));
 
     [Fact]
     public void Messages_sent_before_the_handshake_arrive_after_it()
@@ -65,7 +65,7 @@ public sealed class SctpHandshakeTests
     }
 
     [Fact]
-    public void A_cookie_longer_than_our_packets_is_sent_back_whole()
+    public void Cookie_larger_than_the_packet_size_is_echoed_completely()
     {
         byte[] cookie = [.. Enumerable.Range(0, 1_024).Select(i => (byte)i)];
         SctpEnd end = Answered(new() { MaxPacketBytes = 512 }, Parameter(ParameterType.StateCookie, cookie), out _);
@@ -88,7 +88,7 @@ public sealed class SctpHandshakeTests
     }
 
     [Fact]
-    public void A_cookie_that_is_too_old_is_noticed_behind_other_errors()
+    public void Stale_cookie_error_is_found_after_other_error_causes()
     {
         SctpEnd end = Answered(new(), Parameter(ParameterType.StateCookie, [1, 2, 3, 4]), out uint tag);
         Assert.True(end.Association.Poll(1, end.Buffer) > 0);

@@ -84,7 +84,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void A_receiver_that_does_not_consume_stops_the_sender_and_starts_it_again()
+    public void Receiver_that_does_not_consume_pauses_the_sender_until_it_reads_again()
     {
         var narrow = new SctpOptions { ReceiveWindow = 200_000, MaxMessageBytes = 65_536 };
         SctpWire wire = SctpWire.Connected(5, new(2_000, Loss: 0.02), right: narrow);
@@ -114,7 +114,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void Unreliable_messages_are_given_up_and_those_behind_them_go_on()
+    public void Unreliable_messages_are_abandoned_and_later_messages_are_delivered()
     {
         SctpWire wire = SctpWire.Connected(7, new(10_000, Loss: 0.2));
         for (int i = 0; i < 300; i++)

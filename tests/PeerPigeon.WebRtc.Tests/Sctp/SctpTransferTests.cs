@@ -56,7 +56,7 @@ public sealed class SctpTransferTests
     [Theory]
     [InlineData(false, 0.4, 0.7)]
     [InlineData(true, 0.9, 1.1)]
-    public void A_stream_is_acknowledged_every_other_packet_and_that_of_a_browser_every_packet(bool wantsChecksums, double least, double most)
+    public void Bulk_data_is_acknowledged_every_second_packet_and_browser_data_every_packet(bool wantsChecksums, double least, double most)
     {
         SctpWire wire = SctpWire.Connected(22, new(Delay: 1_000, BytesPerMicro: 50), left: new()
         {
@@ -72,7 +72,7 @@ public sealed class SctpTransferTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, Browser.AckDelay)]
-    public void A_lone_message_to_a_browser_goes_out_once(bool heedsTheFlag, long late)
+    public void Single_message_to_a_browser_is_sent_once(bool heedsTheFlag, long late)
     {
         var browser = new Browser(heedsTheFlag);
         for (var i = 0; i < 50; i++)
@@ -85,7 +85,7 @@ public sealed class SctpTransferTests
     }
 
     [Fact]
-    public void A_lone_message_that_a_browser_did_not_get_is_sent_again_soon()
+    public void Single_lost_message_to_a_browser_is_retransmitted_quickly()
     {
         var browser = new Browser(honoursImmediateBit: true);
         for (var i = 0; i < 50; i++)

@@ -14,7 +14,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public void Streams_take_turns_message_by_message()
+    public void Streams_are_served_round_robin_by_message()
     {
         Add(stream: 1, bytes: 10);
         Add(stream: 1, bytes: 11);
@@ -24,7 +24,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public void A_message_begun_is_sent_whole_before_the_next()
+    public void Started_message_is_sent_completely_before_the_next()
     {
         Add(stream: 1, bytes: 10);
         Add(stream: 2, bytes: 20);
@@ -38,7 +38,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public void A_reset_waits_for_what_was_queued_before_it_and_holds_back_what_follows()
+    public void Reset_waits_for_earlier_messages_and_blocks_later_ones()
     {
         Add(stream: 1, bytes: 10);
         _queue.TryReset(1);

@@ -108,7 +108,7 @@ public sealed class NegotiationTests
     }
 
     [Fact]
-    public void An_answer_that_leaves_the_roles_open_is_refused()
+    public void Answer_without_a_definite_DTLS_role_is_refused()
     {
         Negotiation side = Side(1);
         side.TryOffer(out _, out _);

@@ -19,7 +19,7 @@ public sealed class StunPathTestTests
     }
 
     [Fact]
-    public void A_silent_server_proves_nothing() => Assert.Equal(PathResult.Untested, Run(_ => false, _ => true));
+    public void Silent_server_gives_an_inconclusive_result() => Assert.Equal(PathResult.Untested, Run(_ => false, _ => true));
 
     [Fact]
     public void DTLS_is_untested_with_a_server_that_ignores_the_padding()

@@ -25,7 +25,7 @@ public sealed class StunVectorTests
         + "64f4c33346f4c394653547679363473410014000b6578616d706c652e6f72670000080014f67024656dd64a3e02b8e0712e85c9a28ca89666");
 
     [Fact]
-    public void The_request_of_the_RFC_is_read_and_its_signature_holds()
+    public void RFC_sample_request_is_parsed_and_its_signature_is_valid()
     {
         Assert.True(StunReader.TryParse(Request, out var message));
         Assert.Equal((StunClass.Request, StunMethod.Binding), (message.Class, message.Method));

@@ -6,7 +6,7 @@ public sealed class TurnClientTests
     private const long Second = TurnWorld.Second;
 
     [Fact]
-    public void An_allocation_is_refreshed_before_it_ends()
+    public void Allocation_is_refreshed_before_it_expires()
     {
         var world = TurnWorld.Allocated();
 
@@ -20,7 +20,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_short_lifetime_is_refreshed_at_half()
+    public void Short_lived_allocation_is_refreshed_at_half_its_lifetime()
     {
         var world = new TurnWorld();
         world.Server.Lifetime = 20;
@@ -33,7 +33,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_new_nonce_is_taken_and_the_request_repeated()
+    public void Request_is_repeated_with_a_new_nonce()
     {
         var world = TurnWorld.Allocated();
         world.Server.Nonce = "nonce-2";

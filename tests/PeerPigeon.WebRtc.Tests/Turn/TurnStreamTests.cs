@@ -10,7 +10,7 @@ public sealed class TurnStreamTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(65_535)]
-    public void Channel_data_is_padded_to_four(int bytes)
+    public void Channel_data_is_padded_to_four_bytes(int bytes)
     {
         var stream = new TurnStream();
         byte[] message = Channel(bytes);

@@ -97,7 +97,7 @@ public sealed class CongestionControlTests
     [InlineData(20, 4, 5)]
     [InlineData(20, 20, 5)]
     [InlineData(20, 200, 40)]
-    public void A_transfer_alone_fills_the_line_but_not_a_deep_buffer(double mbit, int rttMs, int queueMs)
+    public void Single_transfer_saturates_the_line_without_filling_a_deep_buffer(double mbit, int rttMs, int queueMs)
     {
         var line = new Bottleneck(6, mbit, rttMs, 2_000);
 
@@ -121,7 +121,7 @@ public sealed class CongestionControlTests
     [InlineData(20, 15, 50)]
     [InlineData(20, 15, 300)]
     [InlineData(3, 10, 30)]
-    public void Jitter_is_not_taken_for_a_queue(int rttMs, int jitterMs, int holdMs)
+    public void Jitter_is_not_mistaken_for_queueing(int rttMs, int jitterMs, int holdMs)
     {
         var line = new Bottleneck(13, 10, rttMs, 200);
         line.Wander(jitterMs, holdMs);
@@ -171,7 +171,7 @@ public sealed class CongestionControlTests
     [InlineData(80, 0.01, 500)]
     [InlineData(80, 0.01, 8_000)]
     [InlineData(200, 0.03, 500)]
-    public void Random_loss_is_not_taken_for_congestion(int rttMs, double loss, int jitter)
+    public void Random_loss_is_not_mistaken_for_congestion(int rttMs, double loss, int jitter)
     {
         var line = new Bottleneck(7, 20, rttMs, Math.Max(50, rttMs)) { Loss = loss, Jitter = jitter };
 
@@ -241,7 +241,7 @@ public sealed class CongestionControlTests
     }
 
     [Fact]
-    public void A_longer_route_is_not_taken_for_a_queue_for_ever()
+    public void Longer_route_is_not_mistaken_for_queueing_permanently()
     {
         var line = new Bottleneck(11, 10, 20, 500);
         SctpFlow sctp = Connect(line);
