@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
-/// <summary>Ids, times and rules that tests begin with.</summary>
+/// <summary>Default ids, times and rules for tests.</summary>
 internal static class Given
 {
     public static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -34,11 +34,11 @@ internal static class Given
     public static TopologyState Knowing(this TopologyState state, int peer, double at = 0) =>
         Core.Topology.Discovered(state, Peer(peer), PeerTraits.Ours, Rules, At(at));
 
-    /// <summary>A link to a native peer that says how many links it has.</summary>
+    /// <summary>A link to a native peer that reports its link count.</summary>
     public static TopologyState Linked(this TopologyState state, int peer, int remoteLinks = 3, double at = 0) =>
         Core.Topology.HeardLinks(Core.Topology.Opened(state.Knowing(peer, at), Peer(peer), At(at)), Peer(peer), remoteLinks);
 
-    /// <summary>Runs a property on numbers that follow from a seed, a fixed number of times.</summary>
+    /// <summary>Checks a property on a fixed number of seeded random inputs.</summary>
     public static void ForSeeds(int count, Action<int> holds) =>
         Prop.ForAll(ArbMap.Default.ArbFor<int>(), holds).Check(Config.QuickThrowOnFailure.WithMaxTest(count));
 }

@@ -3,7 +3,7 @@ using static PeerPigeon.Hocon.Tests.Reading;
 
 namespace PeerPigeon.Hocon.Tests;
 
-/// <summary>Random text made of HOCON's own pieces: it parses and survives being written out, or the parser's own exception says why not.</summary>
+/// <summary>Random text built from HOCON tokens either parses and round trips, or fails with the parser's own exception.</summary>
 public sealed class HoconFuzzTests
 {
     private static readonly string[] Pieces =
@@ -40,7 +40,7 @@ public sealed class HoconFuzzTests
         }
     }
 
-    /// <summary>What comes back from Akka.NET's configuration, section by section.</summary>
+    /// <summary>The values read back from Akka.NET's configuration, section by section.</summary>
     private static string Through(string hocon)
     {
         var config = HoconConfig.Parse(hocon);

@@ -122,7 +122,7 @@ public sealed class IdSpecs
         hub.CutOffRegistries();
         VirtualClient another = hub.Connect(1, 1), stranger = hub.Connect(1, 2);
         hub.Time.Advance(TimeSpan.FromSeconds(1.5));
-        Assert.True(stranger.IsConnected);      // as soon as all others have said that they do not know the id
+        Assert.True(stranger.IsConnected);      // as soon as all other processes have replied that they do not know the id
         hub.Time.Advance(TakeOver);
         Assert.Equal((1008, "Peer already connected"), another.Closed);
         Assert.True(present.IsConnected);

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Services with an Akka.Cluster of their own have one hub together.</summary>
+/// <summary>Services in an existing Akka.Cluster share one hub.</summary>
 public sealed class RealClusterTests
 {
     [Fact]

@@ -11,7 +11,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Sharded actors that a service has of its own.</summary>
+/// <summary>The service's own sharded actors.</summary>
 public sealed class Orders : UntypedActor
 {
     protected override void OnReceive(object message) => Sender.Tell($"order {Self.Path.Name}");
@@ -30,7 +30,7 @@ public sealed class RealNode : IAsyncDisposable
 
     public string Url => _host.Urls.First();
 
-    /// <summary>Starts a service and joins the cluster of another, or begins one.</summary>
+    /// <summary>Starts a service that joins the cluster of another, or forms a new one.</summary>
     public static async Task<RealNode> StartAsync(RealNode? seed = null)
     {
         WebApplicationBuilder builder = WebApplication.CreateBuilder();

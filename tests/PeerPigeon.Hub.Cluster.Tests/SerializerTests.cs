@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Processes of two versions of a hub understand each other.</summary>
+/// <summary>Processes of different hub versions can exchange messages.</summary>
 public sealed class SerializerTests : IDisposable
 {
     private static readonly PeerId A = PeerId.Parse(new string('a', 40)), B = PeerId.Parse("B" + new string('b', 39));

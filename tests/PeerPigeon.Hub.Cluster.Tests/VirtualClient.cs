@@ -24,14 +24,14 @@ public sealed class VirtualClient : IHubSocket
 
     public (int Code, string Reason)? Closed { get; private set; }
 
-    /// <summary>Answers every ping, as a living client does.</summary>
+    /// <summary>Whether it answers every ping, as a live client does.</summary>
     public bool AnswersPings { get; set; } = true;
 
     public string? RemoteAddress => null;
 
     public long PendingBytes => 0;
 
-    /// <summary>Whether the hub has given it its id.</summary>
+    /// <summary>Whether the hub has granted its id.</summary>
     public bool IsConnected => Of("connected").Any() && Closed is null;
 
     /// <summary>The home counts that it received, as active+away.</summary>
@@ -61,7 +61,7 @@ public sealed class VirtualClient : IHubSocket
     /// <summary>Whether the connection has broken.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <summary>The connection breaks.</summary>
+    /// <summary>Breaks the connection.</summary>
     public void Break()
     {
         if (IsBroken || Closed is not null)

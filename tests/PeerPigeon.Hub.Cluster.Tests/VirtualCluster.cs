@@ -9,8 +9,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>
-/// Several processes of one hub in virtual time, on one thread: the shipped actors, with a stand-in for Akka's sharding that loses entities
-/// when it is told to.
+/// Several processes of one hub in virtual time, on one thread: the production actors, with a fake of Akka's sharding that loses entities on request.
 /// </summary>
 internal sealed class VirtualCluster : IDisposable
 {
@@ -222,7 +221,7 @@ internal sealed class VirtualCluster : IDisposable
         private IActorRef Find(string id)
         {
             if (!_entities.TryGetValue(id, out IActorRef? known))
-                _entities.Add(id, known = Context.ActorOf(entity, $"{id}-{++_started}"));      // the name of one that is about to end is still taken
+                _entities.Add(id, known = Context.ActorOf(entity, $"{id}-{++_started}"));      // the name of a stopping actor is still in use
             return known;
         }
     }

@@ -1,22 +1,19 @@
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>
-/// Repeatedly runs two actions at the same moment on two threads, and checks the outcome after each round.
-/// </summary>
-/// <remarks>The one begins a little before the other, and by how much changes from round to
-/// round, so that every order of their steps comes up.</remarks>
+/// <summary>Repeatedly runs two actions at the same moment on two threads, and checks the outcome after each round.</summary>
+/// <remarks>The offset between the two starts varies from round to round, so that every interleaving occurs.</remarks>
 internal sealed class Race
 {
-    // Steps of a loop that does nothing, each about a nanosecond.
+    // Iterations of an empty loop, each about a nanosecond.
     private const int LongestLead = 400;
 
     private int _began, _done;
     private volatile Exception? _fault;
 
-    /// <param name="rounds">How often.</param>
-    /// <param name="left">What the one thread does; it is told the round, from 0.</param>
-    /// <param name="right">What the other does.</param>
-    /// <param name="check">Looks at the outcome; neither thread does anything meanwhile.</param>
+    /// <param name="rounds">The number of rounds.</param>
+    /// <param name="left">The action of the first thread, given the zero-based round.</param>
+    /// <param name="right">The action of the second thread.</param>
+    /// <param name="check">Checks the outcome while both threads are idle.</param>
     public static void Run(int rounds, Action<int> left, Action<int> right, Action<int> check) => new Race().Play(rounds, left, right, check);
 
     private void Play(int rounds, Action<int> left, Action<int> right, Action<int> check)

@@ -22,7 +22,7 @@ public sealed class Feed : IAsyncLifetime
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         await DotnetAsync(Repository.Root, "pack", "PeerPigeon.Actors.sln", "--no-build", "-c", configuration, "-o", Packages, "-v", "quiet");
 
-        // Nothing above this directory is read, and what the repository restored serves as the rest of the feed.
+        // Settings above this directory are ignored, and the packages that the repository restored complete the feed.
         string restored = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
             ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
         Write("Directory.Build.props", $"""

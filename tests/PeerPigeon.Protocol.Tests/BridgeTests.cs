@@ -70,7 +70,7 @@ public class BridgeTests
         {
             foreach (char c in "\0 .:=!-_Aé\ud800")
             {
-                // The last character of a tag has bits that nobody reads.
+                // The last character of a tag has unused bits.
                 if (BridgeGrant.TryParse($"{text[..at]}{c}{text[(at + 1)..]}", out BridgeGrant? read) && c != text[at] && at < text.Length - 1)
                     Assert.False(read.IsSignedWith(Secret));
             }

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace PeerPigeon.Protocol.Tests;
 
-/// <summary>Hostile bytes: nothing throws, and our grammar is that of System.Text.Json at its strictest.</summary>
+/// <summary>Decoders never throw on hostile bytes, and accept the same grammar as System.Text.Json in its strictest mode.</summary>
 public class FuzzTests
 {
     private static readonly int Mutants = Fuzz.Rounds(40_000);
@@ -57,7 +57,7 @@ public class FuzzTests
         Assert.InRange(refused, 1000, Mutants + Noise);
     }
 
-    // What we take is always shown to the other reader; what we refuse only now and then, for it refuses with a slow exception.
+    // Accepted input is always checked against the other reader. Rejected input is only sampled, because that reader throws a slow exception.
     private static bool Try(byte[] bytes, bool askTheOther)
     {
         bool parsed = RawJson.TryParse(bytes, ProtocolLimits.Default, out RawJson value, out Rejection rejection);

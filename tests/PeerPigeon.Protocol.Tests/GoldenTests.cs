@@ -92,7 +92,7 @@ public class GoldenTests
         Assert.Equal("offer", offer.Type);
     }
 
-    // The examples shorten descriptions to fewer characters than 1.1.3 takes.
+    // The examples truncate session descriptions below the minimum length of 1.1.3.
     private static string Whole(string line) => line.Replace("\\r\\n...", "\\r\\ns=-\\r\\n", StringComparison.Ordinal);
 
     private static SignalData? Read(SignalMessage message)

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol.Tests;
 
-/// <summary>One row per way in which a message can be wrong, with what is counted.</summary>
+/// <summary>One case for each kind of malformed message, with the reason that is counted.</summary>
 public class MalformedTests
 {
     private const string Sixty5 = "01234567890123456789012345678901234567890123456789012345678901234";

@@ -36,23 +36,23 @@ public sealed class NameSpellingTests
         Assert.Equal(visible, NameSpelling.Visible(name));
     }
 
-    // By Unicode's own data; .NET has none where it runs without cultures, as here and in the command line.
+    // Expected values are from the Unicode data, which .NET lacks in invariant mode, as used here and in the command line tool.
     [Theory]
-    [InlineData("A\u030a", true)]          // Å in two
-    [InlineData("\u212b", true)]          // the sign for ångström
+    [InlineData("A\u030a", true)]          // decomposed Å
+    [InlineData("\u212b", true)]          // the ångström sign
     [InlineData("\u00c5", false)]
     [InlineData("o\u0308", true)]
-    [InlineData("x\u0304", false)]        // no single letter
+    [InlineData("x\u0304", false)]        // no precomposed form exists
     [InlineData("\u1ea5", false)]
-    [InlineData("\u00e2\u0301", true)]    // ấ, the last accent apart
+    [InlineData("\u00e2\u0301", true)]    // ấ with the last accent decomposed
     [InlineData("\u304b\u3099", true)]    // Japanese "ga", as file names of macOS have it
     [InlineData("\u304c", false)]
-    [InlineData("\u0915\u093c", false)]   // Hindi "qa" stays in two
+    [InlineData("\u0915\u093c", false)]   // Hindi "qa" stays decomposed
     [InlineData("\u0958", true)]
-    [InlineData("\u1112\u1161", true)]    // Korean, in letters
+    [InlineData("\u1112\u1161", true)]    // Korean as separate jamo
     [InlineData("\ud558\u11ab", true)]
     [InlineData("\ud55c", false)]
-    [InlineData("\u0438\u0306", true)]    // Russian "short i" in two
+    [InlineData("\u0438\u0306", true)]    // decomposed Russian "short i"
     [InlineData("\u2126", true)]
     [InlineData("\uf900", true)]
     [InlineData("\u8c48", false)]

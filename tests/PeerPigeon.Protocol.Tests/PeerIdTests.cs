@@ -78,6 +78,6 @@ public class PeerIdTests
 
     private static BigInteger Number(string hex) => new(Convert.FromHexString(hex), isUnsigned: true, isBigEndian: true);
 
-    // Few distinct characters, so that long common beginnings and both cases occur.
+    // Few distinct characters, so that long common prefixes and both letter cases occur.
     private static string RandomId(Random random) => string.Create(40, random, static (chars, random) => random.GetItems("0aAfF9".AsSpan(), chars));
 }

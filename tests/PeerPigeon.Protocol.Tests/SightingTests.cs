@@ -3,8 +3,8 @@ namespace PeerPigeon.Protocol.Tests;
 public class SightingTests
 {
     [Theory]
-    [InlineData("AAAAAAAAAAAAAAAAA")]                  // a length that base64url does not have
-    [InlineData("AAAAAAAAAAAAAAAAAB")]                 // last bits that stand for nothing
+    [InlineData("AAAAAAAAAAAAAAAAA")]                  // an invalid length for base64url
+    [InlineData("AAAAAAAAAAAAAAAAAB")]                 // non-zero padding bits
     public void Sighting_with_invalid_base64url_matches_no_network(string text)
     {
         RawJson json = Golden.Json($$"""{"salt":"{{text}}","tag":"{{text}}"}""");

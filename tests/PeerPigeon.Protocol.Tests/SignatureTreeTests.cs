@@ -86,7 +86,7 @@ public class SignatureTreeTests
         Assert.Throws<InvalidOperationException>(() => signed.With(signature));
     }
 
-    // So does a build from before shared signatures: it looks for "value", and takes the frame for unsigned, not for forged.
+    // A build without shared signatures does the same: it looks for "value", and treats the frame as unsigned instead of forged.
     [Fact]
     public void A_record_with_a_shared_signature_is_unsigned()
     {

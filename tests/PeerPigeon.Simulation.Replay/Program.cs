@@ -1,8 +1,7 @@
 using System.Globalization;
 using PeerPigeon.Simulation;
 
-// Plays one scenario and prints everything that its peers saw: two processes must print the same bytes.
-// Arguments: scenario, peers, seed, and optionally links per peer.
+// Runs one scenario and prints its trace, which must be identical in two processes. Arguments: scenario, peers, seed, and optionally links per peer.
 Scenario scenario = Scenario.All.Single(known => known.Name == args[0]);
 int nodes = int.Parse(args[1], CultureInfo.InvariantCulture);
 ulong seed = ulong.Parse(args[2], CultureInfo.InvariantCulture);

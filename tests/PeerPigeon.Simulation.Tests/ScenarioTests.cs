@@ -69,7 +69,7 @@ public sealed class ScenarioTests
     public void Two_full_parts_of_a_network_find_each_other(string name, int nodes, ulong seed) =>
         ScenarioAssert.NoViolations(Play(name, nodes, seed), name, nodes, seed);
 
-    // Two peers leave the global network a second before it is looked at, and had the only links between its parts.
+    // Two peers that had the only links between the parts of the global network leave it a second before the check.
     [Fact]
     [Trait("Category", "Long")]
     public void Parts_reconnect_when_the_peers_between_them_return_home() => ScenarioAssert.NoViolations(Play("soak", 30, 4509), "soak", 30, 4509);

@@ -25,10 +25,10 @@ public class FullDiskTests
 
             Assert.Contains("no room", error, StringComparison.Ordinal);
             Assert.Contains(directory.File, error, StringComparison.Ordinal);
-            Assert.NotNull(await store.CommitAsync());      // it is still not durable, and still says so
+            Assert.NotNull(await store.CommitAsync());      // it is still not durable, and the commit still fails
             Assert.Equal(2, storage.Counters.Failures);
 
-            // The same record again is not acknowledged for being there in memory.
+            // Repeating the record is not acknowledged merely because it is in memory.
             Assert.Equal(RecordVerdict.Same, store.Put(Record($"k{number - 1}", new string('v', 5000)), Now));
             Assert.NotNull(await store.CommitAsync());
 

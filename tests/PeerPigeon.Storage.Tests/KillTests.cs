@@ -30,7 +30,7 @@ public class KillTests
         Assert.True(acknowledged >= rounds, $"only {acknowledged} records were acknowledged");
     }
 
-    // Lets the program acknowledge so many commits, and kills it somewhere in the next one.
+    // Waits for this many acknowledged commits, and kills the program during the next one.
     private static async Task<long> WriteUntilKilledAsync(string file, DiskSync sync, long first, int perCommit, int commits, CancellationToken stop)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "PeerPigeon.Storage.Writer.dll");

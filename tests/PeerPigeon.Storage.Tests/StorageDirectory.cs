@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage.Tests;
 
-/// <summary>A directory of its own for one test, and records to put into its file.</summary>
+/// <summary>A temporary directory for one test, and sample records for its file.</summary>
 internal sealed class StorageDirectory : IDisposable
 {
     public static readonly NetworkName Work = NetworkName.Parse("work");
@@ -26,7 +26,7 @@ internal sealed class StorageDirectory : IDisposable
             DhtKey.Plain(network ?? Work, label), RawJson.FromString(value), Alice, Now.AddSeconds(at).ToUnixTimeMilliseconds(), lifetime: lifetime),
         RecordProof.Unsigned);
 
-    /// <summary>Puts and commits; fails where the store refuses.</summary>
+    /// <summary>Puts and commits a record, and fails the test if the store refuses it.</summary>
     public static async Task KeepAsync(IRecordStore store, params ProvenRecord[] records)
     {
         foreach (ProvenRecord record in records)
@@ -34,7 +34,7 @@ internal sealed class StorageDirectory : IDisposable
         Assert.Null(await store.CommitAsync());
     }
 
-    /// <summary>What a start finds, as label and value.</summary>
+    /// <summary>The labels and values that a restart finds.</summary>
     public async Task<(string? Warning, string[] Records)> ReopenAsync()
     {
         await using SqliteRecordStorage storage = await OpenAsync();

@@ -9,8 +9,8 @@ if (args is ["documents", var documents])
     return;
 }
 
-// Writes records for ever and prints the number of each once it is durable, until somebody kills it.
-// Arguments: file, full or normal, the first number, records per commit, when the clock stands (ms since 1970).
+// Writes records until it is killed, and prints the number of each once it is durable. Arguments: file, full or normal, the first number, records per
+// commit, and the fixed clock time in Unix milliseconds.
 string file = args[0];
 DiskSync sync = Enum.Parse<DiskSync>(args[1], ignoreCase: true);
 long number = long.Parse(args[2], CultureInfo.InvariantCulture);
@@ -25,7 +25,7 @@ while (true)
 {
     for (var i = 0; i < perCommit; i++, number++)
     {
-        // Keys come again, so that rows are replaced as well as made.
+        // Keys repeat, so that rows are updated as well as inserted.
         DhtKey key = DhtKey.Plain(network, string.Create(CultureInfo.InvariantCulture, $"key-{number % 1000}"));
         RawJson value = RawJson.FromString(string.Create(CultureInfo.InvariantCulture, $"{number} {new string('x', (int)(number % 700))}"));
         var record = DhtRecord.Create(key, value, publisher, now.ToUnixTimeMilliseconds() - 1_000_000 + number, version: number + 1);

@@ -82,7 +82,7 @@ internal sealed class DirectSide : ILinkAttemptObserver
     public void OnFailed(string reason) => Assert.True(_link.TrySetException(new IOException(reason)));
 }
 
-/// <summary>Two processes' worth of direct transports on loopback; B offers to A.</summary>
+/// <summary>The direct transports of two peers on loopback. B offers to A.</summary>
 internal sealed class DirectPair : IAsyncDisposable
 {
     public static readonly NetworkName Garden = NetworkName.Parse("garden");

@@ -30,7 +30,7 @@ public sealed class NetworkCipherTests : IDisposable
         byte[][] firsts = [.. Enumerable.Range(0, 20).Select(_ => Cipher(_key).Seal("the same"u8, "said"))];
 
         Assert.Equal(firsts.Length, firsts.Select(Convert.ToHexString).Distinct().Count());
-        // The salt, from which the key comes.
+        // The salt from which the key is derived.
         Assert.Equal(firsts.Length, firsts.Select(message => Convert.ToHexString(message, 0, 16)).Distinct().Count());
     }
 

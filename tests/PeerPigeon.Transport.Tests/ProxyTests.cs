@@ -99,7 +99,7 @@ public sealed class ProxyTests
         return hub;
     }
 
-    /// <summary>An HTTP proxy that leads every tunnel to one port of this machine, or refuses.</summary>
+    /// <summary>An HTTP proxy that connects every tunnel to one local port, or refuses it.</summary>
     private sealed class Proxy : IAsyncDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

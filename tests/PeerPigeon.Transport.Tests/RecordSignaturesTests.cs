@@ -15,7 +15,8 @@ public class RecordSignaturesTests
         using var key = EcdsaPeerKey.Create();
         using var other = EcdsaPeerKey.Create();
         Assert.Equal(new(ProofLevel.Verified, key.Id), Verifier.Prove(key.Sign(By(key.Id))));
-        Assert.Equal(new(ProofLevel.Unproven, key.Id), Verifier.Prove(key.Sign(By(other.Id))));      // an id that was given: labelled, not refused
+        // An explicitly set id is marked as unverified, not refused.
+        Assert.Equal(new(ProofLevel.Unproven, key.Id), Verifier.Prove(key.Sign(By(other.Id))));
         Assert.Equal(RecordProof.Unsigned, Verifier.Prove(By(key.Id)));
         Assert.Equal(RecordProof.Unsigned, Verifier.Prove(key.Sign(By(key.Id)).With(signature: null)));
     }

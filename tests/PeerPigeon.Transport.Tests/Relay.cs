@@ -28,7 +28,7 @@ internal sealed class Relay : IAsyncDisposable
 
     public void Swallow() => _swallows = true;
 
-    /// <summary>As when a process dies: no close frame, just the end.</summary>
+    /// <summary>Like a killed process: the connection ends without a close frame.</summary>
     public void Reset()
     {
         lock (_sockets)

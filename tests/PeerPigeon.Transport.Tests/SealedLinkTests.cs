@@ -116,7 +116,7 @@ public sealed class SealedLinkTests
     public async Task On_path_attacker_cannot_make_the_listener_answer_without_a_key_share(string fault)
     {
         await using var pair = new DirectPair();
-        // The listener takes peers without a key, too.
+        // The listener also accepts peers without a key.
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync(pair.OfB with { RequireProof = false });
         using ClientWebSocket caller = await DirectPair.CallAsync(offer.Urls[0]);
         using LinkKeyShare ours = new(), stranger = new();

@@ -9,13 +9,13 @@ internal static class ProtocolPage
     /// <summary>The whole page.</summary>
     public static IReadOnlyList<string> Lines { get; } = File.ReadAllLines(Find());
 
-    /// <summary>All of them, in order.</summary>
+    /// <summary>All examples, in page order.</summary>
     public static IReadOnlyList<(string Heading, string Json)> Examples { get; } = [.. Read()];
 
     /// <summary>The example under this heading.</summary>
     public static string Under(string heading) => Examples.Single(example => example.Heading == heading).Json;
 
-    /// <summary>Where to look, for the message of a failed test.</summary>
+    /// <summary>The location of the example, for failure messages.</summary>
     public static string PlaceOf(string heading) => $"{Name}, \"{heading}\"";
 
     private static IEnumerable<(string Heading, string Json)> Read()

@@ -41,8 +41,8 @@ public sealed class DhtLimitTests : IDisposable
     }
 
     [Theory]
-    [InlineData(600)]                       // this peer's clock is ten minutes slow
-    [InlineData(-25 * 3600)]                // it is so fast that the record seems to have expired an hour ago
+    [InlineData(600)]                       // the local clock is ten minutes slow
+    [InlineData(-25 * 3600)]                // the local clock is so far ahead that the record seems to have expired an hour ago
     public void Read_blames_the_local_clock_only_if_it_disagrees_with_more_than_one_holder(int secondsAhead)
     {
         _bench.Know(_members);
@@ -64,7 +64,7 @@ public sealed class DhtLimitTests : IDisposable
 
     [Theory]
     [InlineData(1, "write won")]            // another writer, a moment later
-    [InlineData(420, "synchronize the clocks")]     // another writer, by a clock that is seven minutes ahead
+    [InlineData(420, "synchronize the clocks")]     // another writer, whose clock is seven minutes ahead
     public void Write_that_loses_to_another_is_not_reported_as_successful(int secondsAhead, string reason)
     {
         _bench.Know(_members);

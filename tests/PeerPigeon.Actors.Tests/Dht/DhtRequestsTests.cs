@@ -36,7 +36,8 @@ public sealed class DhtRequestsTests : IDisposable
     [Fact]
     public void Queued_requests_to_a_silent_member_fail_with_its_unanswered_request()
     {
-        for (var i = 0; i < RequestWindow.Least * _actors.Mesh.Settings.Dht.Tries; i++)     // the next ones go out while the first are late
+        // Later requests are sent while the first ones are overdue.
+        for (var i = 0; i < RequestWindow.Least * _actors.Mesh.Settings.Dht.Tries; i++)
             Ask(Peer(1), "sent");
         Ask(Peer(1), "waiting");
         Ask(Peer(2), "another's");

@@ -11,7 +11,7 @@ public sealed class FakeHub : ISignalingConnector
 {
     public static Uri Address { get; } = new("ws://hub.test/");
 
-    /// <summary>Every connection that was tried, null where it was refused.</summary>
+    /// <summary>Every connection attempt; null for a refused one.</summary>
     public List<FakeHubConnection?> Attempts { get; } = [];
 
     public bool IsDown { get; set; }

@@ -112,7 +112,7 @@ public sealed class VirtualActors : IDisposable
         return infos;
     }
 
-    /// <summary>The one actor at a path.</summary>
+    /// <summary>Returns the only actor at a path.</summary>
     public IActorRef Find(string path) =>
         Time.Run(
             () => _system.ActorSelection(path).Ask<ActorIdentity>(new Identify(path), Timeout.InfiniteTimeSpan), TimeSpan.FromSeconds(1)).Subject;

@@ -15,7 +15,7 @@ public sealed class HostStopTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _network.DisposeAsync();
 
-    // What a service of the host awaits when it is told to stop.
+    // What a hosted service awaits when it is stopped.
     public static TheoryData<string, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task>> Alone => new()
     {
         { "a message that nobody takes", (mesh, _) => mesh.SendMessageAsync("anybody?") },

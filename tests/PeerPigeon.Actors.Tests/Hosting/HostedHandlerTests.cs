@@ -72,7 +72,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
         };
         _other.MessageReceived += (_, message) => _other.SendMessageAsync($"{message.Content}").Wait(HangGuard);
 
-        // So much at once that neither link keeps up.
+        // Enough traffic to congest both links.
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => _one.SendMessageAsync(new('x', 50_000)))).WaitAsync(HangGuard);
 
         await done.Task.WaitAsync(HangGuard);

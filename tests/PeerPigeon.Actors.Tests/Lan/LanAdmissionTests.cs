@@ -7,7 +7,7 @@ using static PeerPigeon.Actors.Tests.Lan.LanWorld;
 
 namespace PeerPigeon.Actors.Tests.Lan;
 
-/// <summary>Whom LAN discovery admits, and what it shows to the rest of the LAN.</summary>
+/// <summary>Which peers LAN discovery admits, and what it reveals to the rest of the LAN.</summary>
 public sealed class LanAdmissionTests
 {
     private static readonly NetworkKey Key = NetworkKey.Create(new Random(1));

@@ -62,7 +62,7 @@ public sealed class MeshBench : IDisposable
         return link;
     }
 
-    /// <summary>The hub introduces a peer to which we cannot offer ourselves, and it offers.</summary>
+    /// <summary>The hub introduces a peer that the local peer cannot offer to, and that peer offers.</summary>
     public void OfferBy(PeerId peer, string network = "team", bool hasKey = false)
     {
         string signs = hasKey ? ",\"signatures/1\"" : "";

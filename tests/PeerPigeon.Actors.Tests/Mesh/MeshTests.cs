@@ -168,7 +168,7 @@ public sealed class MeshTests : IDisposable
         FakeLink link = _bench.Actors.Links.Last.Open();
         _bench.Actors.Time.RunUntilIdle();
 
-        // It is killed with its link. Until it is back nothing is offered to it, and then at once.
+        // It is killed while linked. It gets no offer until it returns, and then gets one at once.
         _bench.DeliverFromHub($$"""{"type":"peer-disconnected","data":{"peerId":"{{peer}}"},"fromPeerId":"system","networkName":"team"}""");
         link.Break("no answer to a probe");
         _bench.Actors.Time.RunUntilIdle();

@@ -14,7 +14,7 @@ public sealed class PeerTableTests
         "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LanNeighbours", "LeafFeeds", "LegacyRequests", "LinkTable", "MemberLinks", "Neighbours",
         "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "ServedLeaves", "SignalPaths",
         "TopologyState", "Uplinks", "Yield",
-        // Peers that this one chose to address; another spelling matches nothing and gets nothing.
+        // Peers that the local peer addresses; an id in another letter case matches no entry.
         "ComparisonScheduler", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
         // FormerIds, which HomePeerTable compares by their bytes.
         "MeshContext",

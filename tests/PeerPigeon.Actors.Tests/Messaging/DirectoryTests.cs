@@ -91,7 +91,7 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
     {
         TestPeer edge = Add("edge", mesh => mesh.AllowGlobalFallback = true), stranger = World.AddPeer("global");
         List<int> started = Serve(edge);
-        // So many patterns are announced as ">", which makes the stranger send any request.
+        // This many patterns are announced as ">", so the peer in global sends any request.
         for (var i = 0; i < 200; i++)
             Serve(edge, $"public{i}", options: new() { InGlobal = true });
         World.WaitUntil(() => edge.Mesh.IsUsingGlobalFallback);

@@ -2,7 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A sender, an addressee and a carrier with disks, which have met.</summary>
+/// <summary>A fixture with a sender, an addressee and a carrier that have disks and know each other.</summary>
 public abstract class DurableSpec : MessagingSpec
 {
     protected DurableSpec(string settings = "") : base(settings)

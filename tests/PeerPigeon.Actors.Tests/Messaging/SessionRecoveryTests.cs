@@ -4,7 +4,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a client experiences when a server loses its session, or when the client's directory describes the wrong run of it.</summary>
+/// <summary>Client behaviour when a server loses its session, or when the client's directory holds an outdated incarnation of the server.</summary>
 public sealed class SessionRecoveryTests : MessagingSpec
 {
     private readonly TestPeer _office, _edge;
@@ -59,7 +59,7 @@ public sealed class SessionRecoveryTests : MessagingSpec
         Assert.Single(started);
     }
 
-    // Gives the office the member list that follows an announcement of the edge's dead run, or of its live one.
+    // Gives the office the member list for the previous or the current incarnation of the edge.
     private void ShowRun(bool isStale)
     {
         MembersProtocol.MembersChanged list = ((PeerPigeonMesh)_office.Mesh).View.MembersOf(_office.Mesh.NetworkName)!;

@@ -13,7 +13,7 @@ public sealed class TopicGapTests : MessagingSpec
 
     [Theory]
     [InlineData("rows.*", 1)]
-    [InlineData(">", 6000)]     // more topics than the publisher keeps apart
+    [InlineData(">", 6000)]     // more topics than the publisher tracks separately
     public void Messages_published_before_the_subscription_is_known_count_as_missed_and_older_ones_do_not(string pattern, int topics)
     {
         Pass(5);

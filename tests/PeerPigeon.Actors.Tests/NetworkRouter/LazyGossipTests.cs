@@ -111,7 +111,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Neighbour_that_announces_a_frame_and_does_not_send_it_is_penalized()
+    public void Neighbour_that_announces_a_frame_and_does_not_send_it_counts_as_a_broken_promise()
     {
         _bench.Notice(_one, Have(1));
 
@@ -122,7 +122,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Neighbour_is_not_penalized_for_an_old_frame_that_was_requested_late()
+    public void Old_frame_that_was_requested_late_is_no_broken_promise()
     {
         _bench.Advance(120);
         _bench.Notice(_one, new LinkControl.Have([Frame(1)], [2], [2_000]));

@@ -2,7 +2,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a mesh does when the actor of its network ends by a fault.</summary>
+/// <summary>Recovery of a mesh after its network actor fails.</summary>
 public sealed class NetworkFaultTests : IDisposable
 {
     private const string Network = "/user/*/networks/team";

@@ -89,7 +89,7 @@ public sealed class UnreachablePeerTests : IDisposable
         Assert.Empty(Reports);
     }
 
-    // Peers of which no two can link. The changes of the first are recorded.
+    // Creates peers that cannot link with each other, and records the status changes of the first.
     private TestPeer[] Separated(int count, bool fallback)
     {
         List<TestPeer> peers = [];

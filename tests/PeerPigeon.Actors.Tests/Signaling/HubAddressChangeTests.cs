@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.SignalingProtocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What the signalling actor does about addresses: its own, a changed one, and one that only this machine reaches.</summary>
+/// <summary>How the signaling actor handles its own address, a changed address and a loopback address.</summary>
 public sealed class HubAddressChangeTests : IDisposable
 {
     private const string Connected = """{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""";

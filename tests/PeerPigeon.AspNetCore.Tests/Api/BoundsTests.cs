@@ -19,7 +19,7 @@ public sealed class BoundsTests : IAsyncLifetime
 
     private const int MaxFaultsShown = 40;
 
-    // Characters of a request's first line that the web server takes, and a few less.
+    // Slightly less than the longest request line that the web server accepts.
     private const int MaxTarget = 8000;
 
     // The words with which errors suggest a remedy. Errors for something missing, or owned by another peer, have none.
@@ -102,14 +102,14 @@ public sealed class BoundsTests : IAsyncLifetime
             "1", "0", "-1", "86400", "86401", "1e400", "true", "frozen", "public", new string('f', 40), new string('f', 41),
             new('k', DhtKey.MaxNameLength), new('k', DhtKey.MaxNameLength + 1), string.Concat(Enumerable.Repeat("🕊", DhtKey.MaxNameLength / 2)),
         ];
-        // The web server itself takes no %00 in a path.
+        // The web server itself rejects %00 in a path.
         foreach (string text in texts.Where(text => !text.Contains('\0', StringComparison.Ordinal)))
         {
             string escaped = Uri.EscapeDataString(text);
             foreach (string target in (string[])[
                 $"/api/dht/{escaped}", $"/api/dht/k?ttl={escaped}", $"/api/dht/k?space={escaped}", $"/api/dht/k?owner={escaped}",
                 $"/api/dht/k?owned={escaped}&frozen={escaped}&homeOnly={escaped}",
-                // With its owner before it a name has to fit, too.
+                // The name must also fit with its owner prefix.
                 $"/api/storage/{(text.Length <= DhtKey.MaxNameLength - PeerId.TextLength - 2 ? escaped : "k")}",
                 $"/api/storage/k?space={escaped}", $"/api/storage/k?owner={escaped}", $"/api/storage?prefix={escaped}",
                 $"/api/storage?after={escaped}", $"/api/storage?owner={escaped}", $"/api/storage?limit={escaped}&space={escaped}"])
@@ -214,7 +214,7 @@ public sealed class BoundsTests : IAsyncLifetime
             Assert.Fail($"after {what} a direct message is answered with {(int)good.StatusCode}: {await good.Content.ReadAsStringAsync()}");
     }
 
-    // What an error must have: a known code, and after the fault a remedy.
+    // Asserts that an error has a known code, and a remedy after the cause.
     private static string? Lacks(int status, string text)
     {
         if (status is < 400 or > 499)

@@ -4,7 +4,7 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
-/// <summary>Maps, sets, counters and the store's upkeep over HTTP, and the preconditions of RFC 9110.</summary>
+/// <summary>Maps, sets, counters and store maintenance over HTTP, and the preconditions of RFC 9110.</summary>
 public sealed class CollectionApiTests : IAsyncLifetime
 {
     private TwoPeers _peers = null!;

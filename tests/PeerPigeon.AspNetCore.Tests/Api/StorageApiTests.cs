@@ -5,7 +5,7 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
-/// <summary>Documents over HTTP, of a real peer.</summary>
+/// <summary>The document routes of the HTTP API, on a real peer.</summary>
 public sealed class StorageApiTests : IAsyncLifetime
 {
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);

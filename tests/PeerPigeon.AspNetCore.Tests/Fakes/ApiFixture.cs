@@ -36,7 +36,7 @@ internal sealed class ApiFixture : IAsyncDisposable
     public Task<(HttpResponseMessage Answer, JToken Body)> SendAsync(string method, string path, int status, string? body = null) =>
         Host.SendAsync(method, path, status, body);
 
-    /// <summary>A message of a remote peer arrives.</summary>
+    /// <summary>Delivers a message from a remote peer.</summary>
     public void Hear(string text) => Mesh.Receive(new MeshMessage(
         Protocol.PeerId.Parse(new string('b', 40)), new JValue(text), Protocol.NetworkName.Global, text, 1, 0, Direct: false, Encrypted: false,
         Verified: false));

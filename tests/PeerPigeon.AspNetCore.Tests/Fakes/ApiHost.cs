@@ -39,7 +39,7 @@ internal sealed class ApiHost : IAsyncDisposable
         return new(web);
     }
 
-    /// <summary>Sends one request and reads the JSON that comes.</summary>
+    /// <summary>Sends one request and reads the JSON response.</summary>
     public async Task<(HttpResponseMessage Answer, JToken Body)> SendAsync(string method, string path, int status, string? body = null)
     {
         using HttpRequestMessage request = new(new HttpMethod(method), path);

@@ -6,7 +6,7 @@ namespace PeerPigeon.AspNetCore.Tests.Fakes;
 /// <summary>JSON texts at and beyond the limits, which ordinary tests do not send.</summary>
 internal static class Oddities
 {
-    /// <summary>Strings as JSON writes them, without their quotes: pieces of which longer ones are made.</summary>
+    /// <summary>JSON-escaped string fragments without quotes, from which longer strings are built.</summary>
     private static readonly string[] Pieces =
     [
         "", " ", "a", "\\u0000", "\\u001b[2J", "\\n", "\\ud800", "\\udc00", "\\ud83d\\udd4a", "🕊", "𝒳", "\u0080", "\u009b31m", "\u009f", "\u007f",
@@ -23,7 +23,7 @@ internal static class Oddities
 
     private static readonly string[] Words = ["true", "false", "null", "[]", "{}", "[null]", "{\"a\":1}", "{\"\":\"\"}"];
 
-    /// <summary>Levels of nesting: around what a frame takes, around what is parsed at all, and far beyond.</summary>
+    /// <summary>Nesting depths around the frame limit, around the parser limit, and far beyond.</summary>
     public static IReadOnlyList<int> Depths { get; } = [1, .. Enumerable.Range(26, 9), .. Enumerable.Range(60, 11), 1000];
 
     /// <summary>Each odd scalar, each odd string alone and between letters, and small containers.</summary>
@@ -35,7 +35,7 @@ internal static class Oddities
         ? string.Concat(Enumerable.Repeat("{\"a\":", depth - 1)) + "{}" + new string('}', depth - 1)
         : new string('[', depth) + new string(']', depth);
 
-    /// <summary>Texts that are no JSON value.</summary>
+    /// <summary>Texts that are not valid JSON.</summary>
     public static IEnumerable<byte[]> Broken() =>
     [
         .. ((string[])[

@@ -53,7 +53,7 @@ internal sealed class SilentProxy : IAsyncDisposable
             }
             catch (IOException)
             {
-                // One of the two has gone.
+                // One side has disconnected.
             }
         }
     }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.AspNetCore.Tests.Fakes;
 
-/// <summary>A directory of a test's own.</summary>
+/// <summary>A temporary directory for one test.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("pigeon-test-").FullName;

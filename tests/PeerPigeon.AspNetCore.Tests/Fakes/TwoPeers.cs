@@ -7,7 +7,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.AspNetCore.Tests.Fakes;
 
-/// <summary>A hub and two peers in one host, as an embedding service has them; the first one's API is open.</summary>
+/// <summary>A hub and two peers in one host, as in an embedding service. The first peer serves the HTTP API.</summary>
 internal sealed class TwoPeers : IAsyncDisposable
 {
     private TwoPeers(ApiHost host) => Host = host;

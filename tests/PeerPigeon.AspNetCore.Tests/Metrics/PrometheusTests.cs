@@ -98,7 +98,7 @@ public sealed class PrometheusTests
         await CheckAsync(text);
     }
 
-    // promtool belongs to Debian's package prometheus. Without it, unless PIGEON_REQUIRE_INTEROP says that it must be there, the rules are not tried.
+    // promtool is in Debian's prometheus package. If it is missing, the check is skipped, unless PIGEON_REQUIRE_INTEROP is set.
     private static async Task CheckAsync(string text)
     {
         ProcessStartInfo start = new("promtool", ["check", "metrics"])

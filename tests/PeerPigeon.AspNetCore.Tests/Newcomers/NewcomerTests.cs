@@ -9,7 +9,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.AspNetCore.Tests.Newcomers;
 
-/// <summary>Services whose peers take others into their network, over real sockets and without a hub.</summary>
+/// <summary>Services whose peers admit newcomers to their network, over real sockets and without a hub.</summary>
 public sealed class NewcomerTests
 {
     private const string Token = "a-token-for-newcomers";
@@ -24,7 +24,7 @@ public sealed class NewcomerTests
         await using ApiHost second = await MemberAsync(), third = await MemberAsync();
         try
         {
-            await Mesh(first).ConnectAsync(new(first.Url));      // nobody else is there; it cannot be its own hub
+            await Mesh(first).ConnectAsync(new(first.Url));      // it is the only peer, and cannot be its own hub
             await Mesh(second).ConnectAsync(new(first.Url));
             await Mesh(third).ConnectAsync(new(first.Url));
             await Polling.UntilAsync(() => Mesh(second).GetPeers().Count == 2 && Mesh(third).GetPeers().Count == 2, HangGuard, "links of both");
@@ -151,7 +151,7 @@ public sealed class NewcomerTests
         return all.ToString();
     }
 
-    // Null: the other side has closed.
+    // Returns null if the other side has closed.
     private static async Task<string?> ReadAsync(ClientWebSocket socket)
     {
         using CancellationTokenSource timeout = new(HangGuard);

@@ -41,7 +41,7 @@ public sealed class TraceTests
         await using TwoPeers peers = await TwoPeers.StartAsync(hocon: "peerpigeon.fallback { delay = 500 ms, return-dwell = 500 ms }");
         string id = peers.First.PeerId.ToString();
         await peers.LinkedAsync();
-        // Spans see a change before the application does, so the last one has started when the application learns that home is thin.
+        // Spans see a change before the application does, so the last one has started when the application learns that home has too few peers.
         var begun = 0;
         TaskCompletionSource<int> flipped = new(TaskCreationOptions.RunContinuationsAsynchronously);
         peers.First.StatusChanged += (_, change) =>
@@ -81,10 +81,10 @@ public sealed class TraceTests
             ActivitySource.AddActivityListener(_listener);
         }
 
-        /// <summary>Those that have ended.</summary>
+        /// <summary>The spans that have ended.</summary>
         public Activity[] Of(string peer, string name) => [.. _ended.Where(span => IsOf(span, peer, name))];
 
-        /// <summary>How many have begun.</summary>
+        /// <summary>The number of spans that have started.</summary>
         public int Begun(string peer, string name) => _begun.Count(span => IsOf(span, peer, name));
 
         public void Dispose() => _listener.Dispose();

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Tests.Docs;
 
-/// <summary>Turns a reference.conf into a page: a table for each block, a row for each setting, its comment for what it does.</summary>
+/// <summary>Generates a page from a reference.conf: a table for each block, and a row for each setting, described by its comment.</summary>
 internal static class SettingsPage
 {
     private static readonly (string Title, string Source)[] Files =

@@ -168,7 +168,7 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Outgoing streams complete when this task does.</summary>
     public Task StreamsEnd { get; set; } = Task.CompletedTask;
 
-    /// <summary>What its DHT holds.</summary>
+    /// <summary>The records in its DHT.</summary>
     public SortedDictionary<string, JToken> Records { get; } = new(StringComparer.Ordinal);
 
     public IMeshDht Dht => this;

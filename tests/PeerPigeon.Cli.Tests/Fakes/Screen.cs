@@ -7,7 +7,7 @@ namespace PeerPigeon.Cli.Tests.Fakes;
 /// <summary>A writer that captures the output of a program under test, and lets the test await lines.</summary>
 internal sealed class Screen : TextWriter
 {
-    // A guard against hanging for ever, not a measure: nothing in process takes this long.
+    // The timeout, which only guards against a hang.
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     private readonly List<string> _lines = [];

@@ -10,7 +10,7 @@ namespace PeerPigeon.Cli.Tests.Join;
 
 public sealed class FileReceiverTests : IDisposable
 {
-    private const int Chunk = 10_000;       // more than a file's buffer holds back
+    private const int Chunk = 10_000;       // more than the write buffer of a file holds
     private static readonly PeerId Sender = PeerId.Parse(new string('b', 40));
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-files-").FullName;
     private readonly List<string> _shown = [];

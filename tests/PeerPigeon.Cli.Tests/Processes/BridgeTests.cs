@@ -50,7 +50,7 @@ public sealed partial class BridgeTests : IDisposable
         Assert.DoesNotContain(ann.Events, line => (string?)line["event"] == "message");
 
         if (OperatingSystem.IsWindows())
-            return;      // no signals there
+            return;      // Windows has no signals
         carries.Signal(PosixSignal.SIGTERM);
         Assert.Equal(143, await carries.ExitAsync(TestTimeouts.Stop));
     }

@@ -13,7 +13,7 @@ internal static class ChildProcesses
     public static Task EndAsync(string[] processes) =>
         Polling.UntilAsync(() => !processes.Any(IsRunning), TestTimeouts.Stop, $"end of processes {string.Join(", ", processes)}");
 
-    // Each thread has the processes that it started.
+    // Each thread lists the processes that it started.
     private static string[] Of(int process) => [
         .. Directory.GetDirectories($"/proc/{process}/task")
             .SelectMany(thread => Read($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))];

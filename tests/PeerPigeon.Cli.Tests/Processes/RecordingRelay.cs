@@ -72,7 +72,7 @@ internal sealed class RecordingRelay : IAsyncDisposable
         }
         catch (Exception over) when (over is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
         {
-            // One of the two has hung up.
+            // One side has disconnected.
         }
         finally
         {

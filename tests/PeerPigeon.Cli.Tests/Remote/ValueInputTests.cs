@@ -39,7 +39,7 @@ public sealed class ValueInputTests : IDisposable
     [InlineData("pub t 1 --header a:b", "has no '='")]
     [InlineData("ask t 1 --header a=1 --header a=2", "given twice")]
     [InlineData("sub home/#", "'*' for one token")]
-    public async Task Malformed_JSON_is_refused_before_anything_is_sent(string arguments, string expected)
+    public async Task Invalid_arguments_are_refused_before_anything_is_sent(string arguments, string expected)
     {
         Assert.Equal(2, await RunAsync(Unused, Stream.Null, arguments.Split(' ')));
         Assert.Contains(expected, Assert.Single(_error.Lines), StringComparison.Ordinal);

@@ -44,7 +44,7 @@ public class RecordRulesTests
     public void Owned_key_accepts_only_its_owners_signature()
     {
         Assert.Equal(RecordVerdict.Accept, Judge(Signed(Alices, "a", Alice, 10), held: null));
-        // From JavaScript, or with its signature lost.
+        // From a JavaScript peer, or with its signature stripped.
         Assert.Equal(RecordVerdict.NotOwner, Judge(Unsigned(Alices, "a", Alice, 10), held: null));
         Assert.Equal(RecordVerdict.NotOwner, Judge(Signed(Alices, "a", Bob, 10), held: null));
         Assert.Equal(RecordVerdict.NotOwner, Judge(Signed(Alices, "a", Bob, 10, signer: Bob), Signed(Alices, "a", Alice, 5)));

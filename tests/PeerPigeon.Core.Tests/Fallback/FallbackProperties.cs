@@ -89,7 +89,7 @@ public sealed class FallbackProperties
             Assert.True(deadline is null || deadline > now, "a deadline that has passed makes its caller spin");
 
             DateTimeOffset before = deadline is { } at ? at - TimeSpan.FromTicks(1) : now + TimeSpan.FromDays(1);
-            // One move may have made the next one due; that is a decision of its own.
+            // One transition may have made the next one due, which needs a separate evaluation.
             if (PendingMove.Of(state, health, Quick) is not { } next || next.Due > now)
             {
                 var early = FallbackPolicy.Evaluate(state, health, Quick, random, now + ((before - now) * random.NextDouble()));
@@ -113,7 +113,7 @@ public sealed class FallbackProperties
     {
         foreach ((_, FallbackEffect effect) in scenario.Effects.Skip(before))
         {
-            // One active network at any time: flips alternate, and the state says the same as the effects.
+            // Exactly one network is active at any time: switches alternate, and the state agrees with the effects.
             switch (effect)
             {
                 case FallbackEffect.ActivateGlobal:

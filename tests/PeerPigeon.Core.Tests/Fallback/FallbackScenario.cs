@@ -32,7 +32,7 @@ internal sealed class FallbackScenario(FallbackRules? rules = null, Random? rand
         return Decide();
     }
 
-    /// <summary>Lets time pass, waking up exactly when the policy asks to.</summary>
+    /// <summary>Advances time, and evaluates the policy at each deadline that it requests.</summary>
     public FallbackScenario Wait(double seconds)
     {
         DateTimeOffset end = Now + TimeSpan.FromSeconds(seconds);
@@ -53,7 +53,7 @@ internal sealed class FallbackScenario(FallbackRules? rules = null, Random? rand
         return this;
     }
 
-    /// <summary>No jitter either way.</summary>
+    /// <summary>No jitter.</summary>
     private sealed class Median : Random
     {
         public override double NextDouble() => 0.5;

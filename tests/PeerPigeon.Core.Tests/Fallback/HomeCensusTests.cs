@@ -339,7 +339,7 @@ public sealed class HomeCensusTests
             HomeCensus.Numbers numbers = _census.Count(_now, out DateTimeOffset? nextChange);
             Assert.True(nextChange is null || nextChange > _now, "a deadline that has passed makes its caller spin");
 
-            // It is asked at every change that it names, as its caller does.
+            // Evaluates the census at each of its deadlines, as its caller does.
             DateTimeOffset end = _now + TimeSpan.FromSeconds(random.NextDouble() * 40);
             while (nextChange <= end)
             {

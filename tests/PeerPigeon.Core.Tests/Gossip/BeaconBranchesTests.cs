@@ -11,7 +11,7 @@ public sealed class BeaconBranchesTests
         _branches.CameAgain(Given.Frame(1), 2);
         Assert.Equal(default(LinkSet).With(2), _branches.Redundant(Given.At(1)));
 
-        // Until the copies of the next one have come, the last one counts.
+        // The previous beacon counts until the copies of the next one have arrived.
         _branches.Begin(Given.Frame(2), Given.At(4));
         _branches.CameAgain(Given.Frame(2), 3);
         Assert.Equal(default(LinkSet).With(2), _branches.Redundant(Given.At(4.9)));

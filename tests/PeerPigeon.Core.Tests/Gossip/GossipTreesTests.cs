@@ -85,7 +85,7 @@ public sealed class GossipTreesTests
         _trees.Came(Origin, 1, pulled: false);
         Assert.Equal(new TreeMove(Prune: 2, LinkSet.None), _trees.CameAgain(Origin, via: 1, viaHops: 3, slot: 2, hops: 3));
 
-        // The next frame comes over the other one first: the prune was under way.
+        // The next frame arrives over the other link first, because the prune was still in flight.
         _trees.Came(Origin, 2, pulled: false);
         Assert.Equal(new TreeMove(Prune: 2, LinkSet.None), _trees.CameAgain(Origin, via: 2, viaHops: 3, slot: 1, hops: 3));
     }

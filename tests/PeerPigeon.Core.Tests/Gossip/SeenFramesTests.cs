@@ -98,7 +98,7 @@ public sealed class SeenFramesTests
         {
             now += random.NextDouble() * 3;
             int origin = random.Next(10);
-            // Some come late, after what was said later.
+            // Some frames arrive out of order.
             long timestamp = (long)((now - random.Next(5)) * 1000);
             if (seen.IsForgotten(Given.Peer(origin), timestamp))
                 continue;

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
-/// <summary>Routers that hold nothing but trees and what they keep, on links that lose nothing and take their time.</summary>
+/// <summary>A model of routers that have only gossip trees, connected by lossless links with latency.</summary>
 internal sealed class TreeModel
 {
     private readonly List<int>[] _links;
@@ -24,10 +24,10 @@ internal sealed class TreeModel
         _nodes = [.. Enumerable.Range(0, nodes).Select(_ => new Node())];
     }
 
-    /// <summary>Full frames on links by the last message.</summary>
+    /// <summary>The number of full frames that the last message caused on all links.</summary>
     public int Copies { get; private set; }
 
-    /// <summary>Node 0 says something, and it spreads until all is quiet.</summary>
+    /// <summary>Broadcasts from node 0, and runs until no frame is in flight.</summary>
     public void Say()
     {
         Copies = 0;
@@ -40,10 +40,10 @@ internal sealed class TreeModel
         }
     }
 
-    /// <summary>Who has the last message, by the hops that it took; null: it never came.</summary>
+    /// <summary>For each node, the hop count of the last message, or null if it did not arrive.</summary>
     public int?[] Hops() => [.. _nodes.Select(node => node.Kept.TryGetValue(Given.Frame(_frames), out KeptFrame? kept) ? (int?)kept.Hops : null)];
 
-    /// <summary>The fewest hops to each node.</summary>
+    /// <summary>The shortest distance to each node, in hops.</summary>
     public int?[] Distances()
     {
         var distances = new int?[_nodes.Length];
@@ -132,7 +132,7 @@ internal sealed class TreeModel
         Perform(node, move);
     }
 
-    // Links keep their order; a notice never overtakes another here because each is at once.
+    // Links preserve order. Notices are delivered instantly here, so they cannot be reordered.
     private void Perform(int node, TreeMove move)
     {
         if (move.Prune != LinkSet.None)

@@ -91,7 +91,7 @@ public sealed class AdmissionTests
 
     [Theory]
     [InlineData(60, true)]       // farther from 34 than 50 is
-    [InlineData(33, true)]       // nearer, but a smaller id cannot push its way in
+    [InlineData(33, true)]       // nearer, but a smaller id cannot evict a link
     [InlineData(35, false)]
     public void Peer_with_a_legacy_neighbour_offers_to_another_unless_a_native_peer_is_nearer(int other, bool knocks)
     {

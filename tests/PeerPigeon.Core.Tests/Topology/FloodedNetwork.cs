@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core.Tests;
 
 /// <summary>
-/// A random network through which its smallest id floods beacons, frame by frame in any order, while peers close every link that
-/// they hold for redundant. Whether it is in one piece is found out by walking the links that are left.
+/// A random network in which the peer with the smallest id floods beacons, frame by frame in any order, while peers close every link that they
+/// consider redundant. Connectivity is checked by traversing the remaining links.
 /// </summary>
 internal sealed class FloodedNetwork
 {
@@ -57,7 +57,7 @@ internal sealed class FloodedNetwork
         }
     }
 
-    /// <summary>A frame arrives somewhere, a peer looks at its links, or the leader sends another beacon.</summary>
+    /// <summary>Delivers a frame, lets a peer evaluate its links, or sends another beacon from the leader.</summary>
     public void Step()
     {
         (int From, int To)[] busy = [.. _lines.Where(line => line.Value.Count > 0).Select(line => line.Key).Order()];

@@ -85,7 +85,7 @@ public sealed class IdleLinkDefenceTests
         Assert.Contains(Given.Peer(99), state.Shunned.Keys);
     }
 
-    // As many links as there may be.
+    // A peer at its link limit.
     private static TopologyState Crowded() => Nobody.Linked(1).Linked(2).Linked(3).Linked(4).Linked(5);
 
     private static TopologyState Bear(TopologyState state, double at, params int[] peers) =>

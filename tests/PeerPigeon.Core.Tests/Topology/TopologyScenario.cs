@@ -52,7 +52,7 @@ internal sealed class TopologyScenario(TopologyRules rules, SeededRandom random)
         }
     }
 
-    // A link that is to be closed is gone before anything else happens: its actor says so at once.
+    // A link that is to be closed is removed before any other event, because its actor reports the close at once.
     private void Take((TopologyState Next, System.Collections.Immutable.ImmutableArray<TopologyEffect> Effects) step)
     {
         State = step.Next;

@@ -1,14 +1,16 @@
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 
-/// <summary>Something that a person does on a page, and what the page shows then.</summary>
-/// <param name="Name">In the table.</param>
-/// <param name="Act">A statement in the page.</param>
-/// <param name="Done">An expression in the page that holds when it has answered.</param>
+/// <summary>A user action on a page, and its visible result.</summary>
+/// <param name="Name">The name in the result table.</param>
+/// <param name="Act">A JavaScript statement that performs the action.</param>
+/// <param name="Done">A JavaScript expression that is true once the page has responded.</param>
 internal sealed record Interaction(string Name, string Act, string Done)
 {
     private const string OnRing = "a peer of the ring", Filter = "a filter of the log", Ask = "asking before a switch";
 
-    /// <summary>In this order, over and over; each leaves the page where the next begins, the first on the tab Network.</summary>
+    /// <summary>
+    /// Repeated in this order. Each action leaves the page in the state that the next one needs; the first starts on the Network tab.
+    /// </summary>
     public static IReadOnlyList<Interaction> All { get; } =
     [
         new(
@@ -26,7 +28,7 @@ internal sealed record Interaction(string Name, string Act, string Done)
         Tab("network", "[data-testid=active]"),
     ];
 
-    /// <summary>Does it in the page and gives the milliseconds until the page has changed.</summary>
+    /// <summary>Performs the action, and returns the milliseconds until the page has changed.</summary>
     public string Script =>
         $$"""
         () => new Promise((done, failed) => {

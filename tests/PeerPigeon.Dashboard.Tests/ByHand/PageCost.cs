@@ -6,9 +6,8 @@ using PeerPigeon.Dashboard.Tests.Host;
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 
 /// <summary>
-/// What an open page costs its peer, and how fast it answers: 200 peers in memory around it, and signed messages of a real
-/// neighbour. Processor time is this process's (hub, both peers, the page's server half; not the browser); each round is
-/// measured without and with a page, one right after the other.
+/// Measures the CPU cost and response time of an open page, with 200 in-memory peers and signed messages from a real neighbour. CPU time covers this
+/// process (hub, both peers and the server side of the page), not the browser. Each round is measured without a page and then with one.
 /// </summary>
 internal sealed class PageCost(Chromium chromium, int rounds)
 {
@@ -59,7 +58,7 @@ internal sealed class PageCost(Chromium chromium, int rounds)
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {tab} | {Row(processor)} | {Row(time)} |"));
     }
 
-    // µs for one message, the medians, and the median of the ratios.
+    // The median microseconds per message, and the median of the ratios.
     private static string Row(List<(double Without, double With)> pairs) => string.Create(
         CultureInfo.InvariantCulture,
         $"{Median(pairs.Select(pair => pair.Without)):0} µs | {Median(pairs.Select(pair => pair.With)):0} µs | {(Median(pairs.Select(pair => pair.With / pair.Without)) - 1) * 100:0.0} %");
@@ -126,7 +125,7 @@ internal sealed class PageCost(Chromium chromium, int rounds)
             await Task.WhenAll(
                 Enumerable.Range(0, (int)Math.Min(due, UnderWay)).Select(
                     _ => friend.SendMessageAsync("one of a thousand a second", null, CancellationToken.None)));
-            sent += due;      // what cannot be sent in time is not made up for
+            sent += due;      // messages that cannot be sent in time are skipped
             await Task.Delay(5, CancellationToken.None);
         }
     }

@@ -8,7 +8,7 @@ namespace PeerPigeon.Dashboard.Tests.ByHand;
 /// <summary>A passive in-memory peer for the ring diagram: it has an id, links and members, and does nothing.</summary>
 internal sealed class PassiveMesh : IPeerPigeonMesh
 {
-    private static readonly int[] Steps = [1, 7, 61];      // whom it is linked with, counted from itself
+    private static readonly int[] Steps = [1, 7, 61];      // offsets of its neighbours from its own index
 
     private readonly MeshStatus _status;
     private readonly MeshMembers _members;

@@ -5,7 +5,7 @@ using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 
-/// <summary>A small mesh with something to see in every tab, and a picture of each, in both widths and both themes.</summary>
+/// <summary>Takes screenshots of every tab of a small mesh, in both widths and both themes.</summary>
 internal sealed class Pictures(Chromium chromium, string directory)
 {
     private static readonly string[] Tabs = ["network", "mesh", "members", "messages", "data", "log", "hub"];
@@ -24,7 +24,7 @@ internal sealed class Pictures(Chromium chromium, string directory)
         stage.Mesh.SetAllowGlobalFallback(false);
         Dictionary<string, JoinedPeer> cast = new(StringComparer.Ordinal) { ["jo"] = await stage.JoinAsync("global") };
 
-        // Trends are counted while a page is open: these two stay open all the while.
+        // These two pages stay open throughout, so that they show trends.
         await using BrowserPage seen = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await using BrowserPage hub = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard")).AliveAsync();
         stage.Mesh.SetAllowGlobalFallback(true);
@@ -106,7 +106,7 @@ internal sealed class Pictures(Chromium chromium, string directory)
 
     private async Task SaveAsync(BrowserPage look, string name)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(1_500));      // the mouse and what moves come to rest; the hub has been asked
+        await Task.Delay(TimeSpan.FromMilliseconds(1_500));      // hover effects and animations settle, and the hub query completes
         await look.Page.Mouse.MoveAsync(1, 1);
         await look.Page.ScreenshotAsync(new()
         {

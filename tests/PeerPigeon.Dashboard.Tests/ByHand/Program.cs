@@ -4,7 +4,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 
-/// <summary>What is run by hand beside the tests: the pictures of the documentation, and what a page costs.</summary>
+/// <summary>Manual commands beside the tests: screenshots for the documentation, and the cost of an open page.</summary>
 internal static class Program
 {
     private const string Usage =

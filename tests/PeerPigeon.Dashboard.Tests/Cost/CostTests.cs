@@ -5,7 +5,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Cost;
 
-/// <summary>What a page costs while it is open, and that it costs nothing after.</summary>
+/// <summary>The resources that a page uses while it is open, and their release when it closes.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class CostTests(Chromium chromium)
@@ -36,7 +36,7 @@ public sealed class CostTests(Chromium chromium)
         Assert.Equal(stage.State.Options.MaxPages, stage.State.Pages);
     }
 
-    // All that listen to any event of the mesh.
+    // All subscribers to any event of the mesh.
     private static int Handlers(IPeerPigeonMesh mesh) => mesh.GetType()
         .GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
         .Where(field => typeof(Delegate).IsAssignableFrom(field.FieldType))

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Dashboard.Tests.Cost;
 
-/// <summary>A clock whose timers fire when a test says so.</summary>
+/// <summary>A clock whose timers fire only on request.</summary>
 internal sealed class ManualTime : TimeProvider
 {
     private readonly List<Timer> _timers = [];

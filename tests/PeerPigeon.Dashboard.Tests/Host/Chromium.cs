@@ -4,7 +4,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
 
-/// <summary>Debian's Chromium without a window, for all tests of this project, one after the other.</summary>
+/// <summary>Debian's Chromium in headless mode, shared by all tests of this project.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
     private static readonly string[] Flags =
@@ -43,10 +43,10 @@ public sealed class Chromium : IAsyncLifetime
         _playwright?.Dispose();
     }
 
-    /// <summary>A page of the dashboard, once the browser holds it.</summary>
-    /// <param name="url">Where.</param>
-    /// <param name="width">Pixels across.</param>
-    /// <param name="dark">Which of the two themes.</param>
+    /// <summary>Opens a dashboard page and waits until it is interactive.</summary>
+    /// <param name="url">The address of the page.</param>
+    /// <param name="width">The window width in pixels.</param>
+    /// <param name="dark">Whether to use the dark theme.</param>
     internal async Task<BrowserPage> OpenAsync(string url, int width = 1280, bool dark = false)
     {
         IBrowserContext context = await _browser!.NewContextAsync(new()
@@ -61,7 +61,7 @@ public sealed class Chromium : IAsyncLifetime
     }
 }
 
-/// <summary>All tests share one browser, so that none runs beside another: two processors are not many.</summary>
+/// <summary>All browser tests share one browser and run in sequence, because two cores cannot run several in time.</summary>
 [CollectionDefinition(Name)]
 public sealed class InBrowser : ICollectionFixture<Chromium>
 {

@@ -13,7 +13,7 @@ using PeerPigeon.Hub;
 namespace PeerPigeon.Dashboard.Tests.Host;
 
 /// <summary>
-/// A hub, a service with a peer and its dashboard as a user embeds them, and peers that come and go. All on loopback, in this process.
+/// A hub, a service with an embedded peer and dashboard, and further peers that join and leave. All run in this process, on loopback.
 /// </summary>
 internal sealed class DashboardRig : IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class DashboardRig : IAsyncDisposable
 
     public string HubUrl { get; }
 
-    /// <summary>Where the dashboard is.</summary>
+    /// <summary>The URL of the dashboard.</summary>
     public string Url => _service.Urls.First();
 
     public IPeerPigeonMesh Mesh => _service.Services.GetRequiredService<IPeerPigeonMesh>();

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
 
-/// <summary>A reverse proxy whose peer is away: it answers everything with a page of its own.</summary>
+/// <summary>A reverse proxy whose peer is down: it answers every request with its own error page.</summary>
 internal sealed class ErrorPage : IAsyncDisposable
 {
     private readonly WebApplication _proxy;

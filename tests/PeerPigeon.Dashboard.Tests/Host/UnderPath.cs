@@ -6,10 +6,10 @@ namespace PeerPigeon.Dashboard.Tests.Host;
 /// <summary>Simulates a reverse proxy that serves the host below a path prefix, which the browser uses and the host does not see.</summary>
 internal sealed record UnderPath(bool IsNamed)
 {
-    /// <summary>The path that the proxy takes away.</summary>
+    /// <summary>The path prefix that the proxy removes.</summary>
     public const string Path = "/p2p";
 
-    /// <summary>Before everything else of the host. What does not come through the proxy passes as it is.</summary>
+    /// <summary>Runs before the host's other middleware. Requests that bypass the proxy are unchanged.</summary>
     public void Use(IApplicationBuilder app)
     {
         app.Use(next => http =>

@@ -5,7 +5,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>axe-core looks at every tab, in both widths and both themes; nothing overflows, nothing jumps.</summary>
+/// <summary>Checks every tab with axe-core, in both widths and both themes, and checks for overflow and layout shifts.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class AccessibilityTests(Chromium chromium)

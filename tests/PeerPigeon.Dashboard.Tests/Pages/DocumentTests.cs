@@ -91,7 +91,7 @@ public sealed class DocumentTests(Chromium chromium)
         ILocator value = look.Page.GetByLabel("Value as JSON"), now = look.Page.GetByLabel("Current value");
         await Until.HoldsAsync(async () => await friend.Mesh.Storage.GetAsync("plan") is not null, "document");
 
-        // Nobody has typed anything: the editor follows, and asks nothing.
+        // Without local edits, the editor follows the change and shows no prompt.
         await look.Page.EvaluateAsync(
             """
             () => new MutationObserver(() => window.hasAsked ||= document.querySelector('.other') !== null)

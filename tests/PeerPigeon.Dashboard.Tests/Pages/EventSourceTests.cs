@@ -32,7 +32,7 @@ public sealed class EventSourceTests(Chromium chromium)
 
         await wire.CutAsync();
         wire.Restore(proxy.Url);
-        await Until.HoldsAsync(() => proxy.Events >= 2, "second try");      // an EventSource that is left alone makes one
+        await Until.HoldsAsync(() => proxy.Events >= 2, "second try");      // an undisturbed EventSource makes one request
         mesh.SetAllowGlobalFallback(false);
         await Until.HoldsAsync(() => !mesh.GetStatus().AllowGlobalFallback, "change");
 

@@ -8,7 +8,7 @@ namespace PeerPigeon.Dashboard.Tests.Pages;
 [Trait("Category", "Long")]
 public sealed class KeyboardTests(Chromium chromium)
 {
-    // Arrow keys move between tabs, as a tab list does; all else is a stop of its own.
+    // Arrow keys move between tabs, as in any tab list; every other control is a separate tab stop.
     private const string Unreached =
         """
         () => [...document.querySelectorAll('a[href], button, input, select, textarea, [tabindex="0"]')]

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>Names as long as they may be, with nowhere to break them, on a telephone.</summary>
+/// <summary>Names of maximum length without break opportunities, on a phone-sized window.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class LongNameTests(Chromium chromium)

@@ -6,12 +6,12 @@ using Xunit.Abstractions;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>The tab Network, by mouse on a wide window and by keyboard on a narrow one.</summary>
+/// <summary>The Network tab, by mouse on a wide window and by keyboard on a narrow one.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
 {
-    // What a person waits, and five times that, because the machine may have other work.
+    // Five times the wait that a user would accept, because the machine may be busy.
     private const double Promised = 3_000, Allowed = 5 * Promised;
 
     [BrowserTheory, InlineData(1280), InlineData(390)]

@@ -4,7 +4,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>What a page shows when its own connection breaks, and that it comes back by itself.</summary>
+/// <summary>A page shows when its connection breaks, and reconnects by itself.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class ReconnectTests(Chromium chromium)

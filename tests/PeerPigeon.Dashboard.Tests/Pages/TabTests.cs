@@ -5,7 +5,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>The other tabs, each control of theirs.</summary>
+/// <summary>The controls of the remaining tabs.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class TabTests(Chromium chromium)

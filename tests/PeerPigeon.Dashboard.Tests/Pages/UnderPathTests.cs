@@ -30,7 +30,7 @@ public sealed class UnderPathTests(Chromium chromium)
             await look.Page.ReloadAsync();
             await look.AliveAsync();
 
-            // Also where the address has no slash at its end, and with the cookie of before.
+            // Also without a trailing slash, and with the earlier cookie.
             await look.Page.GotoAsync(start);
             await look.AliveAsync();
         }

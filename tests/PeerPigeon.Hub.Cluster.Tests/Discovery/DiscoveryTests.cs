@@ -6,7 +6,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Three processes of one hub, each with an address of its own on this machine, look each other up.</summary>
+/// <summary>Three processes of one hub discover each other, each on its own loopback address.</summary>
 public sealed class DiscoveryTests
 {
     private static readonly IPAddress[] Processes = [IPAddress.Parse("127.0.0.21"), IPAddress.Parse("127.0.0.22"), IPAddress.Parse("127.0.0.23")];
@@ -72,7 +72,7 @@ public sealed class DiscoveryTests
         }
         finally
         {
-            foreach (HubServer hub in hubs)      // together they wait for each other
+            foreach (HubServer hub in hubs)      // started together, because they wait for each other
                 await hub.StopAsync();
         }
     }

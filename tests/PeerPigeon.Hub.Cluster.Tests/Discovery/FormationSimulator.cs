@@ -37,13 +37,13 @@ internal sealed class FormationSimulator : IDisposable
     /// <summary>The share of messages that are lost.</summary>
     public double Loss { get; set; }
 
-    /// <summary>Which processes a lookup at one finds; all by default.</summary>
+    /// <summary>Which processes a lookup from a given process finds; all by default.</summary>
     public Func<int, IEnumerable<int>>? Finds { get; set; }
 
     /// <summary>Whether one process reaches another.</summary>
     public Func<int, int, bool> Reaches { get; set; } = static (_, _) => true;
 
-    /// <summary>The hubs, each as its processes.</summary>
+    /// <summary>The clusters, each as the list of its processes.</summary>
     public IEnumerable<string> Hubs => _processes.Select(static process => process.Hub).OfType<Hub>().Distinct()
         .Select(hub => string.Join(" ", _processes.Where(process => process.Hub == hub).Select(static process => process.Number)));
 
@@ -64,7 +64,7 @@ internal sealed class FormationSimulator : IDisposable
         _processes[process].Start();
     }
 
-    /// <summary>The hub of a process removes it.</summary>
+    /// <summary>Removes a process from its cluster.</summary>
     public void Remove(int process) => _processes[process].Leave();
 
     public void Run(double seconds) => _time.Advance(TimeSpan.FromSeconds(seconds));
@@ -156,7 +156,7 @@ internal sealed class FormationSimulator : IDisposable
             Start();
         }
 
-        // In the order of their numbers also as text.
+        // These names sort in numeric order.
         private static Address AddressAt(int number) => new("akka.tcp", "pigeon-hub", $"192.0.2.{number + 100}", 4053);
 
         private static int NumberOf(Address address) => int.Parse(address.Host.Split('.')[^1], null) - 100;

@@ -5,7 +5,7 @@ using static PeerPigeon.Hub.Cluster.Tests.TestServers;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>A process goes on when its own TLS connection to another address fails.</summary>
+/// <summary>A process keeps running when its outgoing TLS connection fails.</summary>
 public sealed class FailedHandshakeTests
 {
     [Fact]

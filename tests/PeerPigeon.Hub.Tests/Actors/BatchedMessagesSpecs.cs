@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Messages that arrive together do what they would do one by one.</summary>
+/// <summary>Batched messages have the same effect as messages that arrive one by one.</summary>
 public sealed class BatchedMessagesSpecs
 {
     private const string Ping = """{"type":"ping"}""";

@@ -48,7 +48,7 @@ public sealed class CountsConsistencySpecs
                 _ = peer.Client.SendText("""{"type":"goodbye"}""");
                 (peer.Active, peer.Home) = (null, null);
                 break;
-            case 2:      // the old socket is dead, and a new one comes
+            case 2:      // the old socket is dead, and a new one connects
                 peer.Client.AnswersPings = false;
                 peers[peer.Client.Id] = new Peer(hub.Connect(peer.Client.Id), peer.Reads);
                 hub.Time.Advance(TimeSpan.FromSeconds(4));
@@ -83,7 +83,7 @@ public sealed class CountsConsistencySpecs
 
         public string? Home { get; set; }
 
-        /// <summary>The last count since it is at this home; null for none.</summary>
+        /// <summary>The last counts received for the current home, or null.</summary>
         public string? LastCounts => Home is null ? null : client.Of("network-counts").LastOrDefault() is { } last
             ? $"{last["networkName"]}: {Ids(last["data"]!["ids"])} of {last["data"]!["active"]}; {Ids(last["data"]!["awayIds"])} of {last["data"]!["away"]}"
             : null;

@@ -62,7 +62,7 @@ public sealed class HomeCountsSpecs
         hub.Time.Advance(TimeSpan.FromHours(1));
         Assert.Equal(10, ReceivedCounts(listener).Count);
 
-        crowd[1].Break();      // the interval since the last push is over, and eight are few
+        crowd[1].Break();      // the push interval has elapsed, and eight peers are a small network
         crowd[2].Break();
         Assert.Equal(["8+0", "7+0"], ReceivedCounts(listener).Skip(10));
     }

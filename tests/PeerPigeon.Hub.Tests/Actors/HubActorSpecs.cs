@@ -132,7 +132,7 @@ public sealed class HubActorSpecs
         hub.Time.Advance(TimeSpan.FromMinutes(10));
         before = clients.Sum(client => client.Frames.Count);
         hub.Time.Advance(TimeSpan.FromMinutes(10));
-        Assert.Equal(before, clients.Sum(client => client.Frames.Count));      // and not for ever
+        Assert.Equal(before, clients.Sum(client => client.Frames.Count));      // but not indefinitely
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class HubActorSpecs
         int before = clients.Sum(client => client.Of("peer-discovered").Count());
         hub.Time.Advance(TimeSpan.FromMinutes(5));
         int more = clients.Sum(client => client.Of("peer-discovered").Count()) - before;
-        Assert.InRange(more, 0, 100 * 3 * 2);      // the round that was due already, at most
+        Assert.InRange(more, 0, 100 * 3 * 2);      // at most the round that was already due
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class HubActorSpecs
         List<VirtualClient> clients = [.. Ids(200).Select(id => hub.Join(id, "gaming"))];
         VirtualClient leaver = clients[50];
         VirtualClient stranger = clients.First(client => client != leaver && !Knows(client, leaver));
-        stranger.Offer(leaver, "gaming");      // now it has signalled with it
+        stranger.Offer(leaver, "gaming");      // they have now exchanged signals
         leaver.Break();
         foreach (VirtualClient client in clients.Where(client => client != leaver))
         {
@@ -225,7 +225,7 @@ public sealed class HubActorSpecs
         var said = 0;
         for (; taken.IsCompleted; said++)
             taken = client.SendText("""{"type":"ping"}""");
-        Assert.Equal(22, said);      // the burst, one in debt, and one that waits
+        Assert.Equal(22, said);      // the burst, one on credit, and one that waits
         Assert.Equal(1, hub.Gate.Counters.Of(Refusal.MessagesPerSecond));
         hub.Time.Advance(TimeSpan.FromMilliseconds(250));
         Assert.True(taken.IsCompleted);

@@ -78,7 +78,7 @@ public sealed class HubShutdownSpecs
         Assert.Equal(1, hub.Snapshot.Connections);
     }
 
-    /// <summary>A socket that only waits for its end.</summary>
+    /// <summary>A socket that only reports when it is closed.</summary>
     private sealed class CloseRecordingSocket : IHubSocket
     {
         private readonly TaskCompletionSource<(int Code, string Reason)> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -50,7 +50,7 @@ public sealed class IntroductionBatchSpecs
         for (var i = 0; i < IntroductionBatcher.Interval.TotalMilliseconds; i++)
         {
             foreach (VirtualClient other in members[1..])
-                members[0].Offer(other, "gaming");      // what waits for it goes out before the offer
+                members[0].Offer(other, "gaming");      // its queued introductions are sent before the offer
             members[0].Announce("gaming");
             hub.Time.Advance(Millisecond);
         }

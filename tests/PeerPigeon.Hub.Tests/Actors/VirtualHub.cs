@@ -91,10 +91,10 @@ public sealed class VirtualClient : IHubSocket
 
     public (int Code, string Reason)? Closed { get; private set; }
 
-    /// <summary>Takes no more frames, as a client does that does not read.</summary>
+    /// <summary>Whether it refuses frames, like a client that does not read.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Answers every ping, as a living client does.</summary>
+    /// <summary>Whether it answers every ping, as a live client does.</summary>
     public bool AnswersPings { get; set; } = true;
 
     public string? RemoteAddress { get; }
@@ -116,7 +116,7 @@ public sealed class VirtualClient : IHubSocket
     public void Offer(VirtualClient target, string network) =>
         _ = SendText($$$"""{"type":"offer","data":{"type":"offer","sdp":"v=0"},"networkName":"{{{network}}}","targetPeerId":"{{{target.Id}}}"}""");
 
-    /// <summary>The connection breaks.</summary>
+    /// <summary>Breaks the connection.</summary>
     public void Break()
     {
         Session.OnClosed(null, "disconnected");

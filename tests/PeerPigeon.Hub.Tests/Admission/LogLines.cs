@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Every line of a log, with the values behind it.</summary>
+/// <summary>Records every log line with its structured values.</summary>
 internal sealed class LogLines : ILoggerProvider, ILogger
 {
     public ConcurrentQueue<string> All { get; } = [];

@@ -68,7 +68,7 @@ public sealed class NetworkAdmissionSpecs
         hub.Time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal("network_not_admitted", (string?)Assert.Single(client.Of("error"))["data"]!["reason"]);
 
-        client.Announce("den");      // and the session lives on
+        client.Announce("den");      // and the session stays open
         answers.Reply("den", HubVerdict.Admitted, hub);
         Assert.Equal(1, hub.Snapshot.Networks);
     }
@@ -89,7 +89,7 @@ public sealed class NetworkAdmissionSpecs
         Assert.Null(other.Closed);
     }
 
-    /// <summary>Answers when a test says so.</summary>
+    /// <summary>An admission check that the test answers.</summary>
     private sealed class Answers : IHubAdmission
     {
         private readonly Dictionary<string, TaskCompletionSource<HubVerdict>> _waiting = [];

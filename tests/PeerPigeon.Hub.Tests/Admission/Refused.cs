@@ -10,7 +10,7 @@ public sealed record Refused(HttpStatusCode Status, string Code, string Reason, 
     public static Task<Refused> AskAsync(HubServer hub, string id, string? token = null, string query = "", string? forwardedFor = null) =>
         AskAsync(hub.Urls[0], id, token, query, forwardedFor);
 
-    /// <summary>Asks for a WebSocket as a client does, and reads the answer, which such clients do not show.</summary>
+    /// <summary>Requests a WebSocket upgrade and reads the HTTP response, which WebSocket clients do not expose.</summary>
     public static async Task<Refused> AskAsync(string hub, string id, string? token = null, string query = "", string? forwardedFor = null)
     {
         using HttpClient http = new();

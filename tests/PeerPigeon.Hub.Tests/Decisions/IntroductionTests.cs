@@ -34,7 +34,7 @@ public sealed class IntroductionTests
         SortedSet<PeerId> model = [];
         for (var i = 0; i < 3_000; i++)
         {
-            // Few ids, in both spellings, so that they meet.
+            // Few ids, in both letter cases, so that they collide.
             PeerId id = PeerId.Parse((random.Next(2) == 0 ? "a" : "A") + random.Next(100).ToString("d39", null));
             if (random.Next(2) == 0)
                 Assert.Equal(model.Add(id), ids.Add(id));

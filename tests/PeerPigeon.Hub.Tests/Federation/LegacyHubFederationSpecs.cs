@@ -24,7 +24,7 @@ public sealed class LegacyHubFederationSpecs : IDisposable
         VirtualClient here = _hub.Join(HubClient.Name(1), "den");
         _hub.Federate(Address, _other);
         _hub.Time.Advance(TimeSpan.FromMinutes(2));
-        Assert.InRange(_other.Attempts, 3, 20);      // it was not there yet
+        Assert.InRange(_other.Attempts, 3, 20);      // it had not connected yet
 
         _other.IsThere = true;
         _hub.Time.Advance(TimeSpan.FromMinutes(1));
@@ -103,7 +103,7 @@ public sealed class LegacyHubFederationSpecs : IDisposable
 
         public void Close(string reason)
         {
-            // Nobody listens.
+            // No server listens at this address.
         }
     }
 }

@@ -102,7 +102,7 @@ public sealed class FloodSpecs
     private static (VirtualClient One, VirtualClient Two) Others(VirtualHub hub) =>
         (hub.Join(HubClient.Name(1), "den", address: "192.0.2.1"), hub.Join(HubClient.Name(2), "den", address: "192.0.2.2"));
 
-    /// <summary>The hub's steps from an offer to its delivery, after a flood has sent all that it may.</summary>
+    /// <summary>The number of hub steps from an offer to its delivery, after a flood has used up its allowance.</summary>
     private static long StepsOfOffer(VirtualHub hub, VirtualClient from, VirtualClient to, params Flooder[] flood)
     {
         foreach (Flooder session in flood)

@@ -11,7 +11,7 @@ internal sealed class Flooder(VirtualClient client)
 
     public int Sent { get; private set; }
 
-    /// <summary>Sends until the hub reads no more; what was sent is not handled yet.</summary>
+    /// <summary>Sends until the hub stops reading. The sent messages are not handled yet.</summary>
     public void Pump()
     {
         while (_mayGoOn.IsCompleted && client.Closed is null)

@@ -52,7 +52,7 @@ public sealed class MemoryTests
         await sending;
         await large.ExpectAsync("pong");
 
-        // The room is returned after each message.
+        // The buffer is released after each message.
         await small.SendAsync(LargePing);
         await small.ExpectAsync("pong");
     }

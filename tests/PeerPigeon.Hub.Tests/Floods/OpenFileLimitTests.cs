@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Hubs that are told of a limit so low that every socket is over it.</summary>
+/// <summary>Hubs with an open file limit so low that every socket exceeds it.</summary>
 public sealed class OpenFileLimitTests
 {
     private readonly System.Collections.Concurrent.ConcurrentQueue<string> _warnings = [];

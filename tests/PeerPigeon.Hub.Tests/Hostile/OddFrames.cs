@@ -4,13 +4,11 @@ using System.Text;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>
-/// Frames of every type that a client may send, each with a few values below, at and above some bound. All follow from the random source.
-/// </summary>
-/// <param name="random">The random source.</param>
+/// <summary>Generates frames of every client message type, with values below, at and above each limit.</summary>
+/// <param name="random">The random source, which determines all frames.</param>
 /// <param name="self">The sender's id.</param>
 /// <param name="other">The id of another peer in the sender's network.</param>
-/// <param name="limits">The bounds of the hub.</param>
+/// <param name="limits">The limits of the hub.</param>
 internal sealed class OddFrames(Random random, string self, string other, HubLimits limits)
 {
     private static readonly string[] Types =
@@ -37,11 +35,11 @@ internal sealed class OddFrames(Random random, string self, string other, HubLim
         "9223372036854775807", "9223372036854775808", "1e308", "1e309", "1e-400", "1e99999999999", "123456789012345678901234567890.5",
     ];
 
-    // As JSON writes them; the last ones stand as they are.
+    // JSON-escaped strings, followed by some that are not escaped.
     private static readonly string[] Characters =
         ["a", "\\u0000", "\\u001f", "\\ud800", "\\udc00", "\\ud83d\\ude00", "\\ude00\\ud83d", "\\\"", "\\\\", "\\/", ":", "\u007f", "\u0080", "\u0085", "\u009f", "\u2028", "\uffff", "é", "😀"];
 
-    /// <summary>The next one, as text; not always JSON.</summary>
+    /// <summary>Returns the next frame as text, which is not always valid JSON.</summary>
     public string Next()
     {
         List<(string Name, string Value)> data = [
@@ -65,7 +63,7 @@ internal sealed class OddFrames(Random random, string self, string other, HubLim
         };
     }
 
-    /// <summary>An answer to a challenge that proves nothing: of base64url of odd lengths, or of something else.</summary>
+    /// <summary>An invalid answer to a challenge: base64url of unusual lengths, or other text.</summary>
     public string NextProof()
     {
         List<(string Name, string Value)> data = [("key", Token()), ("signature", Token())];
@@ -82,7 +80,7 @@ internal sealed class OddFrames(Random random, string self, string other, HubLim
         return $"\"{(random.Next(4) == 0 ? text + Pick(["A", "=", "+"]) : text)}\"";
     }
 
-    // A value in the middle grows until the whole has a length around a bound.
+    // Pads a value until the frame's length is near a limit.
     private string Stretch(string text, int bytes)
     {
         int missing = bytes + random.Next(-200, 3) - Encoding.UTF8.GetByteCount(text);

@@ -11,9 +11,9 @@ public sealed class BoundTests
     [InlineData(0x81, "FF", 1007)]              // text that is not UTF-8
     [InlineData(0x81, "EDA080", 1007)]          // half a surrogate pair
     [InlineData(0x83, "7B7D", 1002)]            // an unknown opcode
-    [InlineData(0x80, "7B7D", 1002)]            // the rest of a message that never began
-    [InlineData(0x09, "", 1002)]                // a ping in pieces
-    [InlineData(0xC1, "7B7D", 1002)]            // compressed, which nobody agreed on
+    [InlineData(0x80, "7B7D", 1002)]            // a continuation without a first fragment
+    [InlineData(0x09, "", 1002)]                // a fragmented ping
+    [InlineData(0xC1, "7B7D", 1002)]            // compression that was not negotiated
     public async Task WebSocket_protocol_violation_is_answered_with_its_close_code(int first, string payload, int code)
     {
         await using HubServer hub = await TestHub.StartAsync();

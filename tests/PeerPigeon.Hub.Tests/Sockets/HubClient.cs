@@ -38,7 +38,7 @@ public sealed class HubClient : IAsyncDisposable
         return client;
     }
 
-    /// <summary>Connects and is greeted.</summary>
+    /// <summary>Connects and waits for the greeting.</summary>
     public static async Task<HubClient> ConnectAsync(HubServer hub, string id)
     {
         HubClient client = await OpenAsync(hub, id);
@@ -54,14 +54,14 @@ public sealed class HubClient : IAsyncDisposable
         return client;
     }
 
-    /// <summary>Announces and waits until the hub has taken it: the pong names the network.</summary>
+    /// <summary>Announces, and waits for a pong that names the network, which shows that the hub has handled the announcement.</summary>
     public async Task AnnounceAsync(string network, string moreData = "")
     {
         await SendAsync($$"""{"type":"announce","data":{"peerId":"{{Id}}"{{moreData}}},"maxPeers":3,"networkName":"{{network}}"}""");
         Assert.Equal(network, (string?)(await PingAsync())["networkName"]);
     }
 
-    /// <summary>A pong comes after whatever this session itself answered before.</summary>
+    /// <summary>The pong follows all earlier replies to this session.</summary>
     public async Task<JObject> PingAsync()
     {
         await SendAsync("""{"type":"ping"}""");
@@ -73,7 +73,7 @@ public sealed class HubClient : IAsyncDisposable
 
     public Task SendAsync(string text) => SendAsync(Encoding.UTF8.GetBytes(text), WebSocketMessageType.Text);
 
-    /// <summary>Begins a message, or goes on with it; the next one sent whole ends it.</summary>
+    /// <summary>Sends a message fragment. The next complete send finishes the message.</summary>
     public Task SendPartAsync(byte[] bytes) =>
         _web.SendAsync(bytes, WebSocketMessageType.Text, endOfMessage: false, CancellationToken.None).WaitAsync(HangGuard);
 
@@ -105,7 +105,7 @@ public sealed class HubClient : IAsyncDisposable
         return message;
     }
 
-    /// <summary>Everything up to the pong of a ping sent now that no earlier call has returned.</summary>
+    /// <summary>Sends a ping, and returns all messages before its pong that no earlier call has returned.</summary>
     public async Task<List<JObject>> DrainAsync()
     {
         await PingAsync();
@@ -172,7 +172,7 @@ public sealed class HubClient : IAsyncDisposable
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // Closed below, without a code unless one came.
+            // The close is recorded below, with a code only if a close frame arrived.
         }
         finally
         {

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>The sending side of a socket, on a connection that only remembers what was written.</summary>
+/// <summary>The sending side of a socket, on a fake connection that records what was written.</summary>
 public sealed class HubSocketTests
 {
     private readonly PendingBytes _total = new(long.MaxValue);
@@ -92,7 +92,7 @@ public sealed class HubSocketTests
             ValueTask.FromException(new NotSupportedException("planted"));
     }
 
-    /// <summary>Takes everything at once. Each test writes frames of at most 64 KiB, several in one call perhaps.</summary>
+    /// <summary>Accepts every write at once. Tests write frames of at most 64 KiB, possibly several in one call.</summary>
     private sealed class Written : MemoryStream
     {
         public int Count { get; private set; }

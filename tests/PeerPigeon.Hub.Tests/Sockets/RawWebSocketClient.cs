@@ -5,7 +5,7 @@ using System.Text;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A WebSocket client made of bare bytes: it answers no ping and reads only when told to.</summary>
+/// <summary>A byte-level WebSocket client that answers no ping and reads only on request.</summary>
 public sealed class RawWebSocketClient : IAsyncDisposable
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
@@ -18,7 +18,7 @@ public sealed class RawWebSocketClient : IAsyncDisposable
         _stream = new NetworkStream(socket);
     }
 
-    /// <summary>Opens the TCP connection, and nothing more.</summary>
+    /// <summary>Opens only the TCP connection.</summary>
     public static async Task<RawWebSocketClient> DialAsync(HubServer hub)
     {
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4_096 };
@@ -26,7 +26,7 @@ public sealed class RawWebSocketClient : IAsyncDisposable
         return new RawWebSocketClient(socket);
     }
 
-    /// <summary>Upgrades, and reads no further than the header of the answer.</summary>
+    /// <summary>Upgrades the connection, and reads only the response headers.</summary>
     public static async Task<RawWebSocketClient> ConnectAsync(HubServer hub, string id)
     {
         RawWebSocketClient client = await DialAsync(hub);
@@ -73,7 +73,7 @@ public sealed class RawWebSocketClient : IAsyncDisposable
         }
         catch (IOException)
         {
-            // Cut off rather than closed.
+            // The connection was reset instead of closed.
         }
 
         return total;

@@ -36,7 +36,7 @@ public sealed class SameIdTests
         await second.ExpectAsync("connected");
         Assert.Equal(A, (string?)(await other.ExpectAsync("peer-disconnected"))["data"]!["peerId"]);
         await second.AnnounceAsync("gaming");
-        dead.Abort();      // the end of the old socket takes nothing of the new session away
+        dead.Abort();      // closing the old socket does not affect the new session
         await other.OfferAsync(A, "gaming");
         await second.ExpectAsync("offer");
         Assert.Equal(1, hub.Gate.Counters.TakenOver);

@@ -112,7 +112,7 @@ public sealed class SignalingTests : IAsyncLifetime
         Assert.Equal(("peer-disconnected", B, "gaming"), ((string?)gone["type"], (string?)gone["data"]!["peerId"], (string?)gone["networkName"]));
         Assert.Equal("peer-discovered", (string?)Assert.Single(await b.DrainAsync())["type"]);
 
-        // The socket is still good for another announce; nobody hears a second goodbye before it.
+        // The socket can still announce again, and no second goodbye is sent before that.
         await b.AnnounceAsync("gaming");
         Assert.Equal("peer-discovered", (string?)(await a.ExpectAnyAsync())["type"]);
     }
@@ -142,7 +142,7 @@ public sealed class SignalingTests : IAsyncLifetime
         Assert.Equal("work", (string?)(await c.ExpectAsync("peer-discovered"))["networkName"]);
         await b.OfferAsync(C, "work");
         Assert.Equal("work", (string?)(await c.ExpectAsync("offer"))["networkName"]);
-        await a.OfferAsync(B, "gaming");      // B is not there any more
+        await a.OfferAsync(B, "gaming");      // B has left
         await c.OfferAsync(B, "work");
         Assert.Equal(C, (string?)(await b.ExpectAsync("offer"))["fromPeerId"]);
 

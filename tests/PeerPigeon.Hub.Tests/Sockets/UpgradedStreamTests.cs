@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>The reading side of a connection, below its WebSocket.</summary>
+/// <summary>The reading side of a connection, below the WebSocket layer.</summary>
 public sealed class UpgradedStreamTests
 {
     [Fact]

@@ -4,8 +4,8 @@ using PeerPigeon.Interop.Tests.Members;
 namespace PeerPigeon.Interop.Tests.Browser;
 
 /// <summary>
-/// The law of fallback with unmodified tabs for company. On our hub: 1.1.3's tells a peer that
-/// is away nothing of a tab at home, and a tab sends no sighting.
+/// Fallback and return with unmodified tabs as the other peers. It needs the native hub: the 1.1.3 hub does not report a tab at home to a peer in
+/// fallback, and a tab sends no sighting.
 /// </summary>
 [Collection(ProcessCollection.Name)]
 public sealed class FallbackToTabsTests(ChromiumBrowser chromium) : IClassFixture<ChromiumBrowser>, IDisposable

@@ -153,7 +153,7 @@ internal sealed class Tab : IMember
     private Task<T> UntilAsync<T>(string what, TimeSpan within, string condition, object argument) => AskAsync<T>(
         what, within, $"([argument, ms]) => tab.until(({condition})(argument), ms)", new[] { argument, within.TotalMilliseconds });
 
-    // Values cross as JSON, so that they are what a script would see.
+    // Values are passed as JSON, so that they equal what a script would see.
     private async Task<T> AskAsync<T>(string what, TimeSpan within, string script, object? argument = null)
     {
         try

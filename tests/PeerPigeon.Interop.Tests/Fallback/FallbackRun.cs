@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>The cast and the course of a fall and a return, with the time of each turn (ms since 1970).</summary>
+/// <summary>The peers and steps of a fallback and a return, with the time of each step in Unix milliseconds.</summary>
 internal sealed class FallbackRun : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("pigeon-fallback-").FullName;
@@ -14,12 +14,12 @@ internal sealed class FallbackRun : IAsyncDisposable
     {
     }
 
-    /// <summary>The peer that falls and returns.</summary>
+    /// <summary>The peer that falls back and returns.</summary>
     public PigeonProcess A { get; private set; } = null!;
 
     public PigeonProcess KilledB { get; private set; } = null!;
 
-    /// <summary>The one that comes back with the same key.</summary>
+    /// <summary>The peer that restarts with the same key.</summary>
     public PigeonProcess B { get; private set; } = null!;
 
     public PigeonProcess C { get; private set; } = null!;
@@ -34,13 +34,13 @@ internal sealed class FallbackRun : IAsyncDisposable
 
     public long HomeAgainAt { get; private set; }
 
-    /// <summary>Every line that A said.</summary>
+    /// <summary>Every line that A sent.</summary>
     public List<PeriodicSender.SentLine> SentLines { get; private set; } = [];
 
-    /// <summary>Two pairs of linked peers.</summary>
-    /// <param name="hub">Where; null for a native hub.</param>
+    /// <summary>Starts two pairs of linked peers.</summary>
+    /// <param name="hub">The hub's URL, or null to start a native hub.</param>
     /// <param name="link">The kind of their links.</param>
-    /// <param name="carryOver">The setting.</param>
+    /// <param name="carryOver">Whether queued messages are carried over to the other network.</param>
     public static async Task<FallbackRun> BeginAsync(Uri? hub, string link, bool carryOver)
     {
         FallbackRun scenario = new();
@@ -98,7 +98,7 @@ internal sealed class FallbackRun : IAsyncDisposable
         await ReceivesMoreAsync(B);
         SentLines = await sender.EndAsync();
 
-        // One hop after the last answer everything has arrived that will. What must not come tells nobody that it does not, so that takes a while.
+        // All messages have arrived one hop after the last reply. No event shows that a message will not arrive, so this has to wait.
         string last = SentLines.Last(line => line.NetworkName == "gaming").Content;
         await B.EventAsync("message", message => (string?)message["content"] == last);
         string lastInGlobal = SentLines.Last(line => line.NetworkName == "global").Content;
@@ -107,7 +107,7 @@ internal sealed class FallbackRun : IAsyncDisposable
         await Task.Delay(TimeSpan.FromSeconds(1));
     }
 
-    /// <summary>How often a peer heard a line.</summary>
+    /// <summary>How often a peer received a line.</summary>
     public static int TimesReceived(PigeonProcess peer, PeriodicSender.SentLine line) =>
         peer.Events.Count(received => (string?)received["event"] == "message" && JToken.DeepEquals(received["content"], line.Content));
 
@@ -129,7 +129,7 @@ internal sealed class FallbackRun : IAsyncDisposable
             && ((string?)status["networkName"], (int)status["connectedCount"]! > 0) == (home, true),
         TestTimeouts.Mesh);
 
-    // Twenty lines more of A, which takes two seconds to say them.
+    // Waits until A has sent twenty more lines, which takes two seconds.
     private async Task ReceivesMoreAsync(PigeonProcess peer)
     {
         int before = Lines(peer.Events);

@@ -5,21 +5,19 @@ using Xunit.Abstractions;
 namespace PeerPigeon.Interop.Tests;
 
 /// <summary>
-/// Real processes, on direct links and on WebRTC: two peers in "gaming", two in "global". One gamer is killed, so that the other falls back, and
-/// comes back, so that it returns. It says a line every 100 ms all through.
+/// Real processes, on direct links and on WebRTC: two peers in "gaming" and two in "global". One peer in "gaming" is killed, so that the other falls
+/// back, and is restarted, so that the other returns. The surviving peer sends a line every 100 ms throughout.
 /// </summary>
 [Collection(ProcessCollection.Name)]
 public sealed class FallbackTests(OriginalHub original, ITestOutputHelper output) : IClassFixture<OriginalHub>
 {
-    /// <summary>What users are promised for the fall and for the return; not stretched.</summary>
+    /// <summary>The documented limit for the fallback and for the return, without a margin.</summary>
     private const int PromisedMilliseconds = 15_000;
 
-    /// <summary>The delay before the fall is 2 s here, less a fifth at most by chance: until then nothing that is said can be in global.</summary>
+    /// <summary>The fallback delay is 2 s here, less up to a fifth of jitter. No message that is sent earlier can reach global.</summary>
     private const int ShortestDelay = 1_600;
 
-    /// <summary>
-    /// For how long after a kill the link to the killed process may take what nobody reads any more: far less, but the machine may be busy.
-    /// </summary>
+    /// <summary>How long after a kill the link to the killed process may still accept messages. The margin allows for a busy machine.</summary>
     private const int LostWithTheKilled = 3_000;
 
     [Theory]
@@ -83,7 +81,7 @@ public sealed class FallbackTests(OriginalHub original, ITestOutputHelper output
         Assert.True(scenario.HomeAgainAt - scenario.BackAt < PromisedMilliseconds, $"{scenario.HomeAgainAt - scenario.BackAt} ms home");
     }
 
-    // Nobody hears a line twice, in a network that is not its own, or one that was bound to another.
+    // Asserts that no peer receives a line twice, outside its own network, or from another network.
     private static void AssertRightNetworks(FallbackRun scenario)
     {
         Dictionary<string, PeriodicSender.SentLine> lines = scenario.SentLines.ToDictionary(line => line.Content);

@@ -4,7 +4,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>One peer that says a numbered line every 100 ms, and what became of each.</summary>
+/// <summary>Sends a numbered line from one peer every 100 ms, and records the outcome of each.</summary>
 internal sealed class PeriodicSender : IAsyncDisposable
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
@@ -23,10 +23,10 @@ internal sealed class PeriodicSender : IAsyncDisposable
         _sending = SendLoopAsync();
     }
 
-    /// <summary>What it said.</summary>
+    /// <summary>A sent line and its outcome.</summary>
     /// <param name="Content">The text.</param>
-    /// <param name="SentAt">When, in ms since 1970.</param>
-    /// <param name="NetworkName">The network that took it; null when it failed.</param>
+    /// <param name="SentAt">The send time in Unix milliseconds.</param>
+    /// <param name="NetworkName">The network in which it was sent, or null if it failed.</param>
     /// <param name="Error">Why it failed.</param>
     internal sealed record SentLine(string Content, long SentAt, string? NetworkName, string? Error);
 
@@ -34,7 +34,7 @@ internal sealed class PeriodicSender : IAsyncDisposable
 
     public static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    /// <summary>Ends the talk and waits for every answer.</summary>
+    /// <summary>Stops sending and waits for every reply.</summary>
     public async Task<List<SentLine>> EndAsync()
     {
         await _stop.CancelAsync();
@@ -69,7 +69,7 @@ internal sealed class PeriodicSender : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Said enough.
+            // Sending was stopped.
         }
     }
 }

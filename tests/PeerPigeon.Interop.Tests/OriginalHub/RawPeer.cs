@@ -82,11 +82,11 @@ internal sealed class RawPeer : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether a message of this type is among those that came and were not claimed.</summary>
+    /// <summary>Whether an unclaimed message of this type has arrived.</summary>
     public bool HasReceived(string type, string about) => _unclaimed.Exists(message =>
         (string?)message["type"] == type && ((string?)message["data"]?["peerId"] == about || (string?)message["fromPeerId"] == about));
 
-    /// <summary>Sends the close frame; a client that reads also takes the server's and ends the connection.</summary>
+    /// <summary>Sends the close frame. A client that reads also receives the server's close frame and ends the connection.</summary>
     public Task CloseAsync() =>
         _web.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, "Client disconnect", CancellationToken.None).WaitAsync(HangGuard);
 
@@ -133,7 +133,7 @@ internal sealed class RawPeer : IAsyncDisposable
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // Closed below, without a code unless one came.
+            // The close is recorded below, with a code only if a close frame arrived.
         }
         finally
         {

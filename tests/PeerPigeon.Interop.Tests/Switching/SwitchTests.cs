@@ -37,7 +37,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         Assert.False(await IsDiscoveredInAsync(_home));
         await ReceivesNothingAsync(moved, _home);
 
-        // And back, any number of times.
+        // Switching back works too, any number of times.
         await moved.GoodbyeAsync(_global);
         await moved.CloseAsync();
         await moved.Closed;

@@ -35,7 +35,7 @@ public class DhtKeyTests
         Assert.NotEmpty(error);
     }
 
-    // Not in the table: a test's arguments cannot hold half of a pair.
+    // Not a theory case, because test arguments cannot hold half of a surrogate pair.
     [Fact]
     public void Key_with_a_lone_surrogate_is_rejected() => Assert.False(DhtKey.TryParse("work:\ud800", out _, out _));
 

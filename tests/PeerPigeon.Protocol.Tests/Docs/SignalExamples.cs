@@ -23,7 +23,7 @@ internal static class SignalExamples
         SignalKind.Offer when DirectOffer.Matches(data) => Known(Read<DirectOffer>(data, DirectOffer.TryRead)),
         SignalKind.Answer when DirectAnswer.Matches(data) => Known(Read<DirectAnswer>(data, DirectAnswer.TryRead)),
         SignalKind.Offer or SignalKind.Answer => Known(Read<SessionDescription>(data, SessionDescription.TryRead)),
-        // People and logs read it.
+        // This field is only for humans and logs.
         SignalKind.Error when data.TryGetMember("reason", out RawJson reason) && reason.TryGetString(out string? word) =>
             Golden.Json($$"""{"reason":"{{word}}"}"""),
         _ => throw new FormatException($"no reader takes this data of {kind}"),

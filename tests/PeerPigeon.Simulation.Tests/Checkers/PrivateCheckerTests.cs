@@ -7,7 +7,7 @@ public sealed class PrivateCheckerTests : CheckerBench
     private readonly NothingInClear _clear;
     private readonly OnlyKeyHoldersRead _readers;
 
-    // An open network in place of a private one: everything that the checkers are to find is there.
+    // An open network instead of a private one contains everything that the checkers must detect.
     public PrivateCheckerTests()
     {
         World.Observers.Add(_clear = new(World, Context.Findings, Network("family")));

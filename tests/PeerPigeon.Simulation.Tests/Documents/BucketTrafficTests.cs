@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Only the keepers of a bucket pay for it.</summary>
+/// <summary>Only the keepers of a bucket have traffic for it.</summary>
 public sealed class BucketTrafficTests(ITestOutputHelper output) : DocumentBench
 {
     [Fact]

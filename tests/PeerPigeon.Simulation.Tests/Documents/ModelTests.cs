@@ -1,6 +1,6 @@
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Random lives of a fleet, against the reference model.</summary>
+/// <summary>Compares random histories of a fleet with the reference model.</summary>
 public sealed class ModelTests
 {
     [Theory]

@@ -164,7 +164,7 @@ public sealed class RestoreTests : DocumentBench
             collect(change);
     }
 
-    // In its second life, as version 0.2.0 left it.
+    // In its second generation, as version 0.2.0 wrote it.
     private ProvenEntry Earlier(SimulatedPeer writer, string name) => new(
         DocumentEntry.Create(
             DhtKey.Plain(writer.Home, name), RawJson.FromString("earlier"), writer.Id, _earlier ??= World.Now.ToUnixTimeMilliseconds(), life: 2),

@@ -32,7 +32,7 @@ public sealed class TimersAndRestartsTests : IDisposable
         Runtime.Advance(TimeSpan.FromMilliseconds(10));
         Assert.Equal(["start", "old", "after the tick"], _log);
 
-        // The next tick and the command lie in the mailbox together, the command first.
+        // The next tick and the command are in the mailbox together, the command first.
         scheduler.Advanced.ScheduleOnce(9, () => actor.Tell("replace"));
         scheduler.Advanced.ScheduleOnce(9, () => { for (var i = 0; i < 3; i++) actor.Tell("busy"); });
         Runtime.Advance(TimeSpan.FromMilliseconds(30));

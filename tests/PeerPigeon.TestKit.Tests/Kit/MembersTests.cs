@@ -32,7 +32,7 @@ public sealed class MembersTests
         Assert.Empty(missing);
     }
 
-    // A probe neither makes probes nor ends the system.
+    // A probe neither creates probes nor terminates the system.
     private static bool IsTheKits(string member) =>
         member.StartsWith("CreateTestProbe", StringComparison.Ordinal) || member.StartsWith("Shutdown", StringComparison.Ordinal);
 

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
-/// <summary>Peers that know several hubs, while these come and go.</summary>
+/// <summary>Peers that know several hubs, while those hubs stop and start.</summary>
 public sealed class SeveralHubsTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);

@@ -66,7 +66,7 @@ public sealed class SharedValueTests : IDisposable
             _world.Advance(Minute);
         }
 
-        // Each item that goes may be a change of its own.
+        // Each removed item may be a separate change.
         Assert.Equal([3, 7, 0, 1], heard.Where((number, i) => i == 0 || number != heard[i - 1]));
         Assert.False(_world.Run(() => peers[0].Mesh.Storage.Set("s").RemoveAsync("x")));
         ISharedMap owned = peers[0].Mesh.Storage.Map($"@{peers[0].Id}/m");

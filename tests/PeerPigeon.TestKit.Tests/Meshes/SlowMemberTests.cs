@@ -8,7 +8,8 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class SlowMemberTests : IDisposable
 {
     private const int Count = 1000, SlowRate = 60_000;      // a message is about 1.4 kB, and 100 are sent a second
-    private const string SmallBacklog = "link.backlog-bytes = 64 KiB, gossip.history-frames = 32";      // as by default, the history is the smaller
+    // The history is smaller than the backlog, as it is by default.
+    private const string SmallBacklog = "link.backlog-bytes = 64 KiB, gossip.history-frames = 32";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly string Filler = new('x', 1000);
 

@@ -171,7 +171,7 @@ internal sealed class RtcSide : ILinkAttemptObserver
     public void OnFailed(string reason) => Assert.True(_failed.TrySetResult(reason));
 }
 
-/// <summary>Two processes' worth of WebRTC transports over fake stacks; B, the greater id, offers to A.</summary>
+/// <summary>The WebRTC transports of two peers over fake stacks. B, the greater id, offers to A.</summary>
 internal sealed class RtcPair : IAsyncDisposable
 {
     public static readonly NetworkName Garden = NetworkName.Parse("garden");
@@ -224,7 +224,7 @@ internal sealed class RtcPair : IAsyncDisposable
         StackA.Last.Run();
     }
 
-    /// <summary>Offer, answer, and the channel on both sides.</summary>
+    /// <summary>Exchanges offer and answer, and opens the channel on both sides.</summary>
     public (ILink A, ILink B) Open(LinkHandshake? ofA = null, LinkHandshake? ofB = null, int maxMessageBytes = 262_144)
     {
         Answer(Offer(ofB), ofA);

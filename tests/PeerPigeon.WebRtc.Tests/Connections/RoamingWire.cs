@@ -166,7 +166,7 @@ internal sealed class RoamingWire
             Other.Session.Ice.AddRemote(wire.Now, second);
         }
 
-        /// <summary>Gets another address, and notices it.</summary>
+        /// <summary>Moves to another address, and notifies the session.</summary>
         public void Move()
         {
             Address = Address with { Ip = Address.Ip + 0x100 };

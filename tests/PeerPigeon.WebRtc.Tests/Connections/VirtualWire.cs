@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>What a wire does to datagrams.</summary>
+/// <summary>The faults that a wire applies to datagrams.</summary>
 internal sealed record WireFaults(double Loss = 0, double Duplicate = 0, double Reorder = 0, long DelayMicros = 10_000);
 
-/// <summary>Two sessions in virtual time over a wire that loses, repeats and reorders, from one seed.</summary>
+/// <summary>Two sessions in virtual time over a wire with seeded loss, duplication and reordering.</summary>
 internal sealed class VirtualWire
 {
     private static readonly RtcOptions Options = new();
@@ -38,7 +38,7 @@ internal sealed class VirtualWire
 
     public End[] Ends { get; }
 
-    /// <summary>Whether nothing passes any more.</summary>
+    /// <summary>Whether all datagrams are dropped.</summary>
     public bool IsCut { get; set; }
 
     /// <summary>Sees every datagram that the second end sends.</summary>
@@ -47,7 +47,7 @@ internal sealed class VirtualWire
     /// <summary>A hash of every datagram that was sent, with its time.</summary>
     public string Trace => Convert.ToHexString(_seen.GetCurrentHash());
 
-    /// <summary>Lets time pass until something is true.</summary>
+    /// <summary>Advances time until a condition is true.</summary>
     public void Until(Func<bool> isTrue, long withinMicros)
     {
         long end = Now + withinMicros;
@@ -58,7 +58,7 @@ internal sealed class VirtualWire
         }
     }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances time.</summary>
     public void Pass(long micros)
     {
         long end = Now + micros;

@@ -234,7 +234,7 @@ public abstract class DatagramSocketTests
         using IDatagramSocket here = Bind();
 
         here.Send(UdpAddress.From(IPAddress.Parse("2001:db8::1"), 9), new byte[2_500], 1_000);   // IPv6 from a socket of IPv4
-        here.Send(UdpAddress.From(IPAddress.Loopback, 9), new byte[70_000], 70_000);             // no datagram is so long
+        here.Send(UdpAddress.From(IPAddress.Loopback, 9), new byte[70_000], 70_000);             // longer than any datagram can be
 
         Assert.Equal(4, here.DroppedSends);
     }

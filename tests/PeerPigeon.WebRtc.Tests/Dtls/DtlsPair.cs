@@ -37,7 +37,7 @@ internal sealed class DtlsPair : IDisposable
     /// <summary>The rate of loss, duplication and reordering, each in percent of the datagrams.</summary>
     public (int Loss, int Double, int Swap) Faults { get; set; }
 
-    /// <summary>Decides about the faults.</summary>
+    /// <summary>The random source for faults.</summary>
     public Random Chance { get; set; } = new(1);
 
     /// <summary>Whether each record travels in a datagram of its own, as some implementations send them.</summary>
@@ -46,7 +46,7 @@ internal sealed class DtlsPair : IDisposable
     /// <summary>Selects datagrams that are lost, beside those of <see cref="Faults"/>.</summary>
     public Func<DtlsRecordLayer, byte[], bool> Drops { get; set; } = static (_, _) => false;
 
-    /// <summary>Makes one side expect another certificate; before the start.</summary>
+    /// <summary>Makes one side expect another certificate. Call it before the start.</summary>
     public DtlsRecordLayer Expect(DtlsFingerprint fingerprint, bool atClient)
     {
         (atClient ? Client : Server).Dispose();
@@ -64,7 +64,7 @@ internal sealed class DtlsPair : IDisposable
 
     public DtlsPair Connect() => Start().Finish();
 
-    /// <summary>Goes on until both are established, or one has closed and the wire is silent.</summary>
+    /// <summary>Runs until both sides are established, or one has closed and no datagram is in flight.</summary>
     public DtlsPair Finish()
     {
         using var guard = new CancellationTokenSource(HangGuard);
@@ -86,7 +86,7 @@ internal sealed class DtlsPair : IDisposable
         return this;
     }
 
-    /// <summary>Carries what is on the wire until it is silent.</summary>
+    /// <summary>Delivers datagrams until none is in flight.</summary>
     public void Settle()
     {
         while (Step())

@@ -4,7 +4,7 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>A candidate that is a name, as browsers offer.</summary>
+/// <summary>Candidates with mDNS names, as browsers offer them.</summary>
 public sealed class LocalNameTests
 {
     private const string Name = "4dd2f2a8-6e8f.local";
@@ -15,7 +15,7 @@ public sealed class LocalNameTests
         var names = new Names(IPAddress.Loopback);
         await using var named = new RtcEndpoint(new() { Bind = IPAddress.Loopback });
         var asking = new RtcEndpoint(new() { Bind = IPAddress.Loopback, NameResolver = names });
-        // The named side never learns where the other one is: only the name leads to a check.
+        // The named side never learns the other's address, so only resolving the name leads to a check.
         Side a = new(named) { HidesCandidates = true };
         Side b = new(asking) { HidesCandidates = true };
 

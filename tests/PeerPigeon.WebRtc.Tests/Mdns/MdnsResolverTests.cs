@@ -163,7 +163,7 @@ public sealed class MdnsResolverTests : IMdnsTransport
 
     private Task<ImmutableArray<IPAddress>> Ask(string name) => Pass(_resolver.ResolveAsync(name, default));
 
-    /// <summary>Lets time pass until the task is done.</summary>
+    /// <summary>Advances time until the task completes.</summary>
     private async Task<T> Pass<T>(Task<T> task)
     {
         // Another thread may start the timer of the second attempt, so no fixed number of steps is sure to reach it.

@@ -38,12 +38,12 @@ internal sealed class Browser
         };
     }
 
-    /// <summary>Whether the next data on its way there is lost.</summary>
+    /// <summary>Whether the next data packet to the browser is lost.</summary>
     public bool LosesNext { get; set; }
 
     public SctpStatistics Statistics => _wire.Left.Association.Statistics;
 
-    /// <summary>Sends it messages when all was quiet for a while.</summary>
+    /// <summary>Sends messages to the browser after an idle period.</summary>
     /// <returns>Microseconds until all of them were acknowledged.</returns>
     public long Send(int bytes = 100, int count = 1)
     {

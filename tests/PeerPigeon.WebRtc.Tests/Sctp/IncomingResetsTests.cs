@@ -62,7 +62,7 @@ public sealed class IncomingResetsTests
         return Answer();
     }
 
-    /// <summary>The result in the one answer that waits.</summary>
+    /// <summary>The result code of the only queued response.</summary>
     private uint Answer()
     {
         var packet = new byte[_options.MaxPacketBytes];

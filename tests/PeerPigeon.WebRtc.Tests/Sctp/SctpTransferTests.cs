@@ -186,7 +186,7 @@ public sealed class SctpTransferTests
         Assert.True(statistics.Retransmissions < statistics.PacketsSent / 20, $"{statistics.Retransmissions} of {statistics.PacketsSent} sent again");
     }
 
-    /// <summary>Packets that go out to a peer two milliseconds away before it answers, once much was sent.</summary>
+    /// <summary>The packets in flight to a peer two milliseconds away, after the congestion window has grown.</summary>
     private static int Burst(bool wantsChecksums)
     {
         SctpWire wire = SctpWire.Connected(21, new(Delay: 1_000), left: new() { SendLimit = long.MaxValue }, right: new()

@@ -2,11 +2,11 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
-/// <summary>What a wire does to packets. Times in microseconds, shares from 0 to 1.</summary>
+/// <summary>The faults that a wire applies to packets. Times are in microseconds, and rates from 0 to 1.</summary>
 internal sealed record WireFaults(
     long Delay = 1_000, double Loss = 0, double Duplicate = 0, double Reorder = 0, long Jitter = 0, double BytesPerMicro = 0);
 
-/// <summary>Two associations, one wire, virtual time, one seed.</summary>
+/// <summary>Two associations on a seeded wire in virtual time.</summary>
 internal sealed class SctpWire
 {
     private const long QueueMicros = 30_000;
@@ -45,7 +45,7 @@ internal sealed class SctpWire
         return wire;
     }
 
-    /// <summary>Lets time pass until <paramref name="done"/> or the time is over.</summary>
+    /// <summary>Advances time until <paramref name="done"/> is true or the timeout expires.</summary>
     public bool RunUntil(Func<bool> done, long micros)
     {
         long end = Now + micros;

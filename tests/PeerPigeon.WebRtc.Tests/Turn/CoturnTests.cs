@@ -125,7 +125,7 @@ public sealed class CoturnTests : IDisposable
         }
     }
 
-    /// <summary>coturn opens TCP before UDP: what is refused until then is lost, and repeated by the client.</summary>
+    /// <summary>coturn opens TCP before UDP. Earlier datagrams are lost, and the client retransmits them.</summary>
     private void Transmit(int length)
     {
         _socket!.Send(_buffer.AsSpan(0, length), SocketFlags.None, out var error);

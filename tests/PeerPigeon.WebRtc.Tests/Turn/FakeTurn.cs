@@ -30,7 +30,7 @@ internal sealed class FakeTurn(UdpAddress address)
     /// <summary>The error that a signed request is answered with; 0 for none.</summary>
     public Func<StunMethod, uint, int> Refuses { get; set; } = static (_, _) => 0;
 
-    /// <summary>Signed requests taken, with their lifetime, and what was sent to peers, in order.</summary>
+    /// <summary>The accepted signed requests with their lifetimes, and the data sent to peers, in order.</summary>
     public List<string> Log { get; } = [];
 
     /// <summary>Every request that arrived, lost ones too.</summary>
@@ -40,8 +40,8 @@ internal sealed class FakeTurn(UdpAddress address)
 
     public UdpAddress Relayed => UdpAddress.FromIPv4(0xC000_0201, RelayPort);
 
-    /// <summary>Takes a message of the client.</summary>
-    /// <returns>The answer; null for none.</returns>
+    /// <summary>Handles a message from the client.</summary>
+    /// <returns>The response, or null if there is none.</returns>
     public byte[]? Take(ReadOnlySpan<byte> message)
     {
         if (message[0] is >= 0x40 and <= 0x4F)

@@ -35,7 +35,7 @@ internal sealed class TurnWorld
         return world;
     }
 
-    /// <summary>Lets time pass, from one deadline to the next.</summary>
+    /// <summary>Advances time from one deadline to the next.</summary>
     public void Run(long micros)
     {
         for (long end = Now + micros; ; Now = Math.Max(Now, Client.Deadline))
