@@ -15,7 +15,7 @@ public sealed class AttackTests
     [InlineData("covert-flash", 40)]
     [InlineData("spam", 30)]
     [InlineData("route-poison", 60)]
-    [InlineData("forged-ack", 100)]      // with fewer, two that forward only broadcasts can partition the honest peers: docs/security.md
+    [InlineData("forged-ack", 100)]      // with fewer, two that forward only broadcasts can partition the honest peers
     [InlineData("impersonate", 30)]
     [InlineData("replay", 60)]
     [InlineData("replay", 16)]      // some peers have links only to adversaries

@@ -1,4 +1,4 @@
-# Permission to list the pods of the namespace, which --cluster-kubernetes needs. See docs/cluster-discovery.md.
+# Permission to list the pods of the namespace, which --cluster-kubernetes needs. See docs/hub-cluster.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

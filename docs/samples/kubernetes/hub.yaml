@@ -1,4 +1,4 @@
-# A hub cluster of three pods. First create the secret pigeon-hub-cluster: see docs/cluster-discovery.md.
+# A hub cluster of three pods. First create the secret pigeon-hub-cluster: see docs/hub-cluster.md.
 #
 #   kubectl apply -f hub.yaml
 apiVersion: apps/v1

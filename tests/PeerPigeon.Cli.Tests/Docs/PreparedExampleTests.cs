@@ -72,15 +72,13 @@ public sealed class PreparedExampleTests : IAsyncLifetime, IAsyncDisposable
         Assert.Contains("ready", await _shell.RunAsync("curl http://127.0.0.1:3000/health/ready"), StringComparison.Ordinal);
     }
 
-    [LinuxTheory(NeedsBash)]
-    [InlineData("docs/operations.md", "cp hub1.pem node.pem")]
-    [InlineData("docs/cluster-discovery.md", "cp tls-combined.pem node.pem && cp ca.crt ca.pem")]
-    public async Task Cluster_node_accepts_the_certificates_of_a_page(string page, string install)
+    [LinuxFact(NeedsBash)]
+    public async Task Cluster_node_accepts_the_certificates_of_the_manual()
     {
-        IEnumerable<string> script = Example(page, "-keyout ca.key").Where(line => !line.StartsWith("kubectl", StringComparison.Ordinal));
-        string hub = Example("docs/cluster-discovery.md", "--cluster-dns").Single().Replace("hubs.example", "localhost", StringComparison.Ordinal);
+        const string Page = "docs/hub-cluster.md";
+        string hub = Example(Page, "--cluster-dns").Single().Replace("hubs.example", "localhost", StringComparison.Ordinal);
 
-        await _shell.RunAsync(string.Join('\n', ["set -eo pipefail", .. script]), install, hub);
+        await _shell.RunAsync(string.Join('\n', ["set -eo pipefail", .. Example(Page, "-keyout ca.key")]), "cp hub1.pem node.pem", hub);
 
         Assert.Contains("live", await _shell.RunAsync("curl http://127.0.0.1:3000/health/live"), StringComparison.Ordinal);
     }

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Serves DHT requests from legacy neighbours: adopts the records they store and runs lookups for their queries.</summary>
-/// <remarks>docs/records.md, "Requests of legacy peers".</remarks>
+/// <remarks>docs/reference/dht.md, "Requests of legacy peers".</remarks>
 internal sealed class LegacyRequests(
     MeshContext mesh,
     RecordValidator checks,

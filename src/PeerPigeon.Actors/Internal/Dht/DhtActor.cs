@@ -7,7 +7,7 @@ using static PeerPigeon.Actors.DhtProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The DHT of one network on one mesh: routes keys to shards, runs lookups and serves other peers (docs/records.md, "How a key is found").
+/// The DHT of one network on one mesh: routes keys to shards, runs lookups and serves other peers (docs/reference/dht.md).
 /// </summary>
 /// <remarks>
 /// It is a child of its network's actor and never looks up, stores, serves or mentions a key of another network. Lookups and writes continue through
