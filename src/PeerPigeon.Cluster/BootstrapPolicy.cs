@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cluster;
 
-/// <summary>What a node answers to a probe.</summary>
+/// <summary>A node's answer to a probe.</summary>
 internal enum NodeState
 {
     /// <summary>The node did not answer, or has seen a cluster that it has not joined yet.</summary>

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hocon;
 
-/// <summary>Bounds that keep hostile text from hanging the parser or overflowing its stack. Going over one is a parse error that names it.</summary>
+/// <summary>Bounds that keep hostile text from hanging the parser or overflowing its stack. Exceeding one is a parse error that names it.</summary>
 internal static class HoconLimits
 {
     /// <summary>The maximum nesting depth: brackets plus the segments of dotted keys, also after substitution.</summary>

@@ -19,7 +19,7 @@ public sealed class HoconObject
     /// <summary>This object as the text of a configuration, one key a line.</summary>
     public override string ToString() => HoconWriter.Write(this);
 
-    /// <summary>Both objects in one: <paramref name="winner"/> wins where both have a value that is not an object.</summary>
+    /// <summary>Merges two objects: <paramref name="winner"/> wins where both have a value that is not an object.</summary>
     internal HoconObject MergeWith(HoconObject winner)
     {
         if (_items.Count == 0)

@@ -54,7 +54,7 @@ internal sealed class TunnelAssociation : AssociationHandle
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException)
         {
-            // Akka.Remote is told below, and has no use for the cause.
+            // Akka.Remote is notified below, and does not need the cause.
         }
 
         if (!_hasEnded)

@@ -12,7 +12,7 @@ internal sealed class DiskReserve(string path)
     /// <summary>The bytes that it holds now.</summary>
     public long Held => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
 
-    /// <summary>The free bytes on its disk; unlimited if the system does not tell.</summary>
+    /// <summary>The free bytes on its disk; unlimited if the system does not report them.</summary>
     public long Available => DiskSpace.AvailableIn(Path.GetDirectoryName(path)!) ?? long.MaxValue / 2;
 
     /// <summary>Allocates the whole reserve, so that other writes cannot use the space that deletions need.</summary>

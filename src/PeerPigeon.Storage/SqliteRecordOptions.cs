@@ -17,7 +17,7 @@ public enum DiskSync
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SqliteRecordOptions
 {
-    /// <summary>What a commit waits for.</summary>
+    /// <summary>How far a commit is flushed before it completes.</summary>
     /// <value>Default <see cref="DiskSync.Full"/>: one flush of the disk per group of commits.</value>
     public DiskSync Sync { get; init; } = DiskSync.Full;
 

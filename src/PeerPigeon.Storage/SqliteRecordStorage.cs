@@ -88,9 +88,9 @@ public sealed class SqliteRecordStorage : IRecordStorage
 
 /// <summary>The write and error counters of a record file since it was opened.</summary>
 /// <param name="Commits">Transactions; one may answer many <see cref="IRecordStore.CommitAsync"/>.</param>
-/// <param name="Failures">Transactions that failed; what they held is tried again.</param>
+/// <param name="Failures">The number of failed transactions. Their changes are retried.</param>
 /// <param name="Written">Rows written or deleted.</param>
-/// <param name="Unreadable">Rows that hold no record that this build understands; they go when they expire.</param>
+/// <param name="Unreadable">The number of rows that this version cannot read. They are deleted when they expire.</param>
 [StructLayout(LayoutKind.Auto)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StorageCounters(long Commits, long Failures, long Written, long Unreadable);

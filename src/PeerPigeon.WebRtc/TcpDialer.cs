@@ -69,7 +69,7 @@ internal static class TcpDialer
                 }
                 catch (SocketException e)
                 {
-                    // A refusal says more about the server than this machine's lack of IPv6 does.
+                    // Report a refusal by the server in preference to this machine's lack of IPv6.
                     fault = fault is null || IsUnroutable(fault) ? e : fault;
                 }
             }

@@ -203,10 +203,10 @@ public sealed class MeshOptions
     /// <summary><see cref="Unlisted"/>, or its default for a mesh that starts with or without the fallback.</summary>
     internal bool IsUnlisted(bool allowsFallback) => Unlisted ?? (NetworkKey is not null || !allowsFallback);
 
-    /// <summary>What the command line adds to <c>services.expose</c>.</summary>
+    /// <summary>The rules from the command line that are added to <c>services.expose</c>.</summary>
     internal IReadOnlyList<ExposeRule> Expose { get; set; } = [];
 
-    /// <summary>What the command line adds to <c>services.forward</c>.</summary>
+    /// <summary>The rules from the command line that are added to <c>services.forward</c>.</summary>
     internal IReadOnlyList<ForwardRule> Forward { get; set; } = [];
 
     internal MeshOptions Copy() => (MeshOptions)MemberwiseClone();

@@ -25,7 +25,7 @@ public sealed class MeshRoster
         /// <summary>Its invitation has not been accepted yet, or the roster has not arrived.</summary>
         Waiting,
 
-        /// <summary>It is a member.</summary>
+        /// <summary>The peer is a member.</summary>
         Member,
 
         /// <summary>Its invitation is used, expired or withdrawn.</summary>

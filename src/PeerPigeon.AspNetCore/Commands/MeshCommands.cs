@@ -118,7 +118,7 @@ internal sealed class MeshCommands : IDisposable
     public async Task<JObject> DhtDeleteAsync(string key, CommandFields fields, CancellationToken stop) =>
         MeshJson.Of(await _mesh.Dht.DeleteAsync(Named(key), DhtFields.DeleteOptions(fields, key, _mesh.PeerId), stop));
 
-    /// <summary>Hands every change of a key to <paramref name="changed"/>, until the peer ends.</summary>
+    /// <summary>Passes every change of a key to <paramref name="changed"/>, until the peer ends.</summary>
     public async Task<JObject> DhtSubscribeAsync(string key, DhtGetOptions options, Action<JObject> changed, CancellationToken stop)
     {
         await _mesh.Dht.SubscribeAsync(Named(key), change => changed(MeshJson.Of(change)), options, stop);

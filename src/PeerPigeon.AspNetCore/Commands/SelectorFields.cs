@@ -9,7 +9,7 @@ namespace PeerPigeon.AspNetCore;
 /// </summary>
 internal static class SelectorFields
 {
-    // What other APIs call each selector, and what this one calls it in its output.
+    // Other common names for each selector, including the one in this API's output.
     private static readonly Dictionary<string, string[]> Synonyms = new(StringComparer.Ordinal)
     {
         ["to"] = ["name", "toname", "toid", "peer", "peerid", "topeer", "member", "recipient", "receiver", "target", "targetpeerid", "dest",

@@ -10,7 +10,7 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>A byte stream as a connection of Kestrel. As with its sockets, two pipes keep the transport's exceptions away from HTTP.</summary>
 internal sealed class MeshConnection : DefaultConnectionContext
 {
-    // A client that says nothing for this long is left to the timeouts of HTTP/1.1.
+    // A client that sends nothing for this long is left to the timeouts of HTTP/1.1.
     private static readonly TimeSpan PrefaceTimeout = TimeSpan.FromSeconds(15);
     private static readonly PipeOptions Options = new(useSynchronizationContext: false, minimumSegmentSize: 16 * 1024);
 

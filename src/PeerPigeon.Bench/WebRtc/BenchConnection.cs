@@ -182,7 +182,7 @@ internal sealed class BenchConnection : IPeerConnectionObserver
 
         public void Sent() => _sent = Stopwatch.GetTimestamp();
 
-        /// <returns>Whether there is time for another one.</returns>
+        /// <returns>Whether there is time for another connection.</returns>
         public bool Returned()
         {
             _micros.Add(Stopwatch.GetElapsedTime(_sent).TotalMicroseconds);

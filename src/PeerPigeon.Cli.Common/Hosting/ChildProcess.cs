@@ -75,7 +75,7 @@ internal sealed class ChildProcess : IAsyncDisposable
         }
         catch (Exception stuck) when (stuck is TimeoutException or IOException)
         {
-            // It is killed below.
+            // The process is killed below.
         }
 
         await DisposeAsync();

@@ -13,7 +13,7 @@ internal static class WindowsConsole
 
     private const uint EscapeSequences = 0x1 | 0x4;     // ENABLE_PROCESSED_OUTPUT, ENABLE_VIRTUAL_TERMINAL_PROCESSING
 
-    /// <summary>What the console's streams read and write after <see cref="UseUnicode"/>.</summary>
+    /// <summary>The encoding of the console's streams after <see cref="UseUnicode"/>.</summary>
     public static Encoding Utf16 { get; } = new UnicodeEncoding(bigEndian: false, byteOrderMark: false);
 
     /// <summary>Makes .NET use the console's UTF-16 functions. The code page, which the shell shares, stays as it is.</summary>

@@ -73,7 +73,7 @@ internal static partial class TypedValue
     [GeneratedRegex(@"\A\s*\[[^\[\]{}""]*\]\s*([^\s/,].*)?\p{L}", Linear)]
     private static partial Regex BeginsLikeLogLine();
 
-    // What other languages and locales print for a number, a boolean or null.
+    // How other languages and locales write a number, a boolean or null.
     [GeneratedRegex(
         @"\A\s*([+-]?\d+,\d+|[+-]?\.\d+|−[\d.]+|-?[\d.]+e[+-]?\d{3,}|true|false|null|none|nan|-?infinity|undefined"
             + @"|System\.Collections\.\w+|System\.Object\[\])\s*\z",

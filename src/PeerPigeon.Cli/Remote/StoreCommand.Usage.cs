@@ -8,7 +8,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-// What fills the store, and how to remove it: usage, prune and end-compatibility.
+// The subcommands that report and reclaim space: usage, prune and end-compatibility.
 internal static partial class StoreCommand
 {
     private const int MaxKeepersShown = 8;

@@ -59,7 +59,7 @@ internal sealed class History
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            // A full disk must not end a chat; the line is still there for this run.
+            // A full disk must not end a chat. The line stays in the history for this run.
         }
     }
 

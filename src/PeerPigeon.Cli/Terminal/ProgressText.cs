@@ -30,7 +30,7 @@ internal static class ProgressText
         return TextWidth.Clip($"{title}  {text}", room);
     }
 
-    /// <summary>Bytes in the unit that suits them.</summary>
+    /// <summary>Formats a byte count with a suitable unit.</summary>
     public static string Bytes(double bytes) => bytes switch
     {
         >= 1e9 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e9:0.0} GB"),
@@ -39,7 +39,7 @@ internal static class ProgressText
         _ => string.Create(CultureInfo.InvariantCulture, $"{bytes:0} B"),
     };
 
-    /// <summary>A length of time, two units at most.</summary>
+    /// <summary>Formats a duration with at most two units.</summary>
     public static string Time(TimeSpan time) => time switch
     {
         { TotalHours: >= 1 } => $"{(long)time.TotalHours} h {time.Minutes} min",

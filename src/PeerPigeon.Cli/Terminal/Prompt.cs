@@ -219,7 +219,7 @@ internal sealed class Prompt : TextWriter
         foreach (string row in footer)
             frame.Append('\n').Append(row);
 
-        // Back to where the next character goes.
+        // Move the cursor back to the insertion point.
         if (footer.Count > 0)
             frame.Append(CultureInfo.InvariantCulture, $"\u001b[{footer.Count}A");
         if (footer.Count > 0 || cursor < TextWidth.Of(shown))

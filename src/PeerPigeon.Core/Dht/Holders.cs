@@ -51,7 +51,7 @@ public sealed class Holders
     /// <param name="publisher">The record's publisher, which is excluded.</param>
     public ImmutableArray<PeerId> Responsible(RingPosition key, int replicas, PeerId publisher) => Nearest(_members, key, replicas, publisher);
 
-    /// <summary>The others that are nearest to a position, the nearest first.</summary>
+    /// <summary>The other members that are nearest to a position, nearest first.</summary>
     /// <param name="key">The position.</param>
     /// <param name="most">The maximum number of members to return.</param>
     /// <param name="except">The requesting peer, which is excluded.</param>

@@ -12,8 +12,8 @@ public interface IRecordStorage : IAsyncDisposable
     /// </summary>
     /// <param name="rules">The network and its rules.</param>
     /// <param name="bounds">How much this store holds.</param>
-    /// <param name="now">What expired before it is not loaded.</param>
-    /// <param name="slice">From 0. No two stores that are open at a time may overlap.</param>
+    /// <param name="now">The current time. Expired records are not loaded.</param>
+    /// <param name="slice">The zero-based slice of the ring. Stores that are open at the same time must not overlap.</param>
     /// <param name="slices">A power of two, 1 to 65,536; it may differ between runs.</param>
     /// <returns>The store. The task fails if the records cannot be read.</returns>
     ValueTask<IRecordStore> OpenAsync(RecordRules rules, StoreBounds bounds, DateTimeOffset now, int slice = 0, int slices = 1);

@@ -95,7 +95,7 @@ public sealed class Lookup
     /// <summary>Marks a member as slow, so that another may be queried meanwhile.</summary>
     public void Slowed(PeerId peer) => Move(peer, State.Slow);
 
-    /// <summary>A member did not answer, and is not waited for.</summary>
+    /// <summary>A member did not answer, and the lookup stops waiting for it.</summary>
     public void Failed(PeerId peer) => Move(peer, State.Failed);
 
     /// <summary>Stops the lookup.</summary>

@@ -28,13 +28,13 @@ public enum RecordVerdict
     /// <summary>The record belongs to another network.</summary>
     ForeignNetwork,
 
-    /// <summary>Its timestamp is farther ahead of our clock than clocks may differ.</summary>
+    /// <summary>The timestamp is further ahead of the local clock than the allowed skew.</summary>
     TooFarAhead,
 
     /// <summary>The record has expired.</summary>
     Expired,
 
-    /// <summary>Its value has more bytes than allowed.</summary>
+    /// <summary>The value is too large.</summary>
     TooLarge,
 
     /// <summary>The store has no room for it.</summary>

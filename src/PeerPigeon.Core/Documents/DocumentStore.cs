@@ -130,7 +130,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         return Tree.LeavesOf(branch);
     }
 
-    /// <summary>What is in a leaf: numbers and versions.</summary>
+    /// <summary>The numbers and versions in a leaf.</summary>
     /// <param name="leaf">0 to 4,095: branch × 64 + its leaf.</param>
     public IReadOnlyList<(ulong Number, ulong Version)> InLeaf(int leaf)
     {

@@ -27,7 +27,7 @@ public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsP
     /// <summary>Whether it is a counter sum accumulated by this peer. A mesh no longer sets it, because each run starts a new sum.</summary>
     public bool IsWrittenHere { get; init; }
 
-    /// <summary>What an <see cref="IIndexedDocumentStorage"/> returns in place of the entry at the next start.</summary>
+    /// <summary>The index that an <see cref="IIndexedDocumentStorage"/> returns in place of the entry at the next start.</summary>
     internal byte[] Index { get; init; } = [];
 
     /// <summary>Whether this change deletes something. A full store accepts it.</summary>

@@ -31,7 +31,7 @@ public static class FallbackPolicy
     /// <param name="state">The state after the previous evaluation.</param>
     /// <param name="health">What is known now.</param>
     /// <param name="rules">The settings.</param>
-    /// <param name="random">Draws the jitter of the delay.</param>
+    /// <param name="random">The source of the delay's jitter.</param>
     /// <param name="now">The time, not before <see cref="FallbackState.At"/>.</param>
     /// <returns><c>Deadline</c> is after <paramref name="now"/>, and until then only new input changes the state. Null: no timer is needed.</returns>
     public static Decision Evaluate(FallbackState state, FallbackHealth health, FallbackRules rules, Random random, DateTimeOffset now)

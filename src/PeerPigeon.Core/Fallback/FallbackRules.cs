@@ -19,7 +19,7 @@ public sealed record FallbackRules
     /// <summary>The number of home peers at which the return begins. Default 1, at least <see cref="Threshold"/>.</summary>
     public int ReturnThreshold { get; init; } = 1;
 
-    /// <summary>How long home must be thin before the peer leaves. Default 10 s.</summary>
+    /// <summary>How long home must have too few peers before the peer falls back. Default 10 s.</summary>
     public TimeSpan Delay { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long home must have peers again before the peer goes back. Default 5 s.</summary>

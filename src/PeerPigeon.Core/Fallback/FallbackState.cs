@@ -1,6 +1,6 @@
 namespace PeerPigeon.Core;
 
-/// <summary>What a peer knows about its home network at one moment.</summary>
+/// <summary>A peer's facts about its home network at one moment.</summary>
 /// <param name="IsKnown">Whether the counts are reliable. An unknown home is not treated as empty.</param>
 /// <param name="HomePeers">Other reachable peers in home; while unknown, only those with an open link.</param>
 /// <param name="ReturnPeers"><paramref name="HomePeers"/> plus peers with the same home that have also fallen back.</param>
@@ -30,7 +30,7 @@ public sealed record FallbackState
     /// <summary>How long home has been thin, or viable again. Paused while home is unknown.</summary>
     public TimeSpan Waited { get; init; }
 
-    /// <summary>The delay before leaving home, drawn when home became thin.</summary>
+    /// <summary>The delay before leaving home, chosen at random when home fell below the threshold.</summary>
     public TimeSpan Delay { get; init; }
 
     /// <summary>The number of recent departures, used for flap damping.</summary>

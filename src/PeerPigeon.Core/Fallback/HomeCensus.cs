@@ -87,7 +87,7 @@ public sealed class HomeCensus
 
     /// <summary>The hub has accepted us, in home or elsewhere.</summary>
     /// <param name="hubCounts">Whether the hub announced that it sends peer counts.</param>
-    /// <param name="inHome">Whether we are in home there.</param>
+    /// <param name="inHome">Whether the hub session is in the home network.</param>
     /// <param name="now">The time.</param>
     public void SignalingGained(bool hubCounts, bool inHome, DateTimeOffset now)
     {

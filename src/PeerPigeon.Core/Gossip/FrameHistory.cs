@@ -125,7 +125,7 @@ public sealed class KeptFrame(FrameId id, PeerId origin, string subtype, ReadOnl
     /// <summary>The hop count on that path.</summary>
     public int Hops { get; set; }
 
-    /// <summary>Neighbours that have it: they sent it, or its id.</summary>
+    /// <summary>The neighbours known to have the frame, because they sent it or its id.</summary>
     public LinkSet Known { get; set; }
 
     /// <summary>How often its id was re-announced to neighbours that seem to lack it.</summary>

@@ -29,7 +29,7 @@ public sealed class LearnedRoutes
         _verifiedAge = verifiedAge;
     }
 
-    /// <summary>Origins of which there is a hint.</summary>
+    /// <summary>The number of origins that have a route hint.</summary>
     public int Hints => _hints.Count;
 
     /// <summary>Origins that were verified.</summary>
@@ -93,7 +93,7 @@ public sealed class LearnedRoutes
             return true;
         RouteTable.Route? hint = frame is not null && _hints.Find(origin) is { } last && last.Frame == frame ? last : null;
         route.Begin(frame, neighbour, hint?.LinksOf(neighbour) ?? RouteTable.UnknownLinks);
-        // Copies that came while the signature was being checked are with the hint already.
+        // Copies that arrived during the signature check are already recorded in the hint.
         foreach (PeerId hop in hint?.Hops ?? [])
             route.TryAdd(hop, hint!.LinksOf(hop));
         return true;
@@ -174,7 +174,7 @@ public sealed class LearnedRoutes
     /// <summary>Whether anything of this peer was ever accepted and is still remembered.</summary>
     public bool Knows(PeerId peer) => IsProven(peer) || _hints.Find(peer) is not null;
 
-    /// <summary>Whether the peer ever showed that it has the key behind its id, and this is still remembered.</summary>
+    /// <summary>Whether the peer is remembered to have proved possession of its id's key.</summary>
     public bool IsProven(PeerId peer) => _verified.Find(peer) is not null;
 
     /// <summary>Whether a frame in this peer's name had a signature, which suggests a native peer. The claim is not verified.</summary>

@@ -128,7 +128,7 @@ public sealed class MissingFrames(GossipRules rules)
     }
 }
 
-/// <summary>What was known of a frame before it came.</summary>
+/// <summary>The state of a missing frame at the time it arrived.</summary>
 /// <param name="From">The neighbours that announced it.</param>
 /// <param name="AcceptedAt">The estimated publication time.</param>
 /// <param name="WasPulled">Whether it had to be requested.</param>

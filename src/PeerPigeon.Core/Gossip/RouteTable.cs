@@ -15,7 +15,7 @@ internal sealed class RouteTable
     private readonly Dictionary<PeerIdentity, LinkedListNode<Route>> _byOrigin = [];
     private readonly LinkedList<Route> _byAge = [];
 
-    /// <param name="capacity">Origins at most; the one learned longest ago goes first.</param>
+    /// <param name="capacity">The maximum number of origins. The oldest entry is evicted first.</param>
     public RouteTable(int capacity)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
@@ -48,7 +48,7 @@ internal sealed class RouteTable
         return node.Value;
     }
 
-    /// <summary>Takes a neighbour out of every route.</summary>
+    /// <summary>Removes a neighbour from every route.</summary>
     /// <param name="neighbour">The neighbour.</param>
     /// <param name="keepEmpty">Whether to keep origins that have no next hop left.</param>
     public void ForgetNeighbour(PeerId neighbour, bool keepEmpty)
@@ -73,7 +73,7 @@ internal sealed class RouteTable
 
         public List<PeerId> Hops { get; } = new(1);
 
-        // How many links away the origin is through each.
+        // The hop count to the origin through each neighbour.
         private List<int> Links { get; } = new(1);
 
         /// <summary>The frame from which the hops were learned. Another neighbour that delivers the same frame is an alternative.</summary>
@@ -83,7 +83,7 @@ internal sealed class RouteTable
 
         public bool ClaimsKey { get; set; }
 
-        /// <summary>How new the announcement is that the origin signed.</summary>
+        /// <summary>The freshness of the origin's signed announcement.</summary>
         public (long Incarnation, long Sequence) Freshness { get; set; } = (long.MinValue, long.MinValue);
 
         /// <summary>The timestamp of the origin's last signed frame that updated the route, by the origin's clock.</summary>
@@ -103,7 +103,7 @@ internal sealed class RouteTable
             Prefer(frame, neighbour, links);
         }
 
-        /// <summary>Puts a neighbour before all others.</summary>
+        /// <summary>Moves a neighbour to the front.</summary>
         public void Prefer(FrameId? frame, PeerId neighbour, int links)
         {
             Frame = frame;
@@ -111,7 +111,7 @@ internal sealed class RouteTable
             Insert(0, neighbour, links);
         }
 
-        /// <summary>Puts a neighbour behind all others.</summary>
+        /// <summary>Moves a neighbour to the back.</summary>
         public void Demote(PeerId neighbour)
         {
             int links = LinksOf(neighbour);

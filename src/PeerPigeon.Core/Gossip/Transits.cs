@@ -29,7 +29,7 @@ public sealed class Transit
         RemainingHops = new(ways);
     }
 
-    /// <summary>The frame, as it came or was made.</summary>
+    /// <summary>The frame as it was received or created.</summary>
     public GossipFrame Frame { get; }
 
     /// <summary>The previous hop; null for our own frame.</summary>
@@ -150,7 +150,7 @@ public sealed class Transits
     /// <summary>The neighbour that last delivered the message, for replies; null if there is none or it is no longer tracked.</summary>
     public PeerId? BringerOf(FrameId message) => _byMessage.GetValueOrDefault(message)?.From;
 
-    /// <summary>Whether the frame is on its way and <paramref name="neighbour"/> brought it.</summary>
+    /// <summary>Whether the frame is being forwarded, and was received from <paramref name="neighbour"/>.</summary>
     public bool CameFrom(FrameId frame, PeerId neighbour) => _all.TryGetValue(frame, out Transit? transit) && transit.From == neighbour;
 
     /// <summary>Records the neighbour's acknowledgement of the frame.</summary>

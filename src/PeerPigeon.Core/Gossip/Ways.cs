@@ -18,7 +18,7 @@ public static class Ways
     /// addressee by XOR distance, native if possible. Peers on the frame's path are excluded.
     /// </summary>
     /// <param name="target">The addressee.</param>
-    /// <param name="learned">Neighbours that lead there, the best first.</param>
+    /// <param name="learned">The neighbours with a learned route to the addressee, best first.</param>
     /// <param name="isOurs">Whether the addressee is known to be a native peer; legacy neighbours then come last.</param>
     /// <param name="neighbours">All candidate neighbours.</param>
     /// <param name="path">The peers that the frame has passed.</param>
@@ -36,7 +36,7 @@ public static class Ways
 
     /// <summary>The next hops for our own frame: as for a forwarded one, then all other neighbours, native before legacy.</summary>
     /// <param name="target">The addressee.</param>
-    /// <param name="learned">Neighbours that lead there, the best first.</param>
+    /// <param name="learned">The neighbours with a learned route to the addressee, best first.</param>
     /// <param name="isOurs">Whether the addressee is known to be a native peer; legacy neighbours then come last.</param>
     /// <param name="neighbours">All candidate neighbours.</param>
     /// <param name="way">The index of the next hop to start with; it wraps around.</param>

@@ -8,7 +8,7 @@ public sealed class SendQueue
     private readonly long _maxBytes;
 
     /// <summary>An empty queue.</summary>
-    /// <param name="maxBytes">Bytes that may wait; one frame is always taken.</param>
+    /// <param name="maxBytes">The maximum queued bytes. A single frame is always accepted.</param>
     public SendQueue(long maxBytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxBytes, 1);

@@ -63,7 +63,7 @@ public sealed class AnnouncePlan
     /// <summary>Schedules an early announcement to refute a suspicion about this member.</summary>
     /// <param name="isOld">Whether the suspicion refers to an announcement older than our latest.</param>
     /// <param name="now">The time.</param>
-    /// <returns>Whether it is to be refuted.</returns>
+    /// <returns>Whether this peer must refute the notice.</returns>
     public bool Refute(bool isOld, DateTimeOffset now)
     {
         if (Due is not { } due || (isOld && now - _last < _rules.SuspicionMin))

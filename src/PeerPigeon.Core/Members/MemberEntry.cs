@@ -60,7 +60,7 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     /// <summary>Ends its lease no later than the given time.</summary>
     public void LimitLease(DateTimeOffset end) => ExpiresAt = Times.Earlier(ExpiresAt, end);
 
-    /// <summary>It announced itself again.</summary>
+    /// <summary>The member announced itself again.</summary>
     /// <returns>Whether anything but its lease is different now.</returns>
     public bool Renew(MemberAnnouncement announcement, DateTimeOffset expiresAt)
     {

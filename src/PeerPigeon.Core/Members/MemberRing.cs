@@ -65,7 +65,7 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
         if (now >= _crowdedUntil || Count < 2 * ring)
             return null;
 
-        // Where the k nearest on either side span an arc, 2k - 1 members in an arc of that length is the unbiased guess.
+        // If the k nearest members on each side span an arc, the unbiased estimate is 2k - 1 members per arc of that length.
         ulong after = At(ring - 1).Position.Prefix - self.Prefix;
         ulong before = self.Prefix - At(-ring).Position.Prefix;
         double arc = ((double)after + before) / ulong.MaxValue;

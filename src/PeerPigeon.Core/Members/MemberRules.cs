@@ -28,10 +28,10 @@ public sealed record MemberRules
     /// <summary>The interval per member. It applies once the total exceeds the minimum interval.</summary>
     public TimeSpan IntervalPerMember { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a member that is suspected by many has to refute it.</summary>
+    /// <summary>The time to refute a suspicion that many members have confirmed.</summary>
     public TimeSpan SuspicionMin { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a member that is suspected by one has to refute it.</summary>
+    /// <summary>The time to refute a suspicion that only one member has raised.</summary>
     public TimeSpan SuspicionMax { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The number of suspecting peers at which the suspicion timeout reaches its minimum.</summary>

@@ -58,7 +58,7 @@ public sealed class MemberView
 
     /// <summary>Applies a member's announcement.</summary>
     /// <param name="told">The announcement; if it is signed, the caller has verified it.</param>
-    /// <param name="left">What is left of its lease.</param>
+    /// <param name="left">The remaining time of its lease.</param>
     /// <param name="now">The time.</param>
     public MemberVerdict Alive(MemberAnnouncement told, TimeSpan left, DateTimeOffset now)
     {

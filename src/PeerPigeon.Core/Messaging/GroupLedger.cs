@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What a publisher remembers of each subscription group, so that it can report a loss after it has lost sight of the group.</summary>
+/// <summary>A publisher's record of each subscription group, so that it can report a loss after it has lost sight of the group.</summary>
 internal sealed class GroupLedger
 {
     private const int MaxAccounts = 4096;

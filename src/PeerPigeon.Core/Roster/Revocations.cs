@@ -21,7 +21,7 @@ internal sealed class Revocations
             StatementNode[] chosen = [.. undecided.Where(node => !attackers[node].Any(open.Contains))];
             if (chosen.Length == 0)
             {
-                // What the parties revoked before their dispute stays revoked, or a thief could bring an earlier one back.
+                // Revocations from before the dispute remain in force, or a thief could reinstate a key that was revoked earlier.
                 HashSet<StatementNode> cycle = FindUnattackedCycle(undecided, attackers);
                 chosen = [.. undecided.Where(node => undecided.Exists(party => cycle.Contains(party) && party.Follows(node)))];
                 _cyclic.AddRange(chosen);

@@ -12,7 +12,7 @@ public sealed class PeerScores(ScoringRules rules)
     /// <summary>Peers remembered.</summary>
     public int Count => _records.Count;
 
-    /// <summary>The points of a peer now.</summary>
+    /// <summary>The current score of a peer.</summary>
     public double PointsOf(PeerId peer, DateTimeOffset now) => _records.TryGetValue(peer, out Score? record) ? record.Decayed(rules, now) : 0;
 
     /// <summary>Penalizes a peer. If the result is <see cref="Standing.Refused"/>, the caller closes its link.</summary>
@@ -39,7 +39,7 @@ public sealed class PeerScores(ScoringRules rules)
         return Of(peer, now);
     }
 
-    /// <summary>Until when a peer is refused; long past if it never was.</summary>
+    /// <summary>The end of a peer's ban; in the distant past if it was never banned.</summary>
     public DateTimeOffset RefusedUntil(PeerId peer) => _records.TryGetValue(peer, out Score? record) ? record.RefusedUntil : default;
 
     /// <summary>Rewards a peer for frames that it delivered first.</summary>

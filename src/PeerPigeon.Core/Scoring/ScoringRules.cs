@@ -24,7 +24,7 @@ public sealed record ScoringRules
     /// <summary>The half-life of a score, positive or negative.</summary>
     public TimeSpan HalfLife { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Points below which a neighbour's gossip is not taken; less than 0.</summary>
+    /// <summary>The negative score below which a neighbour's gossip is ignored.</summary>
     public double NoGossip { get; init; } = -20;
 
     /// <summary>The score below which the link is closed; less than <see cref="NoGossip"/>. The lowest possible score is twice this.</summary>

@@ -1,17 +1,17 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The backoff for reconnecting to a hub: exponential, with full jitter.</summary>
-/// <param name="Base">Bound of the first pause. Default 1 s.</param>
-/// <param name="Cap">The largest bound. Default 15 s, so that a hub that is back is found soon.</param>
+/// <param name="Base">The upper bound of the first delay. Default 1 s.</param>
+/// <param name="Cap">The upper bound of any delay. Default 15 s, so that a restarted hub is found soon.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
 {
     // How much longer a pause may get where two processes share an id: a minute by default.
     private const int IdConflictFactor = 4;
 
-    /// <summary>The pause before the next attempt, drawn evenly from zero to the bound.</summary>
+    /// <summary>The delay before the next attempt, uniformly distributed between zero and the bound.</summary>
     /// <param name="failures">Attempts that failed since the last success, at least 1.</param>
-    /// <param name="random">Where the jitter comes from.</param>
+    /// <param name="random">The source of the jitter.</param>
     public TimeSpan Pause(int failures, Random random)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(failures, 1);
@@ -23,7 +23,7 @@ public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
     /// at least half of the bound.
     /// </summary>
     /// <param name="times">How often that happened in a row, at least 1.</param>
-    /// <param name="random">Where the jitter comes from.</param>
+    /// <param name="random">The source of the jitter.</param>
     public TimeSpan PauseForRival(int times, Random random)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(times, 1);

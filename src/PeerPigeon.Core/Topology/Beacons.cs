@@ -37,7 +37,7 @@ internal static class Beacons
             Beacon = beacon,
             Parent = null,
             NextBeacon = now + rules.BeaconInterval,
-            // Counted from when we began to lead: a beacon of our own must not put the first probe off, or there never is one.
+            // Measured from the start of leadership. If each own beacon postponed the first probe, it would never be sent.
             NextProbe = state.Component.ProbeDue(rules),
         },
     };

@@ -11,7 +11,7 @@ internal static class Handshakes
     // Every offer costs a few kB through the hub, so those that a peer can do without become this rare.
     private static readonly TimeSpan IdleRetryCap = TimeSpan.FromHours(1);
 
-    /// <summary>Whether an offer to this peer has a chance now, and it is our turn to make it.</summary>
+    /// <summary>Whether an offer to this peer can succeed now, and the local peer is the one to make it.</summary>
     public static bool MayOffer(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, DateTimeOffset now) =>
         known.Traits.CanLink
         && (known.RetryAt <= now || IsLastResort(state, known, rules, now))
@@ -59,7 +59,7 @@ internal static class Handshakes
         bool wasMerge = state.Attempts.GetValueOrDefault(peer) is { IsMerge: true };
         TopologyState next = state with { Attempts = state.Attempts.Remove(peer), Handovers = state.Handovers.Remove(peer) };
 
-        // A leaf that is served has no use for this peer, and makes its own offers when that changes.
+        // A leaf that is served does not need this peer, and makes its own offers when that changes.
         if (reason == LinkReasons.Leaf)
             next = next with { Known = next.Known.Remove(peer) };
         else if (next.Known.TryGetValue(peer, out KnownPeer? known))

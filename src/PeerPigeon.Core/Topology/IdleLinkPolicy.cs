@@ -30,7 +30,7 @@ internal abstract class IdleLinkPolicy
     /// <summary>Whether to refuse an offer because too many incoming links have not forwarded anything yet.</summary>
     public abstract bool RefusesUnproven(TopologyState state, bool isUnsolicited, DateTimeOffset now);
 
-    /// <summary>Whether a link is worth more than one to a nearer peer.</summary>
+    /// <summary>Whether a link is preferred to a link to a nearer peer.</summary>
     public abstract bool IsNeeded(TopologyState state, OpenLink link, bool forNative, DateTimeOffset now);
 
     /// <summary>Whether a link has time left to show that it relays.</summary>

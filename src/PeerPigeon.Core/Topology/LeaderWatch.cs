@@ -5,7 +5,7 @@ namespace PeerPigeon.Core;
 /// <summary>
 /// Filters the beacons to forward: only those of the smallest id received recently, since it is the leader of all peers it reaches.
 /// </summary>
-/// <remarks>Without it every peer's first beacon floods the whole network while it forms, and again after its leader went.</remarks>
+/// <remarks>Without this, every peer's first beacon would flood the whole network while it forms, and again after the leader has left.</remarks>
 /// <param name="expiry">The time without a beacon after which a leader is considered lost (<see cref="TopologyRules.BeaconExpiry"/>).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaderWatch(TimeSpan expiry)

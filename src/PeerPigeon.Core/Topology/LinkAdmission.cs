@@ -47,7 +47,7 @@ internal static class LinkAdmission
     private static Step FindSlot(TopologyState state, IncomingOffer offer, bool isUnsolicited, TopologyRules rules, DateTimeOffset now)
     {
         PeerId peer = offer.Peer;
-        // A peer that offers although it is linked has lost its end: the new link replaces the old one.
+        // An offer from a linked peer means that it has lost its end of the link, so the new link replaces the old one.
         bool hasSlot = state.Links.ContainsKey(peer) || state.Attempts.ContainsKey(peer);
         IdleLinkPolicy relays = IdleLinkPolicy.For(rules);
         if (!hasSlot && ((isUnsolicited && IsFullOfUnsolicited(state, rules)) || relays.RefusesUnproven(state, isUnsolicited, now)))

@@ -10,10 +10,10 @@ public static class LinkReasons
     /// <summary>All links are taken.</summary>
     public const string MaxPeersReached = "max_peers_reached";
 
-    /// <summary>The offer looked for another component and found its own.</summary>
+    /// <summary>The offer was a probe for another component, but reached the peer's own component.</summary>
     public const string SameComponent = "same_component";
 
-    /// <summary>Both offered; the greater id's offer stands.</summary>
+    /// <summary>Both peers made an offer, and the offer of the greater id wins.</summary>
     public const string Glare = "glare";
 
     /// <summary>A legacy peer offered to a greater id, which is to offer itself.</summary>
@@ -40,7 +40,7 @@ public static class LinkReasons
     /// <summary>The peer misbehaved too often.</summary>
     public const string Misbehaved = "misbehaved";
 
-    /// <summary>The peer is refused for a while.</summary>
+    /// <summary>The peer is temporarily banned.</summary>
     public const string Shunned = "refused for a while";
 
     /// <summary>The remote peer said goodbye.</summary>

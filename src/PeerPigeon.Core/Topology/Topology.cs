@@ -120,7 +120,7 @@ public static class Topology
     /// <summary>A handshake succeeded.</summary>
     public static TopologyState Opened(TopologyState state, PeerId peer, DateTimeOffset now) => LinkEvents.Opened(state, peer, now);
 
-    /// <summary>A handshake failed or was refused; the peer is tried again later, others that were named sooner.</summary>
+    /// <summary>A handshake failed or was refused. The peer is retried later, and the peers that it suggested are tried sooner.</summary>
     public static TopologyState Failed(
         TopologyState state, PeerId peer, string reason, ImmutableArray<PeerId> tryInstead, TopologyRules rules, DateTimeOffset now) =>
         Handshakes.Failed(state, peer, reason, tryInstead, rules, now);
@@ -128,7 +128,7 @@ public static class Topology
     /// <summary>Records a closed link. After a deliberate close, the peer gets no offer for a while.</summary>
     /// <param name="state">The current state.</param>
     /// <param name="peer">The remote.</param>
-    /// <param name="onPurpose">Whether one side chose to end it, rather than losing it.</param>
+    /// <param name="onPurpose">Whether either side closed the link deliberately.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, DateTimeOffset now) =>
@@ -167,7 +167,7 @@ public static class Topology
     /// <param name="state">The current state.</param>
     /// <param name="leader">The origin of the beacon.</param>
     /// <param name="beacon">The frame's id.</param>
-    /// <param name="through">The link that brought it.</param>
+    /// <param name="through">The link on which it arrived.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     public static TopologyState HeardBeacon(

@@ -62,10 +62,10 @@ public sealed record TopologyRules
     /// <summary>The time without a beacon after which the leader of a component is considered lost. Default 10 s.</summary>
     public TimeSpan BeaconExpiry { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Longest pause between two tries of a leader to find another component; a quarter of it at first. Default 8 s.</summary>
+    /// <summary>The longest delay between a leader's probes for another component. The first delay is a quarter of it. Default 8 s.</summary>
     public TimeSpan MergeProbe { get; init; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>How long a link may stay above <see cref="MaxPeers"/> before a safe one is handed over. Default 1 s.</summary>
+    /// <summary>How long the link count may exceed <see cref="MaxPeers"/> before a redundant link is handed over. Default 1 s.</summary>
     public TimeSpan ShedAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The maximum number of known peers. The least recently seen unlinked peer is evicted first. Default 256.</summary>

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What one network of a mesh knows of its peers and links; changed only by <see cref="Topology"/>.</summary>
+/// <summary>The peers and links of one network of a mesh; changed only by <see cref="Topology"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopologyState
 {
@@ -26,7 +26,7 @@ public sealed record TopologyState
     /// <summary>The part of the network that our links reach.</summary>
     public required Component Component { get; init; }
 
-    /// <summary>Since when there are more links than allowed; null while there are not.</summary>
+    /// <summary>When the link count first exceeded the limit; null while it is within the limit.</summary>
     public DateTimeOffset? CrowdedSince { get; init; }
 
     /// <summary>When a peer with enough links may next send an offer to a native peer; null: no full peer has refused.</summary>
@@ -62,7 +62,7 @@ public sealed record TopologyState
         init => IdleLinkTimers = IdleLinkTimers with { TrialPause = value };
     }
 
-    /// <summary>What <see cref="IdleLinkPolicy"/> remembers.</summary>
+    /// <summary>The state of <see cref="IdleLinkPolicy"/>.</summary>
     internal IdleLinkTimers IdleLinkTimers { get; init; }
 
     /// <summary>The number of link slots in use, by open links and pending handshakes.</summary>
@@ -85,7 +85,7 @@ public sealed record TopologyState
 
 /// <summary>The capabilities that a remote peer has reported.</summary>
 /// <param name="IsOurs">Whether it understands the frames between native peers.</param>
-/// <param name="CanLink">Whether we have a kind of link that it has too.</param>
+/// <param name="CanLink">Whether both peers support a common link type.</param>
 [StructLayout(LayoutKind.Auto)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
@@ -157,7 +157,7 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
         init => Relay = Relay with { Missed = value };
     }
 
-    /// <summary>What <see cref="IdleLinkPolicy"/> judges the link by.</summary>
+    /// <summary>The measurements by which <see cref="IdleLinkPolicy"/> rates the link.</summary>
     internal ForwardingStats Relay { get; init; }
 }
 
@@ -175,12 +175,12 @@ public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool Is
 
 /// <summary>The part of a network that our links reach, named after its leader: the smallest id whose beacon arrives.</summary>
 /// <param name="Leader">The smallest id received, or our own.</param>
-/// <param name="HeardAt">When the leader's last beacon came, or since when we lead.</param>
+/// <param name="HeardAt">When the leader's last beacon arrived, or when this peer became the leader.</param>
 /// <param name="Beacon">The last beacon of the leader.</param>
 /// <param name="Parent">The link that brought it first; null at the leader.</param>
-/// <param name="NextBeacon">When to send one, while we lead; null before the first.</param>
-/// <param name="NextProbe">When to look for another component, while we lead; null before the first time.</param>
-/// <param name="Misses">Probes since the last link came or went that found our own component.</param>
+/// <param name="NextBeacon">When this peer, as the leader, sends its next beacon; null before the first.</param>
+/// <param name="NextProbe">When this peer, as the leader, next probes for another component; null before the first probe.</param>
+/// <param name="Misses">The number of probes that reached this peer's own component since a link last opened or closed.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Component(
     PeerId Leader, DateTimeOffset HeardAt, FrameId? Beacon, PeerId? Parent, DateTimeOffset? NextBeacon, DateTimeOffset? NextProbe, int Misses)
@@ -204,7 +204,7 @@ public sealed record Component(
     /// <summary>Whether we currently yield leadership.</summary>
     internal bool IsYielding(DateTimeOffset now) => now < YieldsUntil;
 
-    /// <summary>When to send the next beacon, while we lead.</summary>
+    /// <summary>When this peer, as the leader, sends its next beacon.</summary>
     /// <remarks>Smaller ids send first, so most peers receive their leader's beacon before their own is due and never send one.</remarks>
     public DateTimeOffset BeaconDue(TopologyRules rules)
     {
@@ -221,6 +221,6 @@ public sealed record Component(
     internal bool IsQuiet(TopologyRules rules, DateTimeOffset now) =>
         !NeedsWake && Beacon is not null && now >= WokeAt + rules.BeaconPeriod && HeardAt >= WokeAt + (rules.BeaconInterval / 2) && !IsYielding(now);
 
-    /// <summary>When to look for another component, while we lead.</summary>
+    /// <summary>When this peer, as the leader, next probes for another component.</summary>
     public DateTimeOffset ProbeDue(TopologyRules rules) => NextProbe ?? HeardAt + rules.MergeProbe;
 }

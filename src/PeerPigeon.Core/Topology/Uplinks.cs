@@ -30,7 +30,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     private DateTimeOffset _nextPathCheck;
     private bool _wasLinked;
 
-    /// <summary>Whether the leaf acts as an ordinary member, because nobody serves it.</summary>
+    /// <summary>Whether the leaf acts as an ordinary member, because no server accepts it.</summary>
     public bool IsStandalone { get; private set; }
 
     /// <summary>The number of peers in the network, as far as it is known.</summary>

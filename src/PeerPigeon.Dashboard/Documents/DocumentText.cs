@@ -15,7 +15,7 @@ internal static class DocumentText
     /// <exception cref="MeshException">The name is invalid.</exception>
     public static IMeshStorage StorageOf(IPeerPigeonMesh mesh, string bucket) => bucket == DefaultBucket ? mesh.Storage : mesh.Storage.Bucket(bucket);
 
-    /// <summary>What keeps the drafts of different buckets apart. It is empty for the default one.</summary>
+    /// <summary>The prefix that separates the drafts of different buckets. It is empty for the default one.</summary>
     public static string DraftPrefix(string bucket) => bucket == DefaultBucket ? "" : $"bucket:{bucket}:";
 
     /// <summary>The name of a space.</summary>

@@ -22,8 +22,8 @@ internal sealed class ChangeNotifier : IDisposable
 
     /// <summary>Creates a notifier.</summary>
     /// <param name="time">The clock of the timer.</param>
-    /// <param name="first">Called when the first listener comes.</param>
-    /// <param name="last">Called when the last one has gone.</param>
+    /// <param name="first">Called when the first listener subscribes.</param>
+    /// <param name="last">Called when the last listener unsubscribes.</param>
     /// <param name="second">Called once a second while there are listeners.</param>
     public ChangeNotifier(TimeProvider time, Action first, Action last, Action second) =>
         (_time, _first, _last, _second) = (time, first, last, second);

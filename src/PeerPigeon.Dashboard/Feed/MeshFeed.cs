@@ -85,7 +85,7 @@ internal sealed class MeshFeed : IDisposable
         _notifier.Changed();
     }
 
-    /// <summary>A number that no other line has.</summary>
+    /// <summary>A unique line number.</summary>
     public long NextNumber() => Interlocked.Increment(ref _number);
 
     /// <summary>Adds a line to the log.</summary>

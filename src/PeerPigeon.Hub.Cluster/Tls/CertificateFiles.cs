@@ -21,7 +21,7 @@ internal sealed class CertificateFiles
         Reload(now);
     }
 
-    /// <summary>What the files held when they were last valid. Any thread may read it.</summary>
+    /// <summary>The last valid content of the files. Any thread may read it.</summary>
     public ClusterCertificates Current => _current!;
 
     private string CertificateName => $"the cluster certificate in '{_certificatePath}'";

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>Bytes waiting to be sent on all sockets of one hub: many slow clients together must not exhaust memory either.</summary>
+/// <summary>Bytes waiting to be sent on all sockets of one hub: it bounds the memory of all slow clients together.</summary>
 internal sealed class PendingBytes(long limit)
 {
     private long _bytes;

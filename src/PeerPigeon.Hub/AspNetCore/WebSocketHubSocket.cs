@@ -11,7 +11,7 @@ namespace PeerPigeon.Hub;
 /// The sending side of one client's WebSocket. .NET's WebSocket cannot send a ping on demand and flushes each message separately, so this class
 /// builds the frames. Any thread can queue them without a lock, and a single pump writes them in batches.
 /// </summary>
-/// <remarks>Idle, it holds no buffer, no timer and no task.</remarks>
+/// <remarks>While idle, it holds no buffer, timer or task.</remarks>
 /// <param name="http">The connection.</param>
 /// <param name="limits">Bounds the queued bytes.</param>
 /// <param name="total">The bytes queued on all sockets.</param>

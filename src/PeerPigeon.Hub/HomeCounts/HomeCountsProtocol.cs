@@ -11,7 +11,7 @@ internal static class HomeCountsProtocol
     /// <param name="Session">The session.</param>
     /// <param name="Active">The network that it is in.</param>
     /// <param name="Home">The network that is counted as its home.</param>
-    /// <param name="WantsCounts">It declared the capability <see cref="Capabilities.Counts"/>.</param>
+    /// <param name="WantsCounts">Whether the peer declared the capability <see cref="Capabilities.Counts"/>.</param>
     /// <param name="TakesCoarseCounts">It declared the capability <see cref="Capabilities.CoarseCounts"/>.</param>
     public sealed record Placed(HubSession Session, NetworkName Active, NetworkName Home, bool WantsCounts, bool TakesCoarseCounts = false);
 

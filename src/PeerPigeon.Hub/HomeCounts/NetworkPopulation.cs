@@ -11,10 +11,10 @@ internal sealed class NetworkPopulation(NetworkName name)
 
     public SortedSet<PeerId> Away { get; } = [];
 
-    /// <summary>Sessions whose home it is and that declared the capability.</summary>
+    /// <summary>The sessions that have this network as their home, and declared the capability.</summary>
     public SortedDictionary<PeerId, CountsReceiver> Receivers { get; } = [];
 
-    /// <summary>When the last push to all receivers was.</summary>
+    /// <summary>The time of the last push to all receivers.</summary>
     public DateTimeOffset? PushedAt { get; set; }
 
     /// <summary>Whether a delayed push is scheduled.</summary>

@@ -31,16 +31,16 @@ public interface IHubSocket
 public interface IHubSession
 {
     /// <summary>A message arrived, text or binary (1.1.3 takes both as JSON). The bytes are copied before the call returns.</summary>
-    /// <returns>Completes when the next message may be read; not awaiting it gives up the bound on unread messages.</returns>
+    /// <returns>Completes when the next message may be read. A caller that does not await it loses the bound on unread messages.</returns>
     ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary);
 
-    /// <summary>Any byte arrived, a pong included. Cheap enough for every read.</summary>
+    /// <summary>Reports that bytes arrived, including a pong. It is cheap enough to call on every read.</summary>
     void OnActivity();
 
     /// <summary>A message was larger than the limit; the socket closes with 1009.</summary>
     void OnTooLarge();
 
-    /// <summary>A message did not arrive whole in time; the socket closes.</summary>
+    /// <summary>A message was not received completely in time, so the socket closes.</summary>
     void OnTooSlow();
 
     /// <summary>The socket was closed by either side. Called exactly once, after the last message.</summary>

@@ -71,7 +71,7 @@ internal static class AnnounceRules
         : data?.Capabilities.Contains(Capabilities.Leaf) == true ? MemberRole.Leaf
         : MemberRole.Member;
 
-    // 1.1.3 takes an announce without data.
+    // Version 1.1.3 accepts an announcement without data.
     private static bool TryRead(RawJson raw, out AnnounceData? data, out Rejection rejection)
     {
         data = null;

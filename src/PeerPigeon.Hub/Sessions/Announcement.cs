@@ -8,13 +8,13 @@ namespace PeerPigeon.Hub;
 /// <param name="Unlisted">Whether both names must be kept out of listings.</param>
 /// <param name="IsHub">Whether it registered as a hub with a valid <see cref="HubProof"/>.</param>
 /// <param name="IsNative">It named its agent or a capability, which 1.1.3 does not.</param>
-/// <param name="WantsCounts">It declared the capability to read the counts of its home.</param>
+/// <param name="WantsCounts">Whether the peer declared the capability to receive the counts of its home network.</param>
 /// <param name="Public">The data of <c>peer-discovered</c>.</param>
 internal sealed record Announcement(
     NetworkName Network, NetworkName? Home, bool Unlisted, bool IsHub, bool IsNative, bool WantsCounts, RawJson Public)
 {
     public MemberRole Role { get; init; }
 
-    /// <summary>It declared <see cref="Capabilities.CoarseCounts"/>.</summary>
+    /// <summary>Whether the peer declared <see cref="Capabilities.CoarseCounts"/>.</summary>
     public bool TakesCoarseCounts { get; init; }
 }

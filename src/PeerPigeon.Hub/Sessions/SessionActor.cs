@@ -221,7 +221,7 @@ internal sealed class SessionActor : UntypedActor
         return false;
     }
 
-    // An announce makes the hub send up to two frames per introduction, so it costs more than a message.
+    // An announcement makes the hub send up to two frames per introduction, so it costs more than a message.
     private void Announce(SignalMessage message, DateTimeOffset now)
     {
         Charge(now, _context.Settings.Introductions.Sample - 1);

@@ -64,10 +64,10 @@ public sealed record HubLimits
     /// <summary>Peers in one network.</summary>
     public int MembersPerNetwork { get; init; } = 20_000;
 
-    /// <summary>Time for a connection to become a WebSocket.</summary>
+    /// <summary>The time limit for the WebSocket upgrade of a connection.</summary>
     public required TimeSpan HalfOpen { get; init; }
 
-    /// <summary>Time for one message to arrive whole.</summary>
+    /// <summary>The time limit for receiving one complete message.</summary>
     public required TimeSpan MessageTime { get; init; }
 
     /// <summary>Nesting of JSON.</summary>

@@ -6,7 +6,7 @@ namespace PeerPigeon.Protocol;
 /// <remarks>
 /// <code>
 /// stored  = network ":" name                       no network has a ":"
-/// name    = label                                  plain: everybody may write, the last one wins
+/// name    = label                                  plain: any peer may write, the last one wins
 ///         | "@" owner "/" label                    owned: only the key whose hash "owner" is may write
 ///         | "!" owner "/" label                    frozen: the same, and the first value stays
 /// owner   = 40 lower-case hexadecimal characters   first 20 bytes of SHA-256 of the owner's SubjectPublicKeyInfo

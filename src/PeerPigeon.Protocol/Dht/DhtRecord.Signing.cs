@@ -16,7 +16,7 @@ public sealed partial class DhtRecord
 
     private byte[] Hash => _hash ?? Remember(Signed().WrittenSpan);
 
-    /// <summary>What a signature covers. The same for every re-serialisation of the record, different for any other record.</summary>
+    /// <summary>The bytes that a signature covers: the same for every re-serialisation of the record, different for any other record.</summary>
     /// <remarks>
     /// <code>
     /// "peerpigeon-record/1" key publisher timestamp version created expires space form SHA-256(value)

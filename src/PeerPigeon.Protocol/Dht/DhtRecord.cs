@@ -76,7 +76,7 @@ public sealed partial class DhtRecord
     /// <summary>The space label.</summary>
     public RecordSpace Space { get; private init; }
 
-    /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
+    /// <summary>The signature over <see cref="SignedBytes"/>, not yet verified; null if unsigned.</summary>
     public FrameSignature? Signature { get; private init; }
 
     /// <summary>The publisher's SubjectPublicKeyInfo, base64url; null if unsigned.</summary>

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>One record of a digest: enough to say which of two is newer.</summary>
+/// <summary>One record of a digest: the fields that decide which of two versions is newer.</summary>
 /// <param name="Key">The stored key, network included.</param>
 /// <param name="Timestamp">The record's timestamp, in milliseconds since the Unix epoch.</param>
 /// <param name="Publisher">The record's publisher.</param>

@@ -20,10 +20,10 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial record RecordMessage
 {
-    /// <summary>Members that one answer names at most.</summary>
+    /// <summary>The maximum number of members in one answer.</summary>
     public const int MaxNearer = 16;
 
-    /// <summary>Records or entries in one message at most.</summary>
+    /// <summary>The maximum number of records or entries in one message.</summary>
     public const int MaxEntries = 128;
 
     /// <summary>Length of a stored key, in UTF-16 units.</summary>
@@ -80,7 +80,7 @@ public abstract partial record RecordMessage
     /// <param name="Request">The request.</param>
     /// <param name="Kept">The indices of the records that the responder has stored.</param>
     /// <param name="Refused">The indices of the records that it refused.</param>
-    /// <param name="Records">Newer ones that the answerer holds instead.</param>
+    /// <param name="Records">The newer records that the responder holds.</param>
     public sealed record Stored(
         long Request, ImmutableArray<int> Kept, ImmutableArray<int> Refused, ImmutableArray<RawJson> Records) : RecordMessage(Request)
     {
@@ -123,9 +123,9 @@ public abstract partial record RecordMessage
 
     /// <summary>The answer to a digest.</summary>
     /// <param name="Request">The request.</param>
-    /// <param name="Kept">Positions of those that the answerer holds, in the same version or a newer one.</param>
-    /// <param name="Wanted">Positions of those that it wants to be sent.</param>
-    /// <param name="Records">Newer ones that it holds.</param>
+    /// <param name="Kept">The indexes of the records that the responder holds in the same or a newer version.</param>
+    /// <param name="Wanted">The indexes of the records that the responder wants.</param>
+    /// <param name="Records">The newer records that the responder holds.</param>
     public sealed record Lacking(
         long Request, ImmutableArray<int> Kept, ImmutableArray<int> Wanted, ImmutableArray<RawJson> Records) : RecordMessage(Request)
     {

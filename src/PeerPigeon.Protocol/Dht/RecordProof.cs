@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.Protocol;
 
 /// <summary>What a record's signature proves, from least to most.</summary>
-#pragma warning disable CA1720 // "unsigned" says that nobody signed
+#pragma warning disable CA1720 // "unsigned" is the right word for a record without a signature
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProofLevel
 {
@@ -16,7 +16,7 @@ public enum ProofLevel
     /// <summary>The signature is valid, but the publisher's id is not derived from the key, because it was set explicitly.</summary>
     Unproven,
 
-    /// <summary>Signed by the key whose hash the publisher's id is.</summary>
+    /// <summary>Signed by the key from which the publisher's id is derived.</summary>
     Verified,
 }
 

@@ -58,7 +58,9 @@ public readonly record struct RingPosition : IComparable<RingPosition>
         return high != 0 ? high : (_low ^ left._low).CompareTo(_low ^ right._low);
     }
 
-    /// <summary>In which of <paramref name="count"/> equal slices of the ring this is, from 0.</summary>
+    /// <summary>
+    /// The zero-based index of the slice that contains this position, if the ring is divided into <paramref name="count"/> equal slices.
+    /// </summary>
     /// <param name="count">A power of two, 1 to 65,536.</param>
     public int Slice(int count)
     {

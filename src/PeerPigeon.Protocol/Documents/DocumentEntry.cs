@@ -95,7 +95,7 @@ public sealed class DocumentEntry
     /// <summary>The original version, as reported by the writers.</summary>
     public PastVersion First => Past.IsEmpty ? new(Writer, Time) : Past[^1];
 
-    /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
+    /// <summary>The signature over <see cref="SignedBytes"/>, not yet verified; null if unsigned.</summary>
     public FrameSignature? Signature { get; private init; }
 
     /// <summary>Its storage slot; an entry with the same slot replaces it. Concurrent versions of a document have a slot each.</summary>
@@ -153,7 +153,7 @@ public sealed class DocumentEntry
     /// <summary>The key in the slot of a version with causality. No other key has a control character.</summary>
     internal static string VersionedKey(string key, ulong id) => string.Create(CultureInfo.InvariantCulture, $"{key}\t{id:x16}");
 
-    /// <summary>What the signature of <see cref="Causality"/> covers: the content, the causality and the other signature.</summary>
+    /// <summary>The bytes that the signature of <see cref="Causality"/> covers: the content, the causality and the other signature.</summary>
     internal byte[] CausalSignedBytes()
     {
         var output = new ArrayBufferWriter<byte>(192);
@@ -232,7 +232,7 @@ public sealed class DocumentEntry
         return entry is not null;
     }
 
-    /// <summary>What a signature covers. The same for every re-serialisation, different for any other entry.</summary>
+    /// <summary>The bytes that a signature covers: the same for every re-serialisation, different for any other entry.</summary>
     /// <remarks>
     /// <code>
     /// "peerpigeon-document/1" key kind item writer time life space parts past form SHA-256(value)

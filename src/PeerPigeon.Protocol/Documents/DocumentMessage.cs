@@ -86,7 +86,7 @@ public sealed record DocumentMessage(
     /// <summary>Changes when the sender has lost its state for the receiver, or in a confirmation, a version.</summary>
     internal int? Epoch { get; init; }
 
-    /// <summary>In a request that opens or probes a session: how soon the sender wants to hear of changes, from 0 to 2.</summary>
+    /// <summary>In a request that opens or probes a session: how soon the sender wants to be notified of changes, from 0 to 2.</summary>
     internal int? Interest { get; init; }
 
     /// <summary>The number of versions that the answer may list.</summary>
@@ -244,7 +244,7 @@ public enum DocumentStep
     /// <summary>The numbers and versions of the entries in some leaves.</summary>
     Versions,
 
-    /// <summary>What the other lacks, and which entries are wanted.</summary>
+    /// <summary>The entries that the receiver lacks, and those that the sender wants.</summary>
     Entries,
 
     /// <summary>Asks which of some entries are on the other's disk.</summary>

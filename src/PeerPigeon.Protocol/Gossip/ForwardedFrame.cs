@@ -13,7 +13,7 @@ internal static class ForwardedFrame
     /// <param name="self">The forwarding peer.</param>
     public static byte[] Encode(ReadOnlySpan<byte> source, JsonSlice ttl, int hopsLeft, JsonSlice path, bool isPathEmpty, PeerId self)
     {
-        // Two edits: the number, and the space before the path's closing bracket; whichever stands first is made first.
+        // There are two edits: the TTL, and an insertion before the path's closing bracket. They are applied in the order of their positions.
         int ttlLength = hopsLeft < 10 ? 1 : hopsLeft < 100 ? 2 : CountDigits(hopsLeft);
         int insertLength = PeerId.TextLength + (isPathEmpty ? 2 : 3), insertAt = path.End - 1;
         byte[] output = GC.AllocateUninitializedArray<byte>(source.Length - ttl.Length + ttlLength + insertLength);

@@ -58,7 +58,7 @@ public sealed class GossipFrame
     /// <summary>The origin's clock, milliseconds since 1970.</summary>
     public long Timestamp { get; internal init; }
 
-    /// <summary>Hops left. A frame that arrives with none or fewer is to be dropped.</summary>
+    /// <summary>The remaining hops. A frame that arrives with zero or less must be dropped.</summary>
     public int Ttl { get; internal init; }
 
     /// <summary>Hops so far, 0 from a neighbour; an origin that starts higher than 40 counts as 0.</summary>
@@ -249,7 +249,7 @@ public sealed class GossipFrame
             : throw new InvalidOperationException($"frame {Id} cannot be decoded with its new id: {rejection.Detail}");
     }
 
-    /// <summary>What a signature covers. The same for every re-serialisation of the frame, different for any other frame.</summary>
+    /// <summary>The bytes that a signature covers: the same for every re-serialisation of the frame, different for any other frame.</summary>
     /// <remarks>
     /// <code>
     /// "peerpigeon-frame/1" id subtype from to networkName timestamp message form SHA-256(content)

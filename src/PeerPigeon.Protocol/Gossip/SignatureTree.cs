@@ -41,7 +41,7 @@ public sealed class SignatureTree
             HashNode(Node(2 * node), Node((2 * node) + 1), Node(node));
     }
 
-    /// <summary>What the one signature covers.</summary>
+    /// <summary>The bytes that the shared signature covers.</summary>
     public byte[] SignedBytes() => SignedBytes(Node(1));
 
     /// <summary>Returns the inclusion proof of a frame.</summary>

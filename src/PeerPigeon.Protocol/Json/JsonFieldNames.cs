@@ -47,7 +47,7 @@ internal sealed class JsonFieldNames
         return Find(body, hint);
     }
 
-    /// <summary>Which name this unescaped text is, or -1.</summary>
+    /// <summary>The index of the name that equals this unescaped text, or -1.</summary>
     public int Find(ReadOnlySpan<byte> text, int hint = 0)
     {
         if (hint < _utf8.Length && text.SequenceEqual(_utf8[hint]))

@@ -39,7 +39,7 @@ internal ref partial struct JsonScanner
         }
     }
 
-    // Most texts are short, and one vector finds their end; the longer ones are worth the general search.
+    // Most strings are short, so one vector finds their end. Longer ones use the general search.
     private static int FindStop(ReadOnlySpan<byte> rest)
     {
         if (Vector128.IsHardwareAccelerated && rest.Length >= Vector128<byte>.Count)

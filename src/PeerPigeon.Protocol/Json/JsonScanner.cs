@@ -142,7 +142,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
         }
     }
 
-    /// <summary>What a value is that starts with this byte; Absent if none does.</summary>
+    /// <summary>The kind of value that starts with this byte; Absent if there is none.</summary>
     public static RawJsonKind KindOf(byte first) => first switch
     {
         (byte)'"' => RawJsonKind.String,
@@ -155,7 +155,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
         _ => RawJsonKind.Absent,
     };
 
-    // Over the comma, or the closing bracket (then false).
+    // Skips the comma, or else the closing bracket, in which case it returns false.
     private bool TryStep(byte close)
     {
         SkipWhite();

@@ -17,10 +17,10 @@ public readonly struct RawJson : IEquatable<RawJson>
     /// <summary>Whether there is no value (JavaScript's undefined, which is not null).</summary>
     public bool IsAbsent => Utf8.IsEmpty;
 
-    /// <summary>What the value is.</summary>
+    /// <summary>The kind of the value.</summary>
     public RawJsonKind Kind => Utf8.IsEmpty ? RawJsonKind.Absent : JsonScanner.KindOf(Utf8.Span[0]);
 
-    /// <summary>Checks bytes from outside and keeps a reference to them.</summary>
+    /// <summary>Validates untrusted bytes, and keeps a reference to them.</summary>
     /// <param name="utf8">One value, white space around it allowed.</param>
     /// <param name="limits">Its bounds of size and depth.</param>
     /// <param name="value">The value, or nothing.</param>

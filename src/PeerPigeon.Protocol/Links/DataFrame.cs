@@ -11,7 +11,7 @@ public sealed class DataFrame
         Raw = raw;
     }
 
-    /// <summary>What it is.</summary>
+    /// <summary>The kind of the frame.</summary>
     public DataFrameKind Kind { get; }
 
     /// <summary>The type's name on the wire.</summary>
@@ -40,7 +40,7 @@ public sealed class DataFrame
 }
 
 /// <summary>Announces one binary frame.</summary>
-/// <param name="Size">Bytes that the sender says will follow, null if it does not; 1.1.3 only logs a mismatch.</param>
+/// <param name="Size">The announced size in bytes, or null if there is none. Version 1.1.3 only logs a mismatch.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BinaryHeader(long? Size)
 {

@@ -15,7 +15,7 @@ public abstract partial record LinkControl
     /// <summary>Frames that the sender has.</summary>
     /// <param name="Ids">At most <see cref="ProtocolLimits.MaxFrameIds"/>.</param>
     /// <param name="Hops">The hop count of each frame at the sender, 0 at its origin; empty if omitted.</param>
-    /// <param name="Ages">For each id how long ago it was accepted in this network, milliseconds; empty: just now.</param>
+    /// <param name="Ages">The age of each id in this network, in milliseconds; empty if all are new.</param>
     public sealed record Have(ImmutableArray<FrameId> Ids, ImmutableArray<int> Hops, ImmutableArray<int> Ages) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)

@@ -18,8 +18,8 @@ public abstract partial record LinkControl
     /// <summary>The first frame on a link.</summary>
     /// <param name="Agent">The sender's software name and version.</param>
     /// <param name="Capabilities">Its capabilities: <see cref="Protocol.Capabilities"/>.</param>
-    /// <param name="Links">Links that it has now, in this network.</param>
-    /// <param name="MaxPeers">Links that it wants at most.</param>
+    /// <param name="Links">The sender's current number of links in this network.</param>
+    /// <param name="MaxPeers">The sender's link limit.</param>
     public sealed record Hello(string Agent, ImmutableArray<string> Capabilities, int Links, int MaxPeers) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)

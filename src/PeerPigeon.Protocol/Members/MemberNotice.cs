@@ -11,7 +11,7 @@ namespace PeerPigeon.Protocol;
 /// {"kind":"suspect","peer":"…","incarnation":1795302081000,"sequence":7}
 /// {"kind":"gone","incarnation":1795302081000,"sequence":8}
 /// </code>
-/// Of two notices about one member the one with the greater (incarnation, sequence) counts.
+/// The notice with the greater (incarnation, sequence) supersedes another about the same member.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MemberNotice

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a member did with a message for its subscription group.</summary>
+/// <summary>A member's response to a message for its subscription group.</summary>
 internal enum GroupOutcome
 {
     /// <summary>No subscription matches, or none is old enough.</summary>
@@ -137,7 +137,7 @@ internal abstract partial record SessionMessage
         }
     }
 
-    /// <summary>What became of a <see cref="GroupMessage"/>.</summary>
+    /// <summary>The outcome of a <see cref="GroupMessage"/>.</summary>
     /// <remarks><paramref name="Subscription"/> has the age and capacity of the oldest matching subscription, if there is one.</remarks>
     public sealed record GroupReceipt(long Id, GroupOutcome Outcome, (TimeSpan Age, long Capacity)? Subscription) : SessionMessage
     {

@@ -6,7 +6,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a rule allows. A rule's name in a policy is its member's name in lower case.</summary>
+/// <summary>The right that a rule grants. A rule's name in a policy is its member's name in lower case.</summary>
 internal enum Permission
 {
     Publish,

@@ -6,7 +6,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a peer needs to find a managed network, and the name that it has there.</summary>
+/// <summary>The data that a peer needs to find a managed network, and the name that it has there.</summary>
 /// <param name="Network">The name that the operator chose.</param>
 /// <param name="Root">The id of the recovery key.</param>
 /// <param name="Meeting">The meeting secret.</param>

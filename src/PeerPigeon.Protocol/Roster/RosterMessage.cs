@@ -85,7 +85,7 @@ internal abstract record RosterMessage
             output.WriteBlock(block.Span);
     }
 
-    /// <summary>What the sender has. It is the first message on a link, and acknowledges a batch.</summary>
+    /// <summary>A summary of the sender's statements. It is the first message on a link, and acknowledges a batch.</summary>
     /// <param name="Statements">Its latest statements, and earlier ones at growing distances.</param>
     /// <param name="Keys">For some epochs, newest first, a digest of its keys up to that epoch.</param>
     /// <param name="KnowsReceiver">Whether the receiver is a member in the sender's roster.</param>

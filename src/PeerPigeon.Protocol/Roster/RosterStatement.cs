@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a roster statement does. A kind from a later version only continues the chain.</summary>
+/// <summary>The kind of a roster statement. A kind from a later version only continues the chain.</summary>
 internal enum StatementKind
 {
     /// <summary>Makes the subject a member with these roles, or changes its roles.</summary>
@@ -94,7 +94,7 @@ internal sealed record RosterStatement(StatementKind Kind)
         return !fields.HasFailed && statement.IsWellFormed() ? statement : null;
     }
 
-    /// <summary>What the author signs. It names the network, so that a statement is valid in no other.</summary>
+    /// <summary>The bytes that the author signs. They name the network, so that a statement is valid in no other.</summary>
     public byte[] SignedBytes(PeerId root) => SignedBytes(root, Id);
 
     public RosterStatement Sign(PeerId root, Func<byte[], byte[]> sign)

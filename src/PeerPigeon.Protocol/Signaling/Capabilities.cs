@@ -16,16 +16,16 @@ public static class Capabilities
     /// <summary>Answers a probe on a link with <see cref="LinkControl.Pong"/>.</summary>
     public const string Probe = "probe/1";
 
-    /// <summary>A hub: introduces a bounded sample and goes on introducing.</summary>
+    /// <summary>A hub capability: it introduces a bounded sample of peers at first, and more of them later.</summary>
     public const string Introductions = "introductions/1";
 
-    /// <summary>A hub: lets the owner of an id's key take its old session over.</summary>
+    /// <summary>A hub capability: the holder of an id's key can take over that id's old session.</summary>
     public const string TakeOver = "take-over/1";
 
     /// <summary>A hub: is run by a member to admit newcomers to its network. It reaches only them and that member.</summary>
     public const string Newcomers = "newcomers/1";
 
-    /// <summary>Counts of a network's peers are sent, or wanted.</summary>
+    /// <summary>A hub sends the peer counts of a network, and a peer wants to receive them.</summary>
     public const string Counts = "counts/1";
 
     /// <summary>Supports the membership protocol: <see cref="Subtypes.Member"/>.</summary>

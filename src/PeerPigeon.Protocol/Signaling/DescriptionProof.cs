@@ -25,7 +25,7 @@ public sealed record DescriptionProof(
     ReadOnlyMemory<byte> OffererFingerprint,
     ReadOnlyMemory<byte> AnswererFingerprint)
 {
-    /// <summary>What the signature covers. No part can hold a line feed, so two proofs never sign the same bytes.</summary>
+    /// <summary>The bytes that the signature covers. No part can hold a line feed, so two proofs never sign the same bytes.</summary>
     public byte[] SignedBytes() => Encoding.UTF8.GetBytes(
         $"peerpigeon-webrtc/1\n{Type}\n{Attempt}\n{From}\n{To}\n{Network.WireName}\n"
         + $"{Convert.ToHexStringLower(OffererFingerprint.Span)}\n{Convert.ToHexStringLower(AnswererFingerprint.Span)}");

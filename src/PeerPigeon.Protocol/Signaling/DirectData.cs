@@ -18,7 +18,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
     /// <summary>The leader id of the offerer's connected component. Different ids mean that the link merges two components.</summary>
     public PeerId? Component { get; init; }
 
-    /// <summary>Why a full peer should make room, if it should.</summary>
+    /// <summary>The reason for a full peer to make room, if there is one.</summary>
     public string? Need { get; init; }
 
     /// <summary>Whether data is of this type; <see cref="TryRead"/> validates it.</summary>

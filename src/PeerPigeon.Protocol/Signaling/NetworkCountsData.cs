@@ -13,10 +13,10 @@ public sealed record NetworkCountsData(int Active, int Away) : SignalData
 {
     private static readonly JsonFieldNames Names = new("active", "away", "ids", "awayIds");
 
-    /// <summary>Ids of some in the network, at most <see cref="ProtocolLimits.MaxPeerList"/>: all of them if there are no more.</summary>
+    /// <summary>The ids of up to <see cref="ProtocolLimits.MaxPeerList"/> peers in the network.</summary>
     public ImmutableArray<PeerId> Ids { get; init; } = [];
 
-    /// <summary>Ids of some that are away, at most <see cref="ProtocolLimits.MaxPeerList"/>: all of them if there are no more.</summary>
+    /// <summary>The ids of up to <see cref="ProtocolLimits.MaxPeerList"/> peers that are away.</summary>
     public ImmutableArray<PeerId> AwayIds { get; init; } = [];
 
     /// <summary>Reads the data of a message.</summary>

@@ -22,8 +22,8 @@ public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
     public Sighting? Sighting { get; init; }
 
     /// <summary>Creates the introduction of a peer from its agent, capabilities and unknown fields, omitting those meant for the hub.</summary>
-    /// <param name="peer">The id of the session, whatever the announce says.</param>
-    /// <param name="isHub">What the hub knows, whatever the announce says.</param>
+    /// <param name="peer">The id of the session, which overrides the id in the announcement.</param>
+    /// <param name="isHub">Whether the hub has accepted the session as a hub. It overrides the claim in the announcement.</param>
     /// <param name="announce">What the peer announced.</param>
     public static PeerDiscoveredData Of(PeerId peer, bool isHub, AnnounceData announce)
     {

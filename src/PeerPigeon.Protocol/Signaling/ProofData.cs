@@ -29,7 +29,7 @@ public sealed record KeyProof(string Key, string Signature) : SignalData
 {
     private static readonly JsonFieldNames Names = new("key", "signature");
 
-    /// <summary>What the signature covers: <c>peerpigeon-proof:NONCE:ID</c>.</summary>
+    /// <summary>The bytes that the signature covers: <c>peerpigeon-proof:NONCE:ID</c>.</summary>
     public static byte[] SignedBytes(string nonce, PeerId peer) => Encoding.UTF8.GetBytes($"peerpigeon-proof:{nonce}:{peer}");
 
     /// <summary>Reads a proof.</summary>

@@ -5,9 +5,9 @@ namespace PeerPigeon.Protocol;
 /// <summary>Data of <c>connection-rejected</c>.</summary>
 /// <param name="Reason"><see cref="RoleConflict"/>, <see cref="Full"/>, <see cref="Failed"/>, or another text.</param>
 /// <param name="Details">A human-readable explanation.</param>
-/// <param name="CurrentCount">Links that the refuser has.</param>
-/// <param name="MaxPeers">Links that it wants at most.</param>
-/// <param name="ShouldInitiate">On a role conflict: false, the refuser will offer itself.</param>
+/// <param name="CurrentCount">The refusing peer's current number of links.</param>
+/// <param name="MaxPeers">The refusing peer's link limit.</param>
+/// <param name="ShouldInitiate">False on a role conflict, because the refusing peer will make the offer itself.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RejectionData(
     string Reason, string? Details = null, int? CurrentCount = null, int? MaxPeers = null, bool? ShouldInitiate = null) : SignalData

@@ -20,7 +20,7 @@ public sealed record Sighting(string Salt, string Tag) : SignalData
 
     private static readonly JsonFieldNames Names = new("salt", "tag");
 
-    /// <summary>Makes one for a peer's own announcement.</summary>
+    /// <summary>Creates a sighting for a peer's own announcement.</summary>
     /// <param name="home">The home network.</param>
     /// <param name="secret">The secret that its members share; null: the name itself.</param>
     /// <param name="self">The announcing peer.</param>
@@ -58,7 +58,7 @@ public sealed record Sighting(string Salt, string Tag) : SignalData
 
     private static byte[]? Decode(string text)
     {
-        // Decoding throws on what is not base64url, and a length or stray last bits can still be wrong where every character is right.
+        // Decoding throws on invalid base64url, and the length or the padding bits can be wrong even if every character is valid.
         return Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : null;
     }
 }

@@ -17,7 +17,7 @@ public sealed record SignalMessage
     /// <summary>The type's name on the wire, also of one that we do not know.</summary>
     public string Type { get; }
 
-    /// <summary>What <see cref="Type"/> means.</summary>
+    /// <summary>The parsed <see cref="Type"/>.</summary>
     public SignalKind Kind { get; }
 
     /// <summary>The payload; absent if there is no <c>data</c> field.</summary>

@@ -24,7 +24,7 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     /// <summary>The leader id of the sender's connected component. Different ids mean that the link merges two components.</summary>
     public PeerId? Component { get; init; }
 
-    /// <summary>Why a full peer should make room, if it should.</summary>
+    /// <summary>The reason for a full peer to make room, if there is one.</summary>
     public string? Need { get; init; }
 
     /// <summary>The sender's key, SubjectPublicKeyInfo in base64url; present only with <see cref="Proof"/>.</summary>

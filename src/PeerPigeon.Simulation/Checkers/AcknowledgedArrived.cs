@@ -27,7 +27,7 @@ internal sealed class DirectMessage(int number, SimulatedPeer sender, PeerId to,
 
     public bool IsAcknowledged => Answer is { IsCompletedSuccessfully: true, Result.Acknowledged: true };
 
-    /// <summary>Why it failed; null if it did not.</summary>
+    /// <summary>The reason for the failure; null on success.</summary>
     public string? Error => Answer is { IsFaulted: true } ? (Answer.Exception.InnerException as MeshException)?.Code ?? "another fault" : null;
 
     public string Text { get; } = string.Create(CultureInfo.InvariantCulture, $"dm {number}");

@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation;
 /// </summary>
 internal sealed class TopicsAccounted(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    // A subscription also covers what was published while the news of it was on its way. On a slow line that takes seconds.
+    // A subscription also covers what was published while its announcement was in transit. On a slow line that takes seconds.
     private static readonly TimeSpan MaxHeadStart = TimeSpan.FromSeconds(5);
 
     private readonly List<DateTimeOffset> _publishedAt = [];

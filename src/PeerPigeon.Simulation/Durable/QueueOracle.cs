@@ -118,7 +118,7 @@ internal sealed class QueueOracle(Findings findings)
                 continue;
             Expect(OneState, message.Outcome is not null, $"{message} has no outcome");
 
-            // Nobody asks again about finished work, or about an expired message whose receipt was on a lost disk.
+            // No peer asks again about finished work, or about an expired message whose receipt was on a lost disk.
             bool mayLackReceipt = message.Addressee is null || (message.Outcome == QueueState.Expired && message.Sender.DisksLost > 0);
 
             // The expiry cancels a run, which then does not count, although the reader of a subscription cannot notice that.

@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What the receiver does with a durable message.</summary>
+/// <summary>How the receiver handles a durable message.</summary>
 internal enum Reaction
 {
     Succeed,
@@ -10,7 +10,7 @@ internal enum Reaction
     RetryLater,
     Reject,
 
-    /// <summary>It throws until the dead letter is retried.</summary>
+    /// <summary>The receiver throws until the dead letter is retried.</summary>
     Poison,
 }
 

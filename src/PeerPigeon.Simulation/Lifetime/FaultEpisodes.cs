@@ -72,7 +72,7 @@ internal sealed class FaultEpisodes(DeviceFleet fleet, DocumentModel model, Work
         checks.CheckCopies(writer, copies: 1);
     }
 
-    /// <summary>A virtual machine is reverted to a snapshot with memory. It catches up, and goes on working.</summary>
+    /// <summary>A virtual machine is reverted to a snapshot with memory. It catches up, and continues to work.</summary>
     /// <remarks>The snapshot is taken at the start of a run, so the same disk and the same random numbers reproduce its memory.</remarks>
     public void RevertWithMemory()
     {

@@ -67,7 +67,7 @@ internal sealed class PrivateEpisode(DeviceFleet fleet)
     {
         fleet.World.Advance(ReleaseTime);
         int holders = fleet.Online.Count(device => Holds(device, owner));
-        // A device whose clock is hours behind is missing from the member lists, so another one stands in for it.
+        // A device whose clock is hours behind is missing from the member lists, so another one substitutes for it.
         int unlisted = fleet.Online.Count(device => device.Peer.ClockSkew != TimeSpan.Zero);
         ViolationException.ThrowUnless(
             holders >= Custodians && holders <= Custodians + 1 + unlisted, QuietChecks.StoreFollowsData,

@@ -68,7 +68,7 @@ internal sealed class RosterCheckers(Findings findings) : WorldObserver
         bool wasInformed = knowledge.Contains((receiver, sender)) && receiver.KnowsRemovalOf(sender);
         Expect(RemovedIsCutOff, item.IsDocument || !wasInformed, $"{what}, although it knew of that one's removal");
 
-        // Two rogues can tell each other anything, and a rogue admin can pass on documents in both directions.
+        // Two rogue members can exchange anything, and a rogue admin can pass on documents in both directions.
         if (item.IsDocument && (sender.IsRogue || receiver.IsRogue) && Members.Exists(member => member is { IsRogue: true, IsAdmin: true }))
             return;
         Expect(PolicyHolds, receiver.IsRogue || sender.IsAdmin || item.ShopsMaySend, $"{what}, which may not send it");

@@ -78,7 +78,7 @@ internal sealed class DocumentFaults
         return peer;
     }
 
-    // Its application goes on writing.
+    // Its application continues to write.
     private void Leave(TimeSpan length)
     {
         SimulatedPeer peer = Other();

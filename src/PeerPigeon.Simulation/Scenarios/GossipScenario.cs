@@ -76,7 +76,7 @@ internal static class GossipScenario
             ("killPairs", pairs));
     }
 
-    // Half of the messages before a fifth of the peers die at once, half after it; frames are lost all the time.
+    // Half of the messages are sent before a fifth of the peers crash at once, and half afterwards. Frames are lost throughout.
     private static (List<TrackedBroadcast> Broadcasts, List<SimulatedPeer> Survivors) Kill(
         ScenarioContext scenario, IReadOnlyList<SimulatedPeer> members)
     {

@@ -7,12 +7,12 @@ namespace PeerPigeon.Simulation;
 /// <summary>Base class of observers that see every frame and status change in a world. An observer must not affect the run.</summary>
 internal abstract class WorldObserver
 {
-    /// <summary>A frame is given to a link, before any fault.</summary>
+    /// <summary>A frame is passed to a link, before any fault is injected.</summary>
     public virtual void LinkSent(in ObservedFrame observed)
     {
     }
 
-    /// <summary>A frame came out of a link.</summary>
+    /// <summary>A link delivered a frame.</summary>
     public virtual void LinkArrived(in ObservedFrame observed)
     {
     }

@@ -115,7 +115,7 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <param name="name">Its host.</param>
     public SimulatedHub AddLegacyHub(string name) => Add(new LegacyHub(this, _random.Fork(), Address(name), _random.NextUInt64()));
 
-    /// <summary>Adds a peer that behaves as 1.1.3's does, and lets it connect after a while.</summary>
+    /// <summary>Adds a peer that behaves like version 1.1.3, and connects it after a delay.</summary>
     /// <param name="network">Its network, which never changes.</param>
     /// <param name="after">When it connects.</param>
     /// <param name="hub">Its hub; the first one if null.</param>
@@ -137,7 +137,7 @@ public sealed partial class SimulatedWorld : IDisposable
         return adversary;
     }
 
-    /// <summary>Makes a peer and lets it connect after a while.</summary>
+    /// <summary>Creates a peer, and connects it after a delay.</summary>
     /// <param name="options">The peer's options.</param>
     /// <param name="after">When it connects.</param>
     /// <param name="hub">Its hub; the first one if null.</param>

@@ -48,7 +48,7 @@ internal sealed class VirtualScheduler : SchedulerBase
     /// <summary>The virtual time since the start, in ticks.</summary>
     internal long Ticks { get; private set; }
 
-    /// <summary>When the next timer is due; the greatest number if there is none.</summary>
+    /// <summary>When the next timer is due; the maximum value if there is none.</summary>
     internal long NextDue => _timers.First?.Due ?? long.MaxValue;
 
     internal int Pending => _timers.Count;

@@ -131,7 +131,7 @@ public sealed class DirectLinkTransport : ILinkTransport
         {
             if (_disposed)
                 throw new IOException("the direct transport is disposed");
-            // A bind that failed is tried again: the port may be free by now.
+            // A failed bind is retried, because the port may be free by now.
             if (_listener is null or { IsFaulted: true })
                 _listener = DirectListener.StartAsync(Options, Handshaker, Counters);
             listener = _listener;

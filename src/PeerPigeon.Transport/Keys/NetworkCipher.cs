@@ -61,7 +61,7 @@ public sealed class NetworkCipher : IDisposable
         _recordNameKey = HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Meeting, KeyBytes, "peerpigeon-network/1"u8.ToArray(), "record names"u8.ToArray());
     }
 
-    /// <summary>What encryption adds to a message, in bytes.</summary>
+    /// <summary>The encryption overhead of a message, in bytes.</summary>
     public static int Overhead => HeadBytes + TagBytes;
 
     /// <summary>In a managed network, the keys that encrypt and decrypt. Those of the network key then serve only for proofs.</summary>

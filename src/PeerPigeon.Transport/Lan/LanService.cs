@@ -22,7 +22,7 @@ internal sealed record LanInstance(ulong Name, int Rank, int Port)
 /// <param name="IsGoodbye">Whether the member has withdrawn the listener.</param>
 internal sealed record LanAdvertisement(LanInstance Instance, ImmutableArray<IPAddress> Addresses, bool IsGoodbye);
 
-/// <summary>What an mDNS datagram means to a <see cref="LanService"/>.</summary>
+/// <summary>The meaning of an mDNS datagram for a <see cref="LanService"/>.</summary>
 internal abstract record LanDatagram
 {
     /// <summary>A query that the service must answer by multicast.</summary>

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What a peer says about itself in a <see cref="LanSession"/>.</summary>
+/// <summary>A peer's description of itself in a <see cref="LanSession"/>.</summary>
 internal sealed record LanHello(PeerId Peer, ImmutableArray<string> Capabilities, LanInstance Instance);
 
 /// <summary>The credentials with which a peer opens LAN sessions.</summary>

@@ -37,7 +37,7 @@ public interface IMemoryHubSocket
     /// <summary>A synthetic client address, for logs.</summary>
     string? RemoteAddress { get; }
 
-    /// <summary>Bytes under way to the client.</summary>
+    /// <summary>The bytes in flight to the client.</summary>
     long PendingBytes { get; }
 
     /// <summary>Queues one text message for the client.</summary>

@@ -16,7 +16,7 @@ public sealed class InMemoryNetworkCounters
     /// <summary>Payload bytes given to receivers.</summary>
     public long BytesDelivered => Volatile.Read(ref DeliveredBytes);
 
-    /// <summary>Frames that vanished by <see cref="InMemoryNetworkOptions.Loss"/>.</summary>
+    /// <summary>Frames that were dropped because of <see cref="InMemoryNetworkOptions.Loss"/>.</summary>
     public long FramesLost => Volatile.Read(ref Lost);
 
     /// <summary>Frames that arrived a second time.</summary>
@@ -25,7 +25,7 @@ public sealed class InMemoryNetworkCounters
     /// <summary>Frames held back so that others overtook them.</summary>
     public long FramesReordered => Volatile.Read(ref Reordered);
 
-    /// <summary>Frames that vanished at a partition.</summary>
+    /// <summary>Frames that were dropped at a partition.</summary>
     public long FramesPartitioned => Volatile.Read(ref Partitioned);
 
     /// <summary>Frames in flight that were dropped because their link ended.</summary>
@@ -40,7 +40,7 @@ public sealed class InMemoryNetworkCounters
     /// <summary>Links that ended because a partition outlasted <see cref="InMemoryNetworkOptions.DetectionTime"/>.</summary>
     public long LinksSevered => Volatile.Read(ref Severed);
 
-    /// <summary>Handshakes that vanished by <see cref="InMemoryNetworkOptions.HandshakeLoss"/>.</summary>
+    /// <summary>Handshakes that were dropped because of <see cref="InMemoryNetworkOptions.HandshakeLoss"/>.</summary>
     public long HandshakesLost => Volatile.Read(ref HandshakesLostCount);
 
     /// <summary>Handshakes between a pair that cannot link, or across a partition.</summary>

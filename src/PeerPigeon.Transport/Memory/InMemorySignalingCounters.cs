@@ -21,6 +21,6 @@ public sealed class InMemorySignalingCounters
     /// <summary>Messages given to clients.</summary>
     public long MessagesToClients => Volatile.Read(ref Downward);
 
-    /// <summary>Sends refused because too much was under way.</summary>
+    /// <summary>Sends refused because too many bytes were in flight.</summary>
     public long FullSends => Volatile.Read(ref Full);
 }

@@ -19,7 +19,7 @@ public sealed record InMemorySignalingOptions
     /// <summary>How long a close waits for the other end before it aborts the connection. Default 2 s.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Bytes under way per direction before a send is refused as full. Default 1 MiB.</summary>
+    /// <summary>Bytes in flight per direction before a send is refused as full. Default 1 MiB.</summary>
     public long SendLimit { get; init; } = 1 << 20;
 
     /// <summary>Samples a latency, in milliseconds.</summary>

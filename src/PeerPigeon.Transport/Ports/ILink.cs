@@ -6,13 +6,13 @@ namespace PeerPigeon.Transport;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SendOutcome
 {
-    /// <summary>Taken into the send queue. Not a promise of delivery: the link may still break.</summary>
+    /// <summary>Added to the send queue. This does not guarantee delivery, because the link may still break.</summary>
     Sent,
 
-    /// <summary>Not taken: the send queue is at its limit. Try later, or shed.</summary>
+    /// <summary>Rejected, because the send queue is full. Retry later, or drop the frame.</summary>
     Full,
 
-    /// <summary>Not taken: the link is closed or closing.</summary>
+    /// <summary>Rejected, because the link is closed or closing.</summary>
     Closed,
 }
 

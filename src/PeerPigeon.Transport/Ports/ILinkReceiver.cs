@@ -41,12 +41,12 @@ public sealed class InboundFrame
         _owner = owner;
     }
 
-    /// <summary>What the remote sent; text is well-formed UTF-8 on links that check it, else unchecked.</summary>
+    /// <summary>The payload. Text is known to be well-formed UTF-8 only on links that validate it.</summary>
     public ReadOnlyMemory<byte> Payload { get; }
 
     /// <summary>False for text.</summary>
     public bool IsBinary { get; }
 
-    /// <summary>Gives the frame's share of the receive window back. Any thread; a second call does nothing.</summary>
+    /// <summary>Returns the frame's bytes to the receive window. It is thread-safe and idempotent.</summary>
     public void Release() => Interlocked.Exchange(ref _owner, null)?.OnReleased(this);
 }

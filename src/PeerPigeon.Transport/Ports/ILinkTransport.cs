@@ -6,7 +6,9 @@ namespace PeerPigeon.Transport;
 /// <param name="Local">The local peer's id.</param>
 /// <param name="Remote">The remote peer's id, as used in signaling through the hub.</param>
 /// <param name="Network">The network that the link will belong to.</param>
-/// <param name="Key">Proves <paramref name="Local"/>; null, or a key of another id, and the link is unproven to the remote.</param>
+/// <param name="Key">
+/// The key that proves <paramref name="Local"/>. If it is null or belongs to another id, the link is unproven for the remote peer.
+/// </param>
 /// <param name="RequireProof">The remote is known to hold the key behind its id (it announced signatures): without a proof it is refused.</param>
 /// <param name="Component">The <c>component</c> field of the offer or answer: the smallest peer id in our connected component; null omits it.</param>
 /// <param name="Need">The <c>need</c> field of an offer: why a peer at its link limit should still accept; null omits it.</param>
@@ -23,7 +25,7 @@ public sealed record LinkHandshake(
     /// <summary>Proves that both ends are members of a private network; null: the network is open.</summary>
     public NetworkCipher? Members { get; init; }
 
-    /// <summary>What the local peer's hub offers to get through NATs. With it a WebRTC link is an <see cref="IRoamingLink"/>.</summary>
+    /// <summary>The NAT traversal services of the local peer's hub. With them, a WebRTC link is an <see cref="IRoamingLink"/>.</summary>
     internal NatTraversal? Traversal { get; init; }
 }
 
@@ -46,13 +48,13 @@ public interface ILinkTransport : IAsyncDisposable
     ILinkAttempt Answer(LinkHandshake handshake, RawJson offer, ILinkAttemptObserver observer);
 }
 
-/// <summary>One handshake, on either side. It ends by itself: opened, failed, or failed by its own timeout.</summary>
+/// <summary>One handshake, on either side. It always ends: the link opens, or the handshake fails or times out.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkAttempt : IDisposable
 {
     /// <summary>
-    /// Hands over what the remote sent for this handshake: <see cref="SignalKind.Answer"/> or <see cref="SignalKind.IceCandidate"/>.
-    /// What does not fit this attempt is ignored. An answer whose <c>accepted</c> is false fails the attempt.
+    /// Passes in a signal from the remote peer for this handshake: <see cref="SignalKind.Answer"/> or <see cref="SignalKind.IceCandidate"/>.
+    /// A signal for another attempt is ignored. An answer whose <c>accepted</c> is false fails the attempt.
     /// </summary>
     void OnSignal(SignalKind kind, RawJson data);
 

@@ -28,7 +28,7 @@ public interface ISignalingConnection
     /// <summary>Bytes accepted and not yet handed to the network.</summary>
     long PendingBytes { get; }
 
-    /// <summary>Starts delivery; nothing is delivered, and nothing lost, before.</summary>
+    /// <summary>Starts delivery. Earlier messages are buffered.</summary>
     /// <exception cref="InvalidOperationException">Called a second time.</exception>
     void Start(ISignalingReceiver receiver);
 
@@ -45,7 +45,7 @@ public interface ISignalingConnection
 public interface ISignalingReceiver
 {
     /// <summary>A message arrived, text or binary: a hub may send JSON either way.</summary>
-    /// <param name="utf8">Unchecked bytes that stay valid.</param>
+    /// <param name="utf8">The unvalidated bytes, which remain valid after the call.</param>
     /// <param name="release">Call it once when done; reading pauses while too many bytes are unreleased. Null if there is no flow control.</param>
     void OnMessage(ReadOnlyMemory<byte> utf8, Action? release);
 

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What a frame costs against a link's bounds, in bytes.</summary>
+/// <summary>The size that a frame counts toward a link's limits, in bytes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkCost
 {

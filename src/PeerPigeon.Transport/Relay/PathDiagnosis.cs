@@ -2,7 +2,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What STUN has shown about this peer's UDP traffic.</summary>
+/// <summary>The result of the STUN checks of this peer's UDP traffic.</summary>
 internal enum UdpStatus
 {
     /// <summary>No server was asked.</summary>
@@ -10,11 +10,11 @@ internal enum UdpStatus
     Blocked,
     Works,
 
-    /// <summary>It does not matter, because the settings forbid direct paths.</summary>
+    /// <summary>Not relevant, because the settings forbid direct paths.</summary>
     RelayOnly,
 }
 
-/// <summary>What the remote peer runs, as its description shows.</summary>
+/// <summary>The remote peer's implementation, according to its session description.</summary>
 internal enum RemoteStack
 {
     Legacy,

@@ -57,7 +57,7 @@ internal sealed class MessageReader(WebSocket socket, int maxBytes)
         return isOpen;
     }
 
-    /// <summary>Gives the buffer back; no read may be under way, and none may follow.</summary>
+    /// <summary>Returns the buffer to the pool. No read may be in progress, and none may follow.</summary>
     public void Return()
     {
         ArrayPool<byte>.Shared.Return(_buffer);

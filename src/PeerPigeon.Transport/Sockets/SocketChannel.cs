@@ -316,7 +316,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         _stream.Finish();
     }
 
-    // Reading stops here, and with it the remote's sending: the socket's buffers fill up.
+    // Reading stops here. The socket's buffers then fill up, which blocks the remote sender.
     private ValueTask WindowAsync() =>
         Interlocked.Read(ref _unreleased) <= _limits.ReceiveWindow ? ValueTask.CompletedTask : WaitForWindowAsync();
 

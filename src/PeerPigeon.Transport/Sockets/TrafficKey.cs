@@ -24,7 +24,7 @@ internal sealed class TrafficKey : IDisposable
 
     /// <summary>The first key of a direction.</summary>
     /// <param name="secret">The shared secret; 32 bytes.</param>
-    /// <param name="direction">Tells the two directions apart.</param>
+    /// <param name="direction">Distinguishes the two directions.</param>
     public TrafficKey(byte[] secret, ReadOnlySpan<byte> direction)
     {
         _secret = new byte[secret.Length];

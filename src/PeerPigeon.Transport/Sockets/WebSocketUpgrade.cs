@@ -114,7 +114,7 @@ internal static class WebSocketUpgrade
         return new(WebSocket.CreateFromStream(stream, options), stream, isServer);
     }
 
-#pragma warning disable CA5350 // SHA-1 is what RFC 6455 §4.2.2 asks for; nothing rests on its strength.
+#pragma warning disable CA5350 // SHA-1 is what RFC 6455 §4.2.2 asks for; security does not depend on its strength.
     private static string Accept(string key) => Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + Magic)));
 #pragma warning restore CA5350
 }

@@ -27,7 +27,7 @@ internal static class LinkProof
     /// <param name="attempt">The attempt id.</param>
     /// <param name="verifier">Checks signatures.</param>
     /// <param name="isProven">Whether the proof is valid. It is also false, without a refusal, if an optional proof is absent.</param>
-    /// <returns>Null, or why the handshake ends.</returns>
+    /// <returns>Null on success, or the reason for failing the handshake.</returns>
     public static WebRtcRefusal? Check(
         SessionDescription description,
         LinkHandshake handshake,

@@ -82,7 +82,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
 
     public long FullSends => Interlocked.Read(ref _fullSends);
 
-    /// <summary>Done when the connection is over.</summary>
+    /// <summary>Completes when the connection has ended.</summary>
     public Task Completion => _completion.Task;
 
     private WebRtc.PathStatus? Path => (_connection as RtcStackConnection)?.Path;

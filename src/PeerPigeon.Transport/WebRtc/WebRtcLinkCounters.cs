@@ -9,7 +9,7 @@ public sealed class WebRtcLinkCounters : LinkCounters
     /// <summary>Handshakes under way now.</summary>
     public int Attempts => SlotsInUse;
 
-    /// <summary>What was refused or ignored for a reason, on either side.</summary>
+    /// <summary>The number of refused or ignored signals for one reason, on either side.</summary>
     public long Refused(WebRtcRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);
 
     internal void Refuse(WebRtcRefusal reason) => Interlocked.Increment(ref _refused[(int)reason]);

@@ -22,7 +22,7 @@ public sealed record WebRtcLinkOptions
     /// <summary>Candidates of one remote that wait for its answer. Default 64; more are dropped and counted.</summary>
     public int MaxQueuedCandidates { get; init; } = 64;
 
-    /// <summary>Handshakes of this process that may be under way at a time. Default 1,024.</summary>
+    /// <summary>Handshakes of this process that may be in progress at a time. Default 1,024.</summary>
     public int MaxAttempts { get; init; } = 1024;
 
     internal void Check()

@@ -22,7 +22,7 @@ public enum WebRtcRefusal
     /// <summary>The channel's label is not <c>messages</c>.</summary>
     WrongChannel,
 
-    /// <summary>Too many handshakes were under way.</summary>
+    /// <summary>Too many handshakes were in progress.</summary>
     TooManyAttempts,
 
     /// <summary>The connection did not open in time.</summary>

@@ -162,7 +162,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         _session?.CloseChannel(channel);
     }
 
-    /// <summary>Gives a message to the association.</summary>
+    /// <summary>Passes a message to the association.</summary>
     public void Send(long now, DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
     {
         _submittedBytes += message.Length + SendBudget.MessageCost;

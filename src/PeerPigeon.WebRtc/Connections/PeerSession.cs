@@ -30,7 +30,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>Nothing happens before <see cref="SetRemoteDescription"/>.</summary>
     /// <param name="options">Timeouts and limits.</param>
     /// <param name="ice">The agent, owned by the session from now on.</param>
-    /// <param name="newRecords">Makes the record layer that accepts one certificate only.</param>
+    /// <param name="newRecords">Creates the record layer, which accepts only one certificate.</param>
     /// <param name="random">For SCTP.</param>
     /// <param name="observer">Receives the events, synchronously.</param>
     public PeerSession(
@@ -92,14 +92,14 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         Advance(now);
     }
 
-    /// <summary>Takes a candidate of the other side; what cannot be used is ignored.</summary>
+    /// <summary>Adds a remote candidate. An unusable one is ignored.</summary>
     public void AddCandidate(long now, string line, string? ufrag)
     {
         if (!_isOver && IceCandidate.TryParse(line) is { } candidate)
             Ice.AddRemote(now, ufrag is null ? candidate : candidate with { Ufrag = ufrag });
     }
 
-    /// <summary>Takes a datagram that came over <paramref name="path"/>.</summary>
+    /// <summary>Handles a datagram that arrived on <paramref name="path"/>.</summary>
     /// <returns>False if the datagram does not belong to this session.</returns>
     public bool Receive(long now, IcePath path, Span<byte> datagram)
     {
@@ -125,16 +125,16 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             _observer.OnChannelClosed(channel);
     }
 
-    /// <summary>Sends a message on an open channel. The caller bounds what waits.</summary>
+    /// <summary>Sends a message on an open channel. The caller limits the queued data.</summary>
     public void Send(long now, DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) => _channels?.Send(now, channel, message, isBinary);
 
-    /// <summary>Gives bytes of the receive window back.</summary>
+    /// <summary>Returns bytes to the receive window.</summary>
     public void Release(int bytes) => _channels?.Association.Release(bytes);
 
     /// <summary>Closes one channel on both sides.</summary>
     public void CloseChannel(DataChannel channel) => _channels?.Close(channel);
 
-    /// <summary>A batch of datagrams is over: time to acknowledge.</summary>
+    /// <summary>Ends a batch of datagrams, so that they can be acknowledged.</summary>
     public void EndReceive(long now) => _channels?.Association.EndReceive(now);
 
     /// <summary>Handles expired timers.</summary>
@@ -210,7 +210,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _observer.OnClosed(reason);
     }
 
-    /// <summary>Frees what it holds; nothing more is sent.</summary>
+    /// <summary>Releases the resources. Nothing is sent afterwards.</summary>
     public void Dispose()
     {
         _isOver = true;

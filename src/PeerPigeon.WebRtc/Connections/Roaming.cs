@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What a connection needs to move between paths without closing. It takes effect only if the other side roams too.</summary>
+/// <summary>The settings that let a connection move between paths without closing. It takes effect only if the other side roams too.</summary>
 /// <param name="Relay">The path of last resort; null if there is none.</param>
 /// <param name="Announce">
 /// Sends our username fragment and all our candidates to the other side, which passes them to <see cref="PeerConnection.ReplaceCandidates"/>.

@@ -7,7 +7,7 @@ namespace PeerPigeon.WebRtc;
 /// <param name="low">The low-water mark at which waiting senders resume.</param>
 internal sealed class SendBudget(long limit, long low)
 {
-    /// <summary>What a message costs besides its bytes, so that empty ones are bounded too.</summary>
+    /// <summary>The fixed overhead charged per message, so that empty messages are bounded too.</summary>
     public const int MessageCost = 64;
 
     private long _charged;

@@ -60,7 +60,7 @@ internal sealed class SessionChannels : IDataChannelObserver
         SilenceLimit = Deadline.Micros(options.SilenceTimeout),
     };
 
-    /// <summary>Begins, once the record layer is established.</summary>
+    /// <summary>Starts the channels, once the record layer is established.</summary>
     public void Start(long now) => _channels.Start(now, Remote.WeAreClient);
 
     /// <summary>Opens a channel.</summary>

@@ -57,7 +57,7 @@ internal sealed class DataChannels : ISctpObserver
     /// <summary>The number of channels that are not closed.</summary>
     public int Count => _channels.Count + _waiting.Count;
 
-    /// <summary>Begins, once the record layer is established.</summary>
+    /// <summary>Starts the channels, once the record layer is established.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="isClient">Whether this side is the DTLS client.</param>
     public void Start(long now, bool isClient)
@@ -102,7 +102,7 @@ internal sealed class DataChannels : ISctpObserver
         if (channel.Id is not { } id)
             return SctpSend.Full;
 
-        // Until the OPEN has surely arrived nothing may overtake it.
+        // No message may overtake the OPEN until it is known to have arrived.
         SctpDelivery delivery = channel.State == ChannelState.Open ? channel.Description.Delivery : default;
         if (!message.IsEmpty)
             return Association.TrySend(now, id, isText ? PayloadProtocol.String : PayloadProtocol.Binary, message, delivery, owner);

@@ -30,7 +30,7 @@ internal interface IDataChannelObserver
 /// <summary>The state of a data channel.</summary>
 internal enum ChannelState
 {
-    /// <summary>This side asked for it; messages may be sent already.</summary>
+    /// <summary>This side has requested the channel, and may already send messages.</summary>
     Opening,
 
     /// <summary>Open both ways.</summary>
@@ -56,7 +56,7 @@ internal sealed class ChannelEnd(ChannelOpen open)
     /// <summary>Whether this side opened it.</summary>
     public bool IsOwn { get; init; }
 
-    /// <summary>For the owner of the observer.</summary>
+    /// <summary>Arbitrary state of the observer's owner.</summary>
     public object? Tag { get; set; }
 
     internal bool IncomingReset { get; set; }

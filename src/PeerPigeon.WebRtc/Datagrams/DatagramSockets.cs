@@ -6,7 +6,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>Opens the best datagram socket that the system has.</summary>
 internal static class DatagramSockets
 {
-    /// <summary>Bytes that the kernel is asked to keep for a socket each way; it may give less.</summary>
+    /// <summary>The requested size of the kernel's send and receive buffers. The kernel may grant less.</summary>
     public const int BufferBytes = 4 * 1024 * 1024;
 
     /// <summary>The most datagrams that one <see cref="IDatagramSocket.Send"/> takes, whatever the socket.</summary>
@@ -19,7 +19,7 @@ internal static class DatagramSockets
 
     /// <summary>Binds a UDP socket. On <c>[::]</c> it takes IPv4 as well; without IPv6 on the machine that means <c>0.0.0.0</c>.</summary>
     /// <param name="local">Port 0 lets the system choose.</param>
-    /// <param name="preferred">What to use if the system has it.</param>
+    /// <param name="preferred">The kind to use if the system supports it.</param>
     /// <exception cref="SocketException">The address is taken, or not this machine's.</exception>
     public static IDatagramSocket Bind(IPEndPoint local, DatagramSocketKind preferred = DatagramSocketKind.Segmented)
     {

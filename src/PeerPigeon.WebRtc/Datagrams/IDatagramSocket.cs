@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>One UDP socket. Only <see cref="Wake"/> may be called from any thread; the rest is the engine thread's.</summary>
 internal interface IDatagramSocket : IDisposable
 {
-    /// <summary>What it is bound to; an unspecified address (0.0.0.0, ::) means every interface.</summary>
+    /// <summary>The bound address; an unspecified address (0.0.0.0, ::) means every interface.</summary>
     UdpAddress Local { get; }
 
     /// <summary>The most datagrams that one <see cref="Send"/> takes. At least 1.</summary>
@@ -18,7 +18,7 @@ internal interface IDatagramSocket : IDisposable
     /// </summary>
     /// <param name="sink">Called once per datagram, inside this call.</param>
     /// <param name="timeoutMicros">0 does not wait; a negative value waits indefinitely.</param>
-    /// <returns>How many datagrams were handed over.</returns>
+    /// <returns>The number of datagrams that were passed to the sink.</returns>
     int Receive(IDatagramSink sink, long timeoutMicros);
 
     /// <summary>
@@ -27,7 +27,7 @@ internal interface IDatagramSocket : IDisposable
     /// <remarks>Never blocks and never throws for network errors: datagrams that cannot be sent are dropped and counted.</remarks>
     void Send(UdpAddress to, ReadOnlySpan<byte> datagrams, int segment);
 
-    /// <summary>Ends a running or the next <see cref="Receive"/> early. Any thread; cheap when called often.</summary>
+    /// <summary>Interrupts the current or the next <see cref="Receive"/>. It is thread-safe, and cheap to call often.</summary>
     void Wake();
 }
 

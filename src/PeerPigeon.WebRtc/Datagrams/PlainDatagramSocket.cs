@@ -20,7 +20,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     private readonly bool _isIPv6;
     private int _woken;
 
-    /// <param name="socket">Bound and not blocking; belongs to this object from now on.</param>
+    /// <param name="socket">A bound, non-blocking socket, which this object then owns.</param>
     public PlainDatagramSocket(Socket socket)
     {
         _socket = socket;

@@ -35,7 +35,7 @@ internal readonly record struct UdpAddress(UInt128 Ip, ushort Port, uint Scope =
     /// <summary>An IPv4 address given as a number.</summary>
     public static UdpAddress FromIPv4(uint ip, ushort port) => new(Mapped | ip, port);
 
-    /// <summary>IPv4 is given back as IPv4.</summary>
+    /// <summary>An IPv4-mapped address is returned as IPv4.</summary>
     public IPEndPoint ToEndPoint() => new(ToIP(), Port);
 
     /// <summary>The address without the port; IPv4 is given back as IPv4.</summary>

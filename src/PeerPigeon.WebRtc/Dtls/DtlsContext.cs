@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// What all DTLS connections of an endpoint share: the certificate and the cipher policy. Both providers accept only DTLS 1.2 with ECDHE
+/// The shared state of an endpoint's DTLS connections: the certificate and the cipher policy. Both providers accept only DTLS 1.2 with ECDHE
 /// and AEAD ciphers, require a certificate from both sides, and support neither resumption nor renegotiation.
 /// </summary>
 internal abstract class DtlsContext(DtlsFingerprint fingerprint) : IDisposable

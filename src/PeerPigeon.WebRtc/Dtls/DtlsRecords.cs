@@ -23,10 +23,10 @@ internal static class DtlsRecords
     /// <summary>The most bytes that a record may carry.</summary>
     public const int MaxPlaintext = 16_384;
 
-    /// <summary>What the AEAD ciphers add: an explicit nonce of 8 bytes (AES-GCM; ChaCha20 has none) and a tag of 16.</summary>
+    /// <summary>The overhead of the AEAD ciphers: an explicit nonce of 8 bytes (AES-GCM; ChaCha20 has none) and a tag of 16.</summary>
     public const int AeadOverheadBytes = 24;
 
-    /// <summary>What ChaCha20-Poly1305 adds: a tag.</summary>
+    /// <summary>The overhead of ChaCha20-Poly1305: a tag.</summary>
     public const int ChaChaOverheadBytes = 16;
 
     /// <summary>IPv4 and UDP headers.</summary>

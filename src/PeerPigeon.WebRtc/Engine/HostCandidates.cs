@@ -23,7 +23,7 @@ internal sealed class HostCandidates
     private volatile bool _isIPv6Only;
 
     /// <param name="options">Whether loopback is wanted.</param>
-    /// <param name="local">What the socket is bound to.</param>
+    /// <param name="local">The bound address of the socket.</param>
     /// <param name="warn">Receives a warning if the addresses cannot be listed.</param>
     public HostCandidates(RtcOptions options, UdpAddress local, Action<string> warn)
     {

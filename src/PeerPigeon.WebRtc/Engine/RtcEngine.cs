@@ -96,7 +96,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     public (int Routes, int Ufrags, int Timers, int Connections) Held =>
         (_connections.Held.Routes, _connections.Held.Ufrags, _timers.Count, _connections.All.Count);
 
-    /// <summary>What the STUN and TURN servers have shown so far. From any thread.</summary>
+    /// <summary>The results from the STUN and TURN servers so far. Thread-safe.</summary>
     public (bool IsMapped, TurnFault? TurnFault) ServerStatus => (_servers.IsMapped, _servers.TurnFault);
 
     bool IIceServerHost.IsIPv6Only => _hosts.IsIPv6Only;

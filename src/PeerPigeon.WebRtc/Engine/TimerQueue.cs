@@ -31,7 +31,7 @@ internal sealed class TimerQueue<T>
         SiftUp(item);
     }
 
-    /// <summary>Takes out one item that is due.</summary>
+    /// <summary>Removes one item that is due.</summary>
     public bool TryTake(long now, [NotNullWhen(true)] out T? item)
     {
         while (Next is var next && next != Deadline.None && next <= now)

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>Maintains an allocation on one TURN server, with retries, backoff and redirects after failures. Runs on the endpoint's thread.</summary>
-/// <param name="number">Its <see cref="IcePath.Relay"/>; the same for every allocation, so that what uses the path goes on.</param>
+/// <param name="number">Its <see cref="IcePath.Relay"/>; the same for every allocation, so that the path stays usable.</param>
 /// <param name="server">The server's credentials.</param>
 /// <param name="address">How it is reached.</param>
 /// <param name="local">Where the endpoint is bound.</param>

@@ -136,7 +136,7 @@ internal sealed partial class IceAgent
             OnCheck(now, check);
     }
 
-    /// <summary>Takes a candidate of the other side, before or after its credentials are known.</summary>
+    /// <summary>Adds a remote candidate, before or after the remote credentials are known.</summary>
     public void AddRemote(long now, IceCandidate candidate)
     {
         if (State == IceState.Closed || !_remotes.Add(candidate))
@@ -148,7 +148,7 @@ internal sealed partial class IceAgent
     /// <summary>Dequeues a <c>.local</c> name to resolve by mDNS; pass the result to <see cref="OnResolved"/>.</summary>
     public bool TryTakeName(out string name) => _remotes.TryTakeName(out name);
 
-    /// <summary>A name of <see cref="TryTakeName"/> is known now.</summary>
+    /// <summary>Supplies the addresses of a name from <see cref="TryTakeName"/>.</summary>
     public void OnResolved(long now, string name, IPAddress address)
     {
         _remotes.Resolve(name, address);
@@ -188,7 +188,7 @@ internal sealed partial class IceAgent
         _isDeadlineStale |= State != before;
     }
 
-    /// <summary>Application data went out, so an answer of some kind is expected: silence is noticed sooner.</summary>
+    /// <summary>Application data was sent, so a response is expected, and silence is detected sooner.</summary>
     public void OnSent(long now)
     {
         _deadline = Math.Min(_deadline, _consent.OnSent(now));

@@ -160,7 +160,7 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
     {
         address = default;
 
-        // IPAddress also takes "1" and "0x7f.1"; a candidate has four parts or colons.
+        // IPAddress also parses "1" and "0x7f.1", but a candidate's address has four parts or colons.
         if (text.Length is < 2 or > 64 || (text.Count('.') != 3 && !text.Contains(':')) || text.ContainsAny("[]%/")
             || !IPAddress.TryParse(text, out var ip)
             || (ip.AddressFamily == AddressFamily.InterNetwork && text.ContainsAny("xX")))

@@ -27,12 +27,12 @@ internal sealed class IceKeepAlive
     /// <summary>When to send the next request.</summary>
     public long Due { get; private set; } = Deadline.None;
 
-    /// <summary>A check of ours was answered.</summary>
+    /// <summary>A local check was answered.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="random">Decides the jitter.</param>
     public void OnAnswered(long now, ushort random) =>
         (Due, _latest) = (now + AfterAsking + (Jitter * random / ushort.MaxValue), now + (2 * (AfterAsking + Jitter)));
 
-    /// <summary>The other side checked the pair in use. A request can be replayed, so it postpones ours by one turn at most.</summary>
+    /// <summary>The other side checked the pair in use. A request can be replayed, so it postpones the local check by one turn at most.</summary>
     public void OnAsked(long now) => Due = Math.Min(now + AfterAnswering, _latest);
 }

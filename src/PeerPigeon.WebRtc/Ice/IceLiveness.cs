@@ -82,7 +82,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
             consent.KeepAlive?.OnAsked(now);
     }
 
-    /// <summary>A check of ours was answered.</summary>
+    /// <summary>A local check was answered.</summary>
     public void OnAnswer(long now, IcePair pair)
     {
         OnReceived(now, pair);
@@ -126,7 +126,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
         }
     }
 
-    // A roaming peer may have moved to another path because ours is dead, so only the path in use counts.
+    // A roaming peer may have moved to another path because the local one is dead, so only the path in use counts.
     private bool ProvesLife(IcePath path) => !selection.IsRoaming || selection.InUse?.Path == path;
 
     private void Reconnect()

@@ -25,7 +25,7 @@ internal sealed record IceOptions
     /// <summary>How long the controlling side waits for a better pair after one works.</summary>
     public TimeSpan NominationDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Without a working pair for so long the agent fails.</summary>
+    /// <summary>The agent fails after this time without a working pair.</summary>
     public TimeSpan CheckingTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The mean time between consent checks, varied by a fifth (RFC 7675).</summary>
@@ -102,7 +102,7 @@ internal enum IceState
     /// <summary>The selected pair went silent, but may recover.</summary>
     Disconnected,
 
-    /// <summary>Nothing worked, or it was silent for too long. Only a restart helps.</summary>
+    /// <summary>No pair worked, or the path was silent for too long. Only an ICE restart recovers.</summary>
     Failed,
 
     Closed,

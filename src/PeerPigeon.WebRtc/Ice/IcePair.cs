@@ -79,7 +79,7 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
         _next = (_next + 1) % MaxTransactions;
     }
 
-    /// <summary>Finds and forgets the check that a response belongs to: no check is answered twice.</summary>
+    /// <summary>Finds and removes the check that a response belongs to, so that a replayed response is ignored.</summary>
     public bool TryTake(in StunReader response, out IceTransaction transaction)
     {
         var id = new StunTransaction(response.Transaction);

@@ -95,7 +95,7 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
         return known;
     }
 
-    /// <summary>A link-local address means nothing without an interface: it is tried on each that has one itself.</summary>
+    /// <summary>A link-local address needs an interface, so it is tried on each interface that has such an address.</summary>
     public void Scope(IceCandidate local)
     {
         if (!IsLinkLocal(local.Address) || local.Address.Scope == 0)

@@ -5,19 +5,19 @@ namespace PeerPigeon.WebRtc;
 /// <summary>The outcome of processing an incoming STUN Binding request.</summary>
 internal enum IceRequestResult
 {
-    /// <summary>It is invalid or not for this agent; no response is sent.</summary>
+    /// <summary>The request is invalid or not for this agent; no response is sent.</summary>
     Invalid,
 
-    /// <summary>It is only answered with an error.</summary>
+    /// <summary>The request is only answered with an error.</summary>
     Answered,
 
-    /// <summary>It is for our credentials from before the restart.</summary>
+    /// <summary>The request uses the local credentials from before the restart.</summary>
     Former,
 
-    /// <summary>It is a check.</summary>
+    /// <summary>The request is a check.</summary>
     Check,
 
-    /// <summary>It is a check with a role conflict, and this agent must switch roles.</summary>
+    /// <summary>The request is a check with a role conflict, and this agent must switch roles.</summary>
     CheckWithRoleConflict,
 }
 
@@ -109,7 +109,7 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     /// <summary>Drops the answers.</summary>
     public void Stop() => _answers.Clear();
 
-    /// <summary>For which of our credentials a check is.</summary>
+    /// <summary>The set of local credentials that a check is addressed to.</summary>
     private IceCredentials? FindCredentials(ReadOnlySpan<byte> name)
     {
         if (IsFor(name, Local))

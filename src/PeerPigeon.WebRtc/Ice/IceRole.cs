@@ -33,7 +33,7 @@ internal sealed class IceRole
         DrawTieBreaker();
     }
 
-    /// <summary>Whether a check claims the same role as ours, which is a role conflict (RFC 8445 §7.3.1.1).</summary>
+    /// <summary>Whether a check claims this agent's role, which is a role conflict (RFC 8445 §7.3.1.1).</summary>
     /// <param name="check">A request of the other side.</param>
     /// <param name="weYield">Whether this agent must switch roles.</param>
     public bool IsClaimedBy(in StunReader check, out bool weYield)

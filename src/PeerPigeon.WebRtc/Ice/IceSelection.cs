@@ -1,12 +1,12 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What is known about a pair's ability to carry data, worst first. It counts before the pair's priority.</summary>
+/// <summary>A pair's ability to carry data, worst first. It takes precedence over the pair's priority.</summary>
 internal enum PairStanding
 {
     DropsData,
     DropsLargePackets,
 
-    /// <summary>It may share the fault of another pair.</summary>
+    /// <summary>The pair may share the fault of another pair.</summary>
     Unproven,
     Trusted,
 }

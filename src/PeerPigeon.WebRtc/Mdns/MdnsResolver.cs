@@ -14,7 +14,7 @@ namespace PeerPigeon.WebRtc;
 /// <param name="random">Generates query ids, which guard against off-link spoofing.</param>
 internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, RandomFill random) : IMdnsResolver
 {
-    /// <summary>Names that may be asked for at a time; more are not resolved.</summary>
+    /// <summary>The maximum number of concurrent queries. Further names are not resolved.</summary>
     public const int MaxQueries = 32;
 
     /// <summary>The cache size, including negative results.</summary>
@@ -31,7 +31,7 @@ internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, Rando
     private readonly CancellationTokenSource _stop = new();
     private int _running;
 
-    /// <summary>Names not asked for because <see cref="MaxQueries"/> were under way.</summary>
+    /// <summary>Names not asked for because <see cref="MaxQueries"/> were in progress.</summary>
     public long Refused { get; private set; }
 
     /// <inheritdoc />

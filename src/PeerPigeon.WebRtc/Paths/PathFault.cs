@@ -20,7 +20,7 @@ internal enum PathFaultKind : byte
 /// <param name="PacketBytes">The largest SCTP packet that passed; 0 if none did.</param>
 internal sealed record PathFault(PathFaultKind Kind, int PacketBytes = 0)
 {
-    /// <summary>What DTLS adds to an SCTP packet.</summary>
+    /// <summary>The DTLS overhead of an SCTP packet.</summary>
     public const int DtlsOverhead = DtlsRecords.HeaderBytes + DtlsRecords.AeadOverheadBytes;
 
     public string Cause => Kind switch

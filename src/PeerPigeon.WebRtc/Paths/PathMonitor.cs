@@ -64,7 +64,7 @@ internal sealed class PathMonitor(IceAgent ice, int fullBytes) : IPathProbeSink
     /// <summary>Whether data is stalled and the connection is about to leave its path.</summary>
     public bool IsSuspect => IsStalled && (_test is { IsSuspect: true } || _pair is { Fault: not null });
 
-    /// <summary>Whether sent data is too large for the only path, so that the connection cannot go on.</summary>
+    /// <summary>Whether sent data is too large for the only path, so that the connection cannot continue.</summary>
     public bool IsStuck { get; private set; }
 
     /// <summary>When <see cref="Update"/> is due.</summary>

@@ -62,6 +62,6 @@ internal interface IPathProbeSink
     /// <summary>The other side probes a path, and expects an echo of <paramref name="echoBytes"/> on it.</summary>
     void OnProbe(in PathProbe probe, int echoBytes);
 
-    /// <summary>A probe of ours has returned.</summary>
+    /// <summary>The echo of a local probe has arrived.</summary>
     void OnEcho(long now, in PathProbe probe);
 }

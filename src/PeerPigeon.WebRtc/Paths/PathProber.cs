@@ -28,7 +28,7 @@ internal sealed class PathProber(int fullBytes)
 
     public void Echo(IcePath to, in PathProbe probe, int bytes) => Enqueue(to, ChunkType.HeartbeatAck, Math.Min(bytes, fullBytes), probe);
 
-    /// <summary>Tells the other side of a fault, or of its end. Nothing is retransmitted, so the report is sent twice.</summary>
+    /// <summary>Reports a fault, or its end, to the other side. Nothing is retransmitted, so the report is sent twice.</summary>
     public void Report(IcePath to, PathFault? fault)
     {
         Reported = fault;

@@ -9,7 +9,7 @@ internal enum RecordState
     /// <summary>Open both ways.</summary>
     Established,
 
-    /// <summary>Closed by either side, or failed: <see cref="IRecordLayer.Failure"/> tells.</summary>
+    /// <summary>Closed by either side, or failed: <see cref="IRecordLayer.Failure"/> shows which.</summary>
     Closed,
 }
 
@@ -36,17 +36,17 @@ internal interface IRecordLayer : IDisposable
     /// <param name="isClient">Whether this side is the DTLS client (<c>a=setup:active</c>).</param>
     void Start(long now, bool isClient);
 
-    /// <summary>Takes a datagram of the other side; what it held for the application goes to <paramref name="sink"/> inside this call.</summary>
+    /// <summary>Handles an incoming datagram, and passes its application data to <paramref name="sink"/> during the call.</summary>
     void Receive(long now, ReadOnlySpan<byte> datagram, IRecordSink sink);
 
-    /// <summary>Sends a flight again that was not answered.</summary>
+    /// <summary>Retransmits an unanswered flight.</summary>
     void OnDeadline(long now);
 
     /// <summary>Writes the next datagram of its own (handshake, alert) that waits to be sent.</summary>
     /// <returns>Its length, 0 if none waits.</returns>
     int Poll(Span<byte> datagram);
 
-    /// <summary>Makes a datagram of one SCTP packet. Only while <see cref="RecordState.Established"/>.</summary>
+    /// <summary>Encrypts one SCTP packet into a datagram. It requires <see cref="RecordState.Established"/>.</summary>
     /// <returns>Its length.</returns>
     int Seal(ReadOnlySpan<byte> packet, Span<byte> datagram);
 

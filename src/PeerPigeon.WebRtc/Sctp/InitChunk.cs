@@ -19,7 +19,7 @@ internal ref struct InitChunk
     /// <summary>The sender's parameters.</summary>
     public SctpPeer Peer { get; private set; }
 
-    /// <summary>What has to go back in COOKIE-ECHO; empty in an INIT.</summary>
+    /// <summary>The cookie to return in COOKIE-ECHO; empty in an INIT.</summary>
     public ReadOnlySpan<byte> Cookie { get; private set; }
 
     /// <summary>The first parameter that is not known and wants to be reported, wrapped for the answer; empty if there is none.</summary>
@@ -119,7 +119,7 @@ internal ref struct InitChunk
                 Cookie = parameter.Value;
                 return true;
             case ParameterType.Unrecognized:
-                // What the other side did not know of our INIT; a cookie may follow.
+                // The parameters of our INIT that the other side did not recognize; a cookie may follow.
                 return true;
             default:
                 return TakeUnknown(parameter);

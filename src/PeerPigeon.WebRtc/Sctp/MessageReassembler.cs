@@ -71,7 +71,7 @@ internal sealed class MessageReassembler(
             _buffer = [];
     }
 
-    // Messages of one channel tend to be of one length: a buffer of exactly that is given away without another copy.
+    // Messages of one channel tend to have the same length, and a buffer of exactly that length is delivered without another copy.
     private void Append(ReadOnlySpan<byte> payload)
     {
         int needed = _length + payload.Length;

@@ -44,7 +44,7 @@ internal sealed class OutStream(ushort id)
     public ushort NextSsn;
     public bool IsReady;
 
-    /// <summary>A reset is under way: nothing is sent until the other side answered it.</summary>
+    /// <summary>A stream reset is in progress. Nothing is sent until the other side has answered it.</summary>
     public bool IsResetting;
 
     /// <summary>Payload bytes queued or unacknowledged.</summary>

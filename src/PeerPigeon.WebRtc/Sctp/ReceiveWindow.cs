@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc;
 /// </summary>
 internal sealed class ReceiveWindow(SctpOptions options)
 {
-    /// <summary>What a chunk or a message that waits costs beside its bytes.</summary>
+    /// <summary>The fixed overhead charged for each buffered chunk or message.</summary>
     private const int Overhead = 64;
 
     private long _held;

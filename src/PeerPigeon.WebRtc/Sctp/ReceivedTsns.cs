@@ -9,7 +9,7 @@ internal sealed class ReceivedTsns(SctpOptions options)
     /// <summary>The last TSN before the first gap.</summary>
     public uint Cumulative => _chunks.First - 1;
 
-    /// <summary>What came beyond the first gap.</summary>
+    /// <summary>The TSNs received beyond the first gap.</summary>
     public TsnRanges Gaps { get; } = new(options.GapRuns);
 
     public ref ReceivedChunk this[uint tsn] => ref _chunks[tsn];
@@ -21,7 +21,7 @@ internal sealed class ReceivedTsns(SctpOptions options)
     /// <summary>Whether a later chunk waits.</summary>
     public bool FillsGap(uint tsn) => (int)(tsn - _chunks.Next) < 0;
 
-    /// <summary>The cumulative TSN goes on by one.</summary>
+    /// <summary>The cumulative TSN advances by one.</summary>
     public void Advance()
     {
         if (_chunks.Count > 0)

@@ -90,7 +90,7 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
                 continue;
             }
 
-            // A run that was acknowledged before is stepped over.
+            // Skip a run that was acknowledged earlier.
             for (uint tsn = first; (int)(last - tsn) >= 0; tsn++)
             {
                 ref SentChunk chunk = ref chunks[tsn];

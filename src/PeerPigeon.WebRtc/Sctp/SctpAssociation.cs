@@ -123,7 +123,7 @@ internal sealed class SctpAssociation
         return _context.AcceptsMessages ? _queue.TryAdd(now, stream, ppid, message, delivery, owner) : SctpSend.Closed;
     }
 
-    /// <summary>Messages of <paramref name="bytes"/> in all were consumed: the receive window opens by as much.</summary>
+    /// <summary>The application consumed <paramref name="bytes"/> bytes of messages, so the receive window grows by that amount.</summary>
     public void Release(int bytes)
     {
         if (_window.Release(bytes) && _context.IsOpen)
@@ -141,7 +141,7 @@ internal sealed class SctpAssociation
     /// <summary>Closes immediately and queues an ABORT for <see cref="Poll"/>.</summary>
     public void Abort(string reason) => _context.Abort(ErrorCause.UserAbort, reason, null);
 
-    /// <summary>Takes one packet. End a batch of them with <see cref="EndReceive"/>.</summary>
+    /// <summary>Handles one packet. Call <see cref="EndReceive"/> after each batch.</summary>
     public void Receive(long now, ReadOnlySpan<byte> packet)
     {
         if (_context.IsOver || !Accepts(packet))

@@ -44,7 +44,7 @@ internal sealed class SctpHandshake
     /// <summary>Whether COOKIE-ACK has to go out.</summary>
     public bool IsAckPending { get; private set; }
 
-    /// <summary>Whether a packet of its own has to go out.</summary>
+    /// <summary>Whether a separate handshake packet is due.</summary>
     public bool IsPacketPending => _isInitPending || _isEchoPending;
 
     /// <returns>Whether the association is established at once, because the INITs were exchanged out of band.</returns>

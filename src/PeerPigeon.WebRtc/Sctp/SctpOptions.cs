@@ -104,13 +104,13 @@ internal sealed record SctpOptions
     /// </summary>
     public long StreamGap { get; init; } = 1_000;
 
-    /// <summary>Timeouts in a row after which the association is given up. Default 10.</summary>
+    /// <summary>Timeouts in a row after which the association fails. Default 10.</summary>
     public int MaxRetransmissions { get; init; } = 10;
 
-    /// <summary>INITs, COOKIE-ECHOs or SHUTDOWNs in a row without an answer after which the association is given up. Default 12.</summary>
+    /// <summary>INITs, COOKIE-ECHOs or SHUTDOWNs in a row without an answer after which the association fails. Default 12.</summary>
     public int MaxHandshakeTries { get; init; } = 12;
 
-    /// <summary>Microseconds of quiet before a heartbeat asks whether the other side lives. Default 5 s; RFC 9260 section 16 says 30 s.</summary>
+    /// <summary>The idle time before a heartbeat is sent, in microseconds. Default 5 s; RFC 9260 section 16 says 30 s.</summary>
     public long HeartbeatInterval { get; init; } = 5_000_000;
 
     /// <summary>Whether an idle association sends heartbeats. Without them, a lower layer must detect a dead peer. Default true.</summary>

@@ -3,19 +3,19 @@ namespace PeerPigeon.WebRtc;
 /// <summary>The result of <see cref="SctpAssociation.TrySend"/>.</summary>
 internal enum SctpSend
 {
-    /// <summary>Taken. Its bytes belong to the association until they are acknowledged or given up.</summary>
+    /// <summary>Accepted. The association owns the bytes until they are acknowledged or abandoned.</summary>
     Sent,
 
     /// <summary>
-    /// Not taken: <see cref="SctpOptions.SendLimit"/> or <see cref="SctpOptions.SendMessages"/> is reached; wait for
+    /// Rejected: <see cref="SctpOptions.SendLimit"/> or <see cref="SctpOptions.SendMessages"/> is reached; wait for
     /// <see cref="ISctpObserver.OnBufferedLow"/>.
     /// </summary>
     Full,
 
-    /// <summary>Not taken: the association is closed or closing.</summary>
+    /// <summary>Rejected: the association is closed or closing.</summary>
     Closed,
 
-    /// <summary>Not taken: longer than <see cref="SctpOptions.RemoteMaxMessageBytes"/>.</summary>
+    /// <summary>Rejected: longer than <see cref="SctpOptions.RemoteMaxMessageBytes"/>.</summary>
     TooLarge,
 }
 
@@ -28,7 +28,7 @@ internal readonly record struct SctpDelivery(bool Unordered = false, int? MaxRet
 /// <summary>The state of an association (RFC 9260 section 4).</summary>
 internal enum SctpState
 {
-    /// <summary>Not begun, or over.</summary>
+    /// <summary>Not started, or ended.</summary>
     Closed,
 
     /// <summary>INIT sent.</summary>

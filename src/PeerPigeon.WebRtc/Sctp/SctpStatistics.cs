@@ -18,7 +18,7 @@ internal sealed class SctpStatistics
     /// <summary>Retransmission timeouts.</summary>
     public long Timeouts { get; set; }
 
-    /// <summary>Messages given up because they ran out of retransmissions or time.</summary>
+    /// <summary>Messages abandoned because they ran out of retransmissions or time.</summary>
     public long MessagesAbandoned { get; set; }
 
     /// <summary>Chunks received twice.</summary>

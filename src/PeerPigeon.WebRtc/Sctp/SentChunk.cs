@@ -12,7 +12,7 @@ internal enum ChunkState : byte
     /// <summary>Reported in a gap block.</summary>
     Acked,
 
-    /// <summary>Given up; a FORWARD-TSN passes over it.</summary>
+    /// <summary>Abandoned; a FORWARD-TSN skips it.</summary>
     Abandoned,
 }
 
@@ -41,7 +41,7 @@ internal struct SentChunk
     /// <summary>Whether it stands for its packet in the count of packets in flight.</summary>
     public bool CountsPacket;
 
-    /// <summary>Bytes it takes of the congestion window.</summary>
+    /// <summary>The bytes that it occupies in the congestion window.</summary>
     public readonly int Cost => Length + PacketWriter.DataHeaderBytes;
 }
 

@@ -10,7 +10,7 @@ internal sealed class TsnRanges(int limit)
     public (uint First, uint Last) this[int index] => _runs[index];
 
     /// <summary>Adds a TSN that is not in it yet.</summary>
-    /// <returns>False if it would begin a run too many.</returns>
+    /// <returns>False if the limit on the number of runs would be exceeded.</returns>
     public bool Add(uint tsn)
     {
         int at = Count;

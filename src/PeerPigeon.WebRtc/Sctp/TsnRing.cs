@@ -41,7 +41,7 @@ internal sealed class TsnRing<T>(uint first)
         Count--;
     }
 
-    /// <summary>Begins again, empty, at <paramref name="first"/>. Only while empty.</summary>
+    /// <summary>Restarts at <paramref name="first"/>. It must be empty.</summary>
     public void MoveTo(uint first) => First = first;
 
     /// <summary>Releases the buffer if it is empty.</summary>

@@ -82,7 +82,7 @@ internal sealed class Negotiation
         return true;
     }
 
-    /// <summary>Takes an offer and answers it.</summary>
+    /// <summary>Applies a remote offer, and returns the answer.</summary>
     public bool TryAnswer(
         string offer, [NotNullWhen(true)] out string? sdp, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
     {
@@ -106,7 +106,7 @@ internal sealed class Negotiation
         return true;
     }
 
-    /// <summary>Takes the answer to our offer.</summary>
+    /// <summary>Applies the answer to the local offer.</summary>
     public bool TryAccept(string answer, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
     {
         remote = null;

@@ -1,7 +1,8 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// What a description offers beyond standard WebRTC. Other stacks ignore these attributes, and an answer has them only if the offer did.
+/// The extensions that a description offers beyond standard WebRTC. Other stacks ignore these attributes, and an answer has them only if the offer
+/// did.
 /// </summary>
 /// <remarks>
 /// <c>a=x-pigeon-roaming</c> turns on <see cref="IceAgent.IsRoaming"/>. <c>a=x-pigeon-sctp-init</c> carries the body of our SCTP INIT, which

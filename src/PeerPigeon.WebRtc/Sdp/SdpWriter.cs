@@ -43,7 +43,7 @@ internal static class SdpWriter
     public static string WithCandidates(string sdp, IEnumerable<IceCandidate> candidates) =>
         sdp + string.Concat(candidates.Select(candidate => $"a={candidate}\r\n"));
 
-    /// <summary>The section that a candidate of ours belongs to, in the answer to <paramref name="offer"/> or in an offer of ours (null).</summary>
+    /// <summary>The section of a local candidate in the answer to <paramref name="offer"/>, or in a local offer if that is null.</summary>
     public static (string Mid, int MLineIndex) TransportSection(SdpSession? offer)
     {
         if (offer is null)

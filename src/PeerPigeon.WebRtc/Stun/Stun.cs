@@ -25,7 +25,9 @@ internal static class Stun
     internal const int IntegrityBytes = 20;
     internal const int Integrity256Bytes = 32;
 
-    /// <summary>Whether these bytes look like STUN: leading zero bits and the cookie. Tells it from DTLS (20–63) and channel data (64–79).</summary>
+    /// <summary>
+    /// Whether these bytes look like STUN: leading zero bits and the cookie. This distinguishes STUN from DTLS (20–63) and channel data (64–79).
+    /// </summary>
     public static bool LooksLikeStun(ReadOnlySpan<byte> datagram) =>
         datagram.Length >= HeaderBytes && datagram[0] < 4 && BinaryPrimitives.ReadUInt32BigEndian(datagram[4..]) == Cookie;
 

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What passes on the UDP path to a STUN server; null where that could not be tested.</summary>
+/// <summary>The kinds of datagram that pass on the UDP path to a STUN server; null where that could not be tested.</summary>
 internal sealed record PathResult(bool? PassesFullSize, bool? PassesDtls)
 {
     public static readonly PathResult Untested = new(null, null);

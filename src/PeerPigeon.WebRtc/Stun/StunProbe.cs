@@ -74,7 +74,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
             Start(now);
     }
 
-    /// <summary>Takes a datagram of the server.</summary>
+    /// <summary>Handles a datagram from the server.</summary>
     /// <returns>Whether it was the answer.</returns>
     public bool Receive(long now, UdpAddress from, ReadOnlySpan<byte> datagram)
     {

@@ -70,7 +70,7 @@ internal ref struct StunWriter
             BinaryPrimitives.WriteUInt16BigEndian(value[(i * 2)..], attributes[i]);
     }
 
-    /// <summary>Signs all attributes before. Only a <see cref="Fingerprint"/> may follow.</summary>
+    /// <summary>Signs all preceding attributes. Only a <see cref="Fingerprint"/> may follow.</summary>
     public void Integrity(scoped ReadOnlySpan<byte> key, bool isSha256 = false)
     {
         int signed = Length;

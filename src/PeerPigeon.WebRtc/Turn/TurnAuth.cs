@@ -25,8 +25,8 @@ internal sealed class TurnAuth(string username, string credential)
 
     public ReadOnlySpan<byte> Key => _key;
 
-    /// <summary>Takes realm and nonce of a 401 or 438.</summary>
-    /// <returns>False: the answer lacks them or they are too long.</returns>
+    /// <summary>Stores the realm and nonce of a 401 or 438 response.</summary>
+    /// <returns>False if the response lacks them, or they are too long.</returns>
     public bool TryApplyChallenge(in StunReader message)
     {
         if (!message.TryGet(StunAttribute.Nonce, out var nonce) || nonce.Length > MaxNonceBytes)

@@ -17,13 +17,13 @@ internal enum TurnState
 /// </summary>
 internal sealed class TurnClient
 {
-    /// <summary>Bytes that relaying adds at most: a Send indication to an IPv6 peer.</summary>
+    /// <summary>The maximum overhead of relaying, which is that of a Send indication to an IPv6 peer.</summary>
     public const int MaxOverhead = 20 + 24 + 4 + 3;
 
     /// <summary>Bytes that a buffer for <see cref="Poll"/> must have.</summary>
     public const int MaxDatagram = 4096;
 
-    /// <summary>Most peers at a time; more are refused until others are unused for a while.</summary>
+    /// <summary>The maximum number of peers. Further peers are refused until others have been idle for a while.</summary>
     public const int MaxPeers = 2_000;
 
     private const long Second = 1_000_000;
@@ -41,7 +41,7 @@ internal sealed class TurnClient
     private long _unallocated;
     private bool _triedToFree;
 
-    /// <param name="server">Its address; only datagrams from there may be given in.</param>
+    /// <param name="server">The server's address. The caller must pass in only datagrams from this address.</param>
     /// <param name="username">The user name of the long-term credentials.</param>
     /// <param name="credential">The password.</param>
     /// <param name="isStream">True over TCP: requests are not retransmitted, and ChannelData is padded.</param>
@@ -151,7 +151,7 @@ internal sealed class TurnClient
         return length > 0 ? length : _requests.Poll(now, datagram);
     }
 
-    /// <summary>Makes the message that has the server pass <paramref name="data"/> on to <paramref name="peer"/>.</summary>
+    /// <summary>Wraps <paramref name="data"/> in a message that the server relays to <paramref name="peer"/>.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="peer">The destination.</param>
     /// <param name="data">The payload.</param>
@@ -167,8 +167,8 @@ internal sealed class TurnClient
         return 0;
     }
 
-    /// <summary>Takes the relayed data out of a message of the server.</summary>
-    /// <returns>False: it carries none; <see cref="Receive"/> may know it.</returns>
+    /// <summary>Extracts the relayed data from a message of the server.</summary>
+    /// <returns>False if the message carries no data. It may then be for <see cref="Receive"/>.</returns>
     public bool TryUnwrap(Span<byte> datagram, out UdpAddress peer, out Span<byte> data)
     {
         peer = default;
@@ -176,7 +176,7 @@ internal sealed class TurnClient
         return State == TurnState.Allocated && _peers.TryUnwrap(datagram, out peer, out data);
     }
 
-    /// <summary>Takes an answer of the server; what it relayed goes to <see cref="TryUnwrap"/>.</summary>
+    /// <summary>Handles a response from the server. Relayed data goes to <see cref="TryUnwrap"/> instead.</summary>
     /// <returns>Whether it belonged to a request.</returns>
     public bool Receive(long now, ReadOnlySpan<byte> datagram)
     {

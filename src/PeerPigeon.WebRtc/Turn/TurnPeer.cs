@@ -5,7 +5,7 @@ internal sealed class TurnPeer(UdpAddress address)
 {
     public UdpAddress Address { get; } = address;
 
-    /// <summary>Until when the server lets this peer in, microseconds; 0 if it does not.</summary>
+    /// <summary>When the server's permission for this peer expires, in microseconds; 0 if there is none.</summary>
     public long PermittedUntil { get; set; }
 
     /// <summary>The channel number; 0 if none.</summary>

@@ -76,7 +76,7 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
         return WriteIndication(address, data, datagram);
     }
 
-    /// <summary>Takes the relayed data out of a message of the server.</summary>
+    /// <summary>Extracts the relayed data from a message of the server.</summary>
     /// <returns>False: it carries none.</returns>
     public bool TryUnwrap(Span<byte> datagram, out UdpAddress peer, out Span<byte> data)
     {
@@ -139,7 +139,7 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
             peer.BoundUntil = 0;
     }
 
-    /// <summary>Keeps permissions and channels of peers that are in use, forgets the others.</summary>
+    /// <summary>Refreshes the permissions and channels of active peers, and drops the others.</summary>
     public void OnDeadline(long now)
     {
         if (now < _sweepAt)

@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>The error text for a refused TURN allocation, which follows the server's name, and how to recover.</summary>
 internal readonly record struct TurnRefusal(string Reason, TurnRemedy Remedy)
 {
-    /// <summary>What an error in answer to an Allocate request means (RFC 8656 §7.4).</summary>
+    /// <summary>The meaning of an error response to an Allocate request (RFC 8656 §7.4).</summary>
     /// <param name="code">The error.</param>
     /// <param name="username">The user name of the request.</param>
     /// <param name="alternate">The server that was named instead; port 0 if none was.</param>

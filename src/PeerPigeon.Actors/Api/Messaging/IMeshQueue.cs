@@ -44,7 +44,7 @@ public interface IMeshQueue
 /// <summary>The state of a durable message, as its sender knows it.</summary>
 public enum QueueState
 {
-    /// <summary>It has no outcome yet.</summary>
+    /// <summary>The message has no outcome yet.</summary>
     Waiting,
 
     /// <summary>A handler or subscription has completed it.</summary>
@@ -59,7 +59,7 @@ public enum QueueState
     /// <summary>The sender has cancelled it.</summary>
     Cancelled,
 
-    /// <summary>It has reached its attempt limit, and is kept as a dead letter.</summary>
+    /// <summary>The message has reached its attempt limit, and is kept as a dead letter.</summary>
     Dead,
 }
 

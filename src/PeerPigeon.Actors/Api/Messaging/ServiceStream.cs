@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// A read returns 0 only if the other end has completed its writes or disposed the stream. If the stream breaks, reads return what has arrived and
 /// then throw an <see cref="IOException"/>, whose inner <see cref="MeshException"/> has the code. Disposing sends the queued bytes in the
-/// background, and then closes cleanly; to tell the other end of a failure, call <see cref="Abort"/> first.
+/// background, and then closes cleanly; to report a failure to the other end, call <see cref="Abort"/> first.
 /// </remarks>
 public sealed class ServiceStream : Stream
 {
@@ -50,7 +50,7 @@ public sealed class ServiceStream : Stream
     /// <summary>Null unless the network is managed.</summary>
     internal RosterAccess? Access => _view.Managed?.Access;
 
-    /// <summary>Ends this direction behind the bytes that were written, like a TCP half-close. Reading goes on.</summary>
+    /// <summary>Ends this direction after the bytes that were written, like a TCP half-close. The stream can still be read.</summary>
     public void CompleteWrites() => Tunnel.CompleteWrites();
 
     /// <summary>Breaks the stream at both ends, and drops the bytes that were not sent yet.</summary>

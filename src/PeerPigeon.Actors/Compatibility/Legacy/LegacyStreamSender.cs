@@ -66,7 +66,7 @@ internal sealed class LegacyStreamSender(
         }
         catch (MeshException)
         {
-            // It never opened.
+            // The stream never opened.
         }
     }
 

@@ -1,13 +1,13 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>Delays the reads of a joining peer, so that it does not report absence before it has looked.</summary>
-/// <remarks>A read waits outside the storage actor and the limit of calls in flight, so other calls go on.</remarks>
+/// <remarks>A read waits outside the storage actor and the limit of calls in flight, so other calls continue.</remarks>
 /// <param name="storage">The calls of one bucket.</param>
 /// <param name="calls">Sends the waits.</param>
-/// <param name="view">Tells whether the mesh is connecting.</param>
+/// <param name="view">Reports whether the mesh is connecting.</param>
 internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshView view)
 {
-    // A peer whose download goes on reports nothing as absent. Its reads wait for this many times storage.catch-up-timeout, and then fail.
+    // A peer that is still downloading reports nothing as absent. Its reads wait for this many times storage.catch-up-timeout, and then fail.
     private const int TimeoutsUntilBusy = 10;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);

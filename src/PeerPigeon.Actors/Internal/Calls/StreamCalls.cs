@@ -15,7 +15,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         {
             StreamContext context = await view.Streams.Task.WaitAsync(view.Ending.Ended);
             var source = new StreamSource(content, options, context);
-            // Such a call cannot complete without the reader anyway, so it may as well wait to hear what the reader already has.
+            // Such a call cannot complete without the reader, so it waits for the reader to report how much it already has.
             bool isRestartable = content.CanSeek && (options.Confirm || options.TotalSize > LinkControl.Transfer.WindowBytes);
             var transfer = new LinkControl.TransferOpen(context.NewId(), options.FileName, options.MimeType, options.TotalSize)
             {
@@ -59,7 +59,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         }
         catch (OperationCanceledException)
         {
-            // It may open all the same, and its reader would wait for ever.
+            // The stream may still open, and its reader would then wait forever.
             _ = LegacyStreamSender.AbandonAsync(opening);
             throw;
         }

@@ -24,7 +24,7 @@ public sealed record DhtSettings
     /// <summary>How long a member has to answer before it is asked again over another next hop.</summary>
     public required TimeSpan RequestTimeout { get; init; }
 
-    /// <summary>How often a member is asked before it counts as unreachable.</summary>
+    /// <summary>The number of requests to a member before it counts as unreachable.</summary>
     public required int Tries { get; init; }
 
     /// <summary>How long a member that did not answer is left out of lookups.</summary>

@@ -72,7 +72,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
             received.TakeBetter(stored.Records, peer, answer.Originator);
     }
 
-    // A member's competing record is judged by the same rules as ours. Our own later write is no conflict: the application knows of it.
+    // A member's competing record is judged by the same rules as the local one. Our own later write is no conflict: the application knows of it.
     private void OnCompetingRecord(Round round, RawJson instead)
     {
         DhtRecord record = round.Record;

@@ -28,7 +28,7 @@ internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLooku
         });
     }
 
-    /// <summary>Handles a member that prefers an older write to ours: renews our record so that it wins there too.</summary>
+    /// <summary>Handles a member that prefers an older write to the local one: renews our record so that it wins there too.</summary>
     /// <remarks>Members of version 0.1.0 compare only timestamps, so they mistake the renewal of an older write for a later write.</remarks>
     public void RenewToSupersede(DhtRecord older, ProvenRecord? held)
     {

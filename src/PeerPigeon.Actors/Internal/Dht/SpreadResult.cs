@@ -13,7 +13,7 @@ internal readonly record struct SpreadResult(int Held, int Ahead, DhtRecord? Lat
 {
     /// <summary>Whether our clock is behind.</summary>
     /// <remarks>
-    /// A single member may report any time. Clock skew is assumed only if at least as many report a future record as accepted ours.
+    /// A single member may report any time. Clock skew is assumed only if at least as many report a future record as accepted this one.
     /// </remarks>
     public bool IsAhead => Ahead > 0 && Ahead >= Held;
 

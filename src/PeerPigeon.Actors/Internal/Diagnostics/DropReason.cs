@@ -10,7 +10,7 @@ public enum DropReason
     /// <summary>The frame was already received.</summary>
     Duplicate,
 
-    /// <summary>The frame has no hop left.</summary>
+    /// <summary>The frame's TTL has reached zero.</summary>
     TtlSpent,
 
     /// <summary>The frame's path already contains this peer.</summary>
@@ -43,7 +43,7 @@ public enum DropReason
     /// <summary>A signalling message has no sender, or one that may not send it.</summary>
     SignalWithoutSender,
 
-    /// <summary>An offer is of a kind of link that this mesh does not have.</summary>
+    /// <summary>An offer is for a link type that this mesh does not support.</summary>
     UnknownLinkKind,
 
     /// <summary>An answer or a candidate belongs to no handshake.</summary>

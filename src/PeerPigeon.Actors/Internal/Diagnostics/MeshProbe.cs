@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace PeerPigeon.Actors;
 
 /// <summary>The result of a liveness probe of a mesh's actors.</summary>
-/// <param name="IsAlive">Whether all of them answered.</param>
+/// <param name="IsAlive">Whether all probed actors answered.</param>
 /// <param name="Detail">Which one did not, or in which state the mesh is.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshVitality(bool IsAlive, string Detail);

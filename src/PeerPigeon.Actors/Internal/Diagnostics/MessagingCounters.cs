@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What happened to a topic message or a request.</summary>
+/// <summary>The outcome of a topic message or a request.</summary>
 internal enum MessagingEvent
 {
     Published,

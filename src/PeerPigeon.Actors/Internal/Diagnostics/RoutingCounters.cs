@@ -4,7 +4,7 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RoutingEvent
 {
-    /// <summary>A direct message was accepted and went out.</summary>
+    /// <summary>A direct message was accepted and sent.</summary>
     DirectSent,
 
     /// <summary>A direct message was acknowledged.</summary>
@@ -34,7 +34,7 @@ public enum RoutingEvent
     /// <summary>A routed frame took a verified route.</summary>
     VerifiedUsed,
 
-    /// <summary>A routed frame took a hint.</summary>
+    /// <summary>A routed frame was sent along an unverified route (a hint).</summary>
     HintUsed,
 
     /// <summary>A routed frame went to its addressee, a neighbour.</summary>

@@ -294,7 +294,7 @@ internal sealed class BucketStore
         ? feed.Bucket == name
         : feed.Bucket.IdIn(_context.Mesh.Ports.Networks?.Find(Bucket.Home)) == Bucket.Id);
 
-    // The commits go on, because they erase the rows.
+    // The commits continue, because they erase the rows.
     private void Leave()
     {
         Memory.Clear();

@@ -11,7 +11,7 @@ internal sealed class StorageMemory
 {
     private Dictionary<PeerIdentity, Keeper>? _keepers;
 
-    /// <summary>Set in a managed network, where only a liar would announce a released version.</summary>
+    /// <summary>Set in a managed network, where only a malicious member would announce a released version.</summary>
     public bool IgnoresReleased { get; init; }
 
     /// <summary>The known members of the home network.</summary>

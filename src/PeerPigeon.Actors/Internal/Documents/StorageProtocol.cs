@@ -20,7 +20,7 @@ internal static class StorageProtocol
     /// <summary>Write a document; answered with <see cref="Found"/>.</summary>
     public sealed record Store(string Name, RawJson Value, StoreOptions Options) : IWrite
     {
-        /// <summary>Whether it is a default, which leaves an existing document as it is.</summary>
+        /// <summary>Whether the value is a default, which leaves an existing document unchanged.</summary>
         public bool IsDefault { get; init; }
     }
 
@@ -56,7 +56,7 @@ internal static class StorageProtocol
     /// <summary>Find what to prune; answered with <see cref="PrunePlan"/>.</summary>
     public sealed record Prune(PruneOptions Options) : ICommand;
 
-    /// <summary>What would go, and the writes that remove it. Each is answered with <see cref="Done"/>.</summary>
+    /// <summary>The entries that pruning would remove, and the writes that remove them. Each write is answered with <see cref="Done"/>.</summary>
     public sealed record PrunePlan(ImmutableArray<StorageShare> Shares, ImmutableArray<IWrite> Writes, bool IsOperator);
 
     /// <summary>Find what is encrypted with an earlier network key in a branch of the hash tree; answered with <see cref="Stale"/>.</summary>
@@ -93,7 +93,7 @@ internal static class StorageProtocol
         /// <summary>The number of this run's last write when the call came.</summary>
         public long After { get; init; }
 
-        /// <summary>Whether it is a default, which leaves an existing field as it is. The reply is then <see cref="Items"/>.</summary>
+        /// <summary>Whether the value is a default, which leaves an existing field unchanged. The reply is then <see cref="Items"/>.</summary>
         public bool IsDefault { get; init; }
     }
 

@@ -55,7 +55,7 @@ internal sealed class DurableQueues
 
     public void Restore(IReadOnlyList<QueueRow> rows) => (_rows, IsLoaded) = (rows, true);
 
-    /// <summary>Starts to work, after the documents and the rows have been loaded. Without a key, the rows are left alone.</summary>
+    /// <summary>Starts delivery after the documents and the rows have been loaded. Without a key, the rows are not touched.</summary>
     public void Start()
     {
         if (!(_isStarted = _context.Mesh.Ports.Key is not null))

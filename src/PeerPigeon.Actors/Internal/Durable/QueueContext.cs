@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the components of durable messaging share. They all run on the storage actor.</summary>
+/// <summary>The shared state of the durable messaging components. They all run on the storage actor.</summary>
 internal sealed class QueueContext
 {
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
@@ -59,13 +59,13 @@ internal sealed class QueueContext
     /// <summary>The wall clock, in milliseconds since 1970.</summary>
     public long Now => Math.Max(Mesh.Stamp(Clock.Now), 0);
 
-    /// <summary>The wall clock as it would be had nobody set it in this run. The deadlines that other members report use it.</summary>
+    /// <summary>The wall clock without any adjustments made during this run. The deadlines that other members report use it.</summary>
     public long Steady => _startOffset + (long)Clock.Monotonic.TotalMilliseconds;
 
     /// <summary>How far the wall clock has been set forward in this run, or for how long the machine was suspended.</summary>
     public long ClockStep => Now - Steady;
 
-    /// <summary>Whether other members may still bring news from the time when this peer was not running.</summary>
+    /// <summary>Whether other members may still deliver updates from the time when this peer was not running.</summary>
     public bool IsCatchingUp => _storage.Bucket.State.CatchUp == CatchUpState.Pending;
 
     /// <summary>The delay after a failed attempt: one second, doubling up to a minute.</summary>

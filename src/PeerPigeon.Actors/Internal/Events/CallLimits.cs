@@ -21,7 +21,7 @@ internal sealed record CallLimits(TimeSpan WithoutLink, TimeSpan? WithoutProgres
     /// <summary>Whether the call has made progress since the previous check.</summary>
     public Func<bool>? HasAdvanced { get; init; }
 
-    /// <summary>The limits of a stream, which may go on for as long as a counter of its progress changes.</summary>
+    /// <summary>The limits of a stream, which may continue for as long as a counter of its progress changes.</summary>
     public static CallLimits OfStream(Func<long> progress)
     {
         long seen = 0;

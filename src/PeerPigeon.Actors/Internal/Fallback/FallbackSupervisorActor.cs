@@ -33,7 +33,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     /// <param name="mesh">The identity and settings of the local peer.</param>
     /// <param name="networks">The networks of the mesh.</param>
     /// <param name="signaling">Its hub connection.</param>
-    /// <param name="globalRouter">Where the home router escalates to.</param>
+    /// <param name="globalRouter">The actor to which the home router passes messages during a fallback.</param>
     public FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter)
         : this(mesh, networks, signaling, globalRouter, new())
     {

@@ -207,7 +207,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
     {
         _clock.Cancel(entry);
         if (entry.Dialed is { } dialed && (hello.Peer.SameBytes(_mesh.Self) || dialed.Instance.Name != hello.Instance.Name))
-            _listeners.Remove(dialed);      // its address leads to somebody else now
+            _listeners.Remove(dialed);      // another peer has its address now
         if (hello.Peer.SameBytes(_mesh.Self))
         {
             if (hello.Instance.Name != _discovery.Instance.Name)

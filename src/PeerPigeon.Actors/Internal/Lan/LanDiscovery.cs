@@ -55,7 +55,7 @@ internal sealed class LanDiscovery(
             case LanDatagram.Response response:
                 return response.Advertisements;
             case LanDatagram.Query query:
-                // Everybody sees the responses, so one member's periodic query serves all (§7.3).
+                // All members see the responses, so one member's periodic query serves all (§7.3).
                 if (query.IsForMembers && _queryInterval >= LanBackoff.PromptCap && Interfaces.Length == 1)
                     clock.Once(QueryTimer, _queryInterval + Jitter(), Query);
                 Announce(datagram.Interface.Name, Jitter());

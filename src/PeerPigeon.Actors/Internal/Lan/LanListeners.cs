@@ -67,7 +67,7 @@ internal sealed class LanListeners
         }
         else if (advertisement.IsGoodbye)
         {
-            // It stays known, in case it returns at the same port while multicast is filtered.
+            // The listener stays known, in case it returns at the same port while multicast is filtered.
             (known.Failures, known.RetryAt) = (known.Failures + 1, now + LanBackoff.PromptCap);
             if (known.MetAt is null)
                 _all.Remove(known);

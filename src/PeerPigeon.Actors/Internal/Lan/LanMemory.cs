@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The listener of a member that this peer has met.</summary>
 internal sealed record RememberedListener(LanInstance Instance, ImmutableArray<IPAddress> Addresses);
 
-/// <summary>What lets members meet again while multicast is filtered: this peer's port, and the listeners of others.</summary>
+/// <summary>The addresses that let members reconnect while multicast is filtered: this peer's port, and the listeners of others.</summary>
 internal sealed record LanState(int Port, ImmutableArray<RememberedListener> Listeners)
 {
     public static LanState Empty { get; } = new(0, []);

@@ -40,7 +40,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
             _pending.TryAdd(peer, new(clock.Now, Witnesses: 0, Unchanged: null));
     }
 
-    /// <summary>Makes a member outside a partial view announce itself, by suspecting a version that nobody holds. The member refutes that.</summary>
+    /// <summary>Makes a member outside a partial view announce itself, by suspecting a version that no peer holds. The member refutes that.</summary>
     public void RequestAnnouncement(PeerId peer)
     {
         if (members.View.IsPartial && !members.View.Knows(peer) && _requests.TryTake(clock.Now))
@@ -87,7 +87,7 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
 
     /// <summary>Suspects the members whose deadline has passed.</summary>
     /// <param name="hasNeighbours">Whether there are neighbours to flood the suspicion to.</param>
-    /// <param name="isServed">Whether this peer is a leaf, whose lost links say more about its own line than about the member.</param>
+    /// <param name="isServed">Whether this peer is a leaf, whose lost links indicate a fault of its own line rather than of the member.</param>
     public void Check(bool hasNeighbours, bool isServed)
     {
         DateTimeOffset now = clock.Now;
@@ -129,6 +129,6 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
 
     /// <param name="Due">When to suspect the member.</param>
     /// <param name="Witnesses">How many members should suspect it.</param>
-    /// <param name="Unchanged">If set, the suspicion is needed only while this is the member's version and nobody else suspects it.</param>
+    /// <param name="Unchanged">If set, the suspicion is needed only while this is the member's version and no other peer suspects it.</param>
     private sealed record Pending(DateTimeOffset Due, int Witnesses, KnownMember? Unchanged);
 }

@@ -65,7 +65,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
         bool isPartial = View.IsPartial;
         foreach (MemberEntry member in View.Entries.Where(member => member is { IsConfirmed: false, IsLinked: false }).ToArray())
         {
-            // The neighbour has a sample of its own, so it cannot confirm ours.
+            // The neighbour has a sample of its own, so it cannot confirm this peer's sample.
             if (isPartial && !member.IsInDirectory)
                 View.Evict(member);
             else

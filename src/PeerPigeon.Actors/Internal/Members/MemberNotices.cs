@@ -139,7 +139,7 @@ internal sealed class MemberNotices(
         if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
             router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
 
-        // Leaves come and go on their own, so they are no sign of a merge.
+        // Leaves join and leave independently, so they do not indicate a merge.
         if ((isNew || verdict == MemberVerdict.Returned) && !progress.IsServed && !announcement.Notice.Capabilities.Contains(Capabilities.Leaf))
             own.OnNewMember(announcement.Notice.Sequence, estimate);
         if (verdict == MemberVerdict.Unproven)

@@ -82,7 +82,7 @@ internal sealed class MemberSync(
             return;
         OnSynchronized(link, end.IsComplete);
 
-        // What was fetched was never flooded here, so the other neighbours may lack it too.
+        // Fetched announcements were never flooded here, so the other neighbours may lack them too.
         if (members.View.Version != _versionBeforeFetch)
             SendHash(links.With(LinkRole.Peer).Where(other => other != link && other.IsQuiet));
         FetchNext();

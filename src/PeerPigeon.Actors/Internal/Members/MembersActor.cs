@@ -231,7 +231,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _sync.OnLinkDown(link);
         _leaves.OnLinkDown(link);
 
-        // Among hundreds of leaves some link is always lost, which says nothing about this peer's line.
+        // Among hundreds of leaves some link is always lost, which does not indicate a fault of this peer's line.
         if (down.IsLost && link.Role != LinkRole.Leaf)
             _health.Worsen(_clock.Now);
 

@@ -469,7 +469,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _report.On(switched);
     }
 
-    // The caller's token ends its wait; the request ends by its own time-out.
+    // The caller's token cancels only the wait. The request ends with its own timeout.
     private void OnListNetworks()
     {
         if (Status.SignalingUrl is not { } hub)

@@ -16,7 +16,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>Ids that this peer used before. They are not counted as other peers.</summary>
     public ImmutableSortedSet<PeerId> FormerIds { get; init; } = [];
 
-    /// <summary>The secret that members of the home network share, for sightings; null: the network's name stands in for it.</summary>
+    /// <summary>The secret that members of the home network share, for sightings; if null, the network's name is used.</summary>
     public string? NetworkSecret { get; init; }
 
     /// <summary>The configured hubs, in order of preference. An explicit connect may name a hub that is not listed.</summary>
@@ -82,7 +82,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Ports.WallClock is null ? this with { Ports = Ports with { WallClock = () => time.Now } } : this;
 
     /// <summary>The roster of a network; null unless it is the managed home network.</summary>
-    /// <remarks>A name that was read from a frame does not tell whether it is private, and a managed peer joins no other named network.</remarks>
+    /// <remarks>A name that was read from a frame does not show whether it is private, and a managed peer joins no other named network.</remarks>
     internal ManagedNetwork? ManagedIn(NetworkName network) => network.IsGlobal ? null : Ports.Managed;
 
     /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>

@@ -50,7 +50,7 @@ public sealed record MeshPorts
     /// <summary>The sockets of LAN discovery; null if that is off.</summary>
     internal ILanPort? Lan { get; init; }
 
-    /// <summary>What LAN discovery has learned in earlier runs.</summary>
+    /// <summary>The addresses that LAN discovery learned in earlier runs.</summary>
     internal LanMemory LanMemory { get; init; } = new();
 
     /// <summary>Set only in simulations of an upgrade.</summary>

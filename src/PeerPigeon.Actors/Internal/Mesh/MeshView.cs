@@ -161,7 +161,7 @@ public sealed class MeshView
     /// <summary>Encrypts records for selected readers; null until the mesh runs.</summary>
     internal RecordReaders? Readers { get; set; }
 
-    /// <summary>What outgoing streams need; set when the mesh runs.</summary>
+    /// <summary>The dependencies of outgoing streams; set when the mesh runs.</summary>
     internal TaskCompletionSource<StreamContext> Streams { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Restores the home network's display name on a name received from a peer.</summary>

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the topics and requests of one network share: its identity, its sessions and one timer.</summary>
+/// <summary>The shared state of one network's topics and requests: its identity, its sessions and one timer.</summary>
 internal sealed class NetworkContext(
     MessagingContext context, EndpointRegistry endpoints, MessagingProtocol.NetworkStarted network, SessionTable sessions, IActorClock clock)
 {

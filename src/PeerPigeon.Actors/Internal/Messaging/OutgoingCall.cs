@@ -2,7 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>A request to one member. It alone knows whether the request may have run, and the code of every failure follows from that.</summary>
+/// <summary>
+/// A request to one member. Only this class knows whether the request may have run, and the code of every failure follows from that.
+/// </summary>
 /// <remarks>The messaging actor sends it, while the mesh may fail it from any thread. Once it has an outcome, it is never sent.</remarks>
 internal sealed class OutgoingCall(To to, TopicPayload payload, CallOptions options) : MessagingProtocol.NetworkCall<MessagingProtocol.Answer>
 {

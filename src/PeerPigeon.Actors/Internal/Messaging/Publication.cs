@@ -16,7 +16,7 @@ internal sealed class Publication(TopicPayload payload, PublishWindow window) : 
 
     public TopicPayload Payload => payload;
 
-    /// <summary>What the publisher awaits; null if the window had room.</summary>
+    /// <summary>The task that the publisher awaits; null if the window had room.</summary>
     public TaskCompletionSource<bool>? Released { get; } = window.Reserve(payload) ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public bool IsReleased => _isReleased;

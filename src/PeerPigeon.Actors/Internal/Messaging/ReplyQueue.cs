@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What a server has to send in one session. When the line is the bottleneck, it skips the replies that nobody waits for any more, sends refusals
+/// The outgoing messages of a server session. When the line is the bottleneck, it skips the replies that nobody waits for any more, sends refusals
 /// first, and estimates the wait so that further requests can be refused.
 /// </summary>
 internal sealed class ReplyQueue(Func<TimeSpan> clock)

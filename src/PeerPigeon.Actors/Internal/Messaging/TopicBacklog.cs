@@ -54,7 +54,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
             (entry.IsHeld, _held) = (true, _held + 1);
         }
 
-        // What no other member has taken is bounded by the publish window, and the publisher is waiting for it.
+        // Messages that no other member has taken are bounded by the publish window, and the publisher is waiting for them.
         while (_bytes > Context.Settings.BacklogBytes && _queue.Peek() is { IsHeld: false } or { Publication.IsReleased: true })
             SkipOldest("its backlog exceeds messaging.backlog-bytes");
     }

@@ -37,7 +37,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         foreach ((TopicInterest interest, _) in directory.GroupsOf(topic))
             Offer(publication, interest, isReplay: false);
 
-        // A leaf always knows the servers, which says nothing about the other subscribers.
+        // A leaf always knows the servers, but may not know the other subscribers.
         if (directory.LearnSubscribers(topic) == DirectoryState.Pending && (subscribers.Length == 0 || directory.IsLeaf))
             _unclaimed.Enqueue(publication);
         else

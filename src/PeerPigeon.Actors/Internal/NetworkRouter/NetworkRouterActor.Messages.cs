@@ -153,7 +153,7 @@ public static partial class NetworkRouterProtocol
     /// <summary>A message for the application; the mesh releases <paramref name="Inbound"/>.</summary>
     public sealed record Deliver(GossipFrame Frame, PeerId Via, InboundFrame Inbound) : IEvent
     {
-        /// <summary>What the router knows of the signature; <see cref="FrameStanding.Unchecked"/>: the mesh checks it.</summary>
+        /// <summary>The signature status. If it is <see cref="FrameStanding.Unchecked"/>, the mesh verifies the signature.</summary>
         public FrameStanding Standing { get; init; } = FrameStanding.Unchecked;
 
         /// <summary>The decrypted content; absent if the frame was not encrypted.</summary>

@@ -63,7 +63,7 @@ internal sealed record LinkEntry(PeerId Peer, IActorRef Actor, ILink? Link = nul
     public LinkRole Role { get; init; }
 }
 
-/// <summary>What the other end of a link is to this peer.</summary>
+/// <summary>The role of the remote end of a link.</summary>
 internal enum LinkRole
 {
     /// <summary>A neighbour in the overlay.</summary>

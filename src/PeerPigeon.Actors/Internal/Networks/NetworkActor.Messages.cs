@@ -23,8 +23,8 @@ public static class NetworkProtocol
 
     /// <summary>Leave: say goodbye on every link and close it.</summary>
     /// <param name="Network">The network.</param>
-    /// <param name="AtOnce">Whether links are closed now, with what is queued; else once they have sent it.</param>
-    /// <param name="CarryTo">Gets the waiting publications that may follow the peer home; null: none may.</param>
+    /// <param name="AtOnce">Whether links close immediately and drop their queues. Otherwise they are flushed first.</param>
+    /// <param name="CarryTo">Receives the queued publications that may be carried over to home. If null, none are.</param>
     public sealed record LeaveNetwork(NetworkName Network, bool AtOnce = false, IActorRef? CarryTo = null) : ICommand;
 
     /// <summary>Leaves every network; answered with <see cref="AllLeft"/>.</summary>

@@ -38,7 +38,7 @@ internal sealed class NetworkTopology
     /// <summary>Whether this peer makes no offers, because its managed network has not admitted it yet.</summary>
     public bool IsWaiting { get; set; }
 
-    /// <summary>Whether this peer takes part in the overlay. A leaf does so only while nobody serves it.</summary>
+    /// <summary>Whether this peer takes part in the overlay. A leaf does so only while it has no uplink.</summary>
     public bool IsInOverlay => _uplinks is not { IsStandalone: false };
 
     public TopologyRules Rules => IsPassive || IsWaiting || !IsInOverlay ? _passiveRules : _rules;

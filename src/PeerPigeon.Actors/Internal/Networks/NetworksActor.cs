@@ -161,7 +161,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         _leaver = null;
     }
 
-    // A network has left when its actor and all actors below it are gone, and with them every link.
+    // A network has been left when its actor and all descendants have stopped, which closes every link.
     private void OnTerminated(Terminated terminated)
     {
         NetworkName network = _networks.Concat(_leaving.Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Actor)))

@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class Newcomers(NetworkTopology topology, LinkDecisions decisions, IActorClock clock, Random random)
 {
-    // A peer that cannot be linked, or a leaf that has no use for the link, stays in the set for as long as it is connected.
+    // A peer that cannot be linked, or a leaf that does not need the link, stays in the set for as long as it is connected.
     private const int PromptProbes = 30;
     private static readonly TimeSpan IdleProbeCap = TimeSpan.FromHours(1);
 

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The signaling rules of a managed network: which peers are worth a handshake, and what the others are told.</summary>
+/// <summary>The signaling rules of a managed network: which peers get a handshake, and how the others are refused.</summary>
 internal sealed class RosterSignals(MeshContext mesh, ManagedNetwork managed, NetworkName network)
 {
     /// <summary>The refusal that a peer gets which the roster does not list.</summary>

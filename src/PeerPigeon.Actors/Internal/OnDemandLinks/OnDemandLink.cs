@@ -3,7 +3,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What this peer has an on-demand link for. It has at most one link for each use and member. Sessions travel on any of them.</summary>
+/// <summary>The purpose of an on-demand link. It has at most one link for each use and member. Sessions travel on any of them.</summary>
 internal enum LinkUse
 {
     Sessions,

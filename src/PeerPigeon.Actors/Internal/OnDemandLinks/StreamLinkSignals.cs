@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Wraps the signals of an on-demand link to distinguish them from those of an ordinary link: <c>{"streamLink":"opener","data":…}</c>.
 /// </summary>
-/// <remarks>Two peers may have several such links, so a signal says what its sender uses the link for.</remarks>
+/// <remarks>Two peers may have several such links, so a signal names the purpose of its link.</remarks>
 internal static class StreamLinkSignals
 {
     private const string Field = "streamLink", Opener = "opener", Acceptor = "acceptor", Sessions = "sessions";

@@ -128,7 +128,7 @@ public static class RemotePeerProtocol
         /// <summary>Whether the reason is that its hub session ended, which makes it likely that its process did too.</summary>
         internal bool HasLeftHub { get; init; }
 
-        /// <summary>Whether to allow for the queues of a slow line, because congestion can have caused the doubt.</summary>
+        /// <summary>Whether to allow for the queues of a slow line, because congestion may have caused the suspicion.</summary>
         internal bool IsPatient { get; init; }
     }
 
@@ -145,7 +145,7 @@ public static class RemotePeerProtocol
     /// <param name="Peer">The remote peer.</param>
     /// <param name="Kind">Kind of link.</param>
     /// <param name="Reason">The reason as text.</param>
-    /// <param name="OnPurpose">Whether one side chose to end it.</param>
+    /// <param name="OnPurpose">Whether either side closed the link deliberately.</param>
     /// <param name="LeftNetwork">Whether the remote peer announced that it left the network.</param>
     public sealed record LinkClosed(PeerId Peer, string Kind, string Reason, bool OnPurpose, bool LeftNetwork) : IEvent;
 

@@ -135,7 +135,7 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
             Send(signal with { Message = new RosterMessage.Summary([], [], KnowsReceiver: true, [], recovery.Encoded) });
     }
 
-    /// <summary>What outlives a restart of the actor.</summary>
+    /// <summary>The state that outlives a restart of the actor.</summary>
     private sealed class Memory
     {
         public IActorRef? Network { get; set; }

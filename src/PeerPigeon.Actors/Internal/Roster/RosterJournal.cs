@@ -53,7 +53,7 @@ internal sealed class RosterJournal
         return isAdded;
     }
 
-    /// <summary>The revision up to which a member has had its chance to hand in writes that it made under earlier rights.</summary>
+    /// <summary>The revision up to which a member could still submit writes that it made under earlier rights.</summary>
     public int SettledAt(PeerId member) => Math.Max(_baseline, _settled.GetValueOrDefault(member));
 
     /// <param name="members">The members; none stands for all.</param>

@@ -12,7 +12,7 @@ public abstract class GuardedActor : UntypedActor
     {
     }
 
-    /// <summary>Whether this incarnation ends by a fault of its own.</summary>
+    /// <summary>Whether this incarnation is stopping because it threw an exception.</summary>
     private protected bool HasFailed { get; private set; }
 
     /// <inheritdoc />

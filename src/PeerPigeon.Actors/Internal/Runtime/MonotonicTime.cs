@@ -20,7 +20,7 @@ internal sealed class MonotonicTime : ITimeProvider
 
     public TimeSpan HighResMonotonicClock => _scheduler.HighResMonotonicClock;
 
-    /// <summary>What the wall clock, as it is set now, showed at a time of this clock. Null stands for the present.</summary>
+    /// <summary>Converts a monotonic time to wall-clock time, by the current clock setting. Null means now.</summary>
     public DateTimeOffset ToWallClock(DateTimeOffset? time) => _scheduler.Now - (Now - time ?? TimeSpan.Zero);
 
     public static MonotonicTime Of(IScheduler scheduler) => Shared.GetValue(scheduler, static scheduler => new(scheduler));

@@ -38,7 +38,7 @@ internal static class CollectionTypes
     public static bool TryRefill(object? collection, object? items) =>
         collection is not null && FillerOf(collection.GetType())?.TryRefill(collection, items) == true;
 
-    /// <summary>Gives received items the type and comparer of a member's initial collection, which may be shared and is left alone.</summary>
+    /// <summary>Gives received items the type and comparer of a member's initial collection, which may be shared and is not modified.</summary>
     public static object? Like(object? initial, object? items) =>
         initial is not null && items is not null && FillerOf(initial.GetType()) is { } filler && filler.CreateLike(initial, items) is { } copy
         && filler.TryRefill(copy, items)

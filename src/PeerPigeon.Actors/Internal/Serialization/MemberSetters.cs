@@ -42,7 +42,7 @@ internal static class MemberSetters
     /// <summary>Whether a member is backed by a field, and is not computed.</summary>
     public static bool HasField(MemberInfo member) => FieldOf(member, isCollection: true) is not null;
 
-    /// <summary>Whether a type belongs to .NET, whose private members are left alone.</summary>
+    /// <summary>Whether a type belongs to .NET, whose private members are not set.</summary>
     public static bool IsFramework(Type type) =>
         type.Namespace is "System" || type.Namespace?.StartsWith("System.", StringComparison.Ordinal) == true;
 

@@ -71,7 +71,7 @@ internal sealed class MeshSerializer : PayloadSerializer
             _warnings.Add(MeshLog.SerializerNotJson, Chosen.GetType().Name, type.ToString());
     }
 
-    /// <summary>What one mesh has warned about.</summary>
+    /// <summary>The warnings that one mesh has already logged.</summary>
     private sealed class Warnings
     {
         private readonly ConcurrentDictionary<Type, bool> _newtonsoft = [], _systemText = [];

@@ -28,7 +28,7 @@ internal sealed class ServiceListener(MeshView view, string service, Func<Servic
         return true;
     }
 
-    /// <summary>Accepts no further streams, and leaves the open ones alone.</summary>
+    /// <summary>Accepts no further streams, but keeps the open ones.</summary>
     public void Withdraw()
     {
         lock (_gate)

@@ -25,7 +25,7 @@ internal static class ServiceNames
 
     public static bool IsService(string topic) => topic.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>What the policy and error messages call a handler's topic: the topic itself, or the service that it announces.</summary>
+    /// <summary>The name of a handler's topic in the policy and in error messages: the topic itself, or the service that it announces.</summary>
     public static string SubjectOf(string topic) => IsService(topic) ? topic[Prefix.Length..] : topic;
 
     /// <summary>Whether a member announces the service, and not only a request handler whose wildcard happens to match.</summary>

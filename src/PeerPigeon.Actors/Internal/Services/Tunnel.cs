@@ -16,7 +16,7 @@ namespace PeerPigeon.Actors;
 /// <param name="budget">Has counted this tunnel, until both the session and the application are done with it.</param>
 internal sealed partial class Tunnel(Session session, long id, string service, TunnelBudget budget)
 {
-    /// <summary>What each end may send before it has received any credit.</summary>
+    /// <summary>The bytes that each end may send before it has received any credit.</summary>
     public const int InitialWindow = 64 * 1024;
 
     private const int MaxWindow = 2 * 1024 * 1024, SendBufferBytes = 128 * 1024, MaxFramedBytes = 4 * 1024 * 1024;
@@ -140,7 +140,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     }
 
     /// <summary>Breaks the tunnel at both ends, unless it has been closed.</summary>
-    /// <param name="error">What both ends are told.</param>
+    /// <param name="error">The error that is reported to both ends.</param>
     /// <param name="sendsQueued">Whether the queued bytes precede it, as far as the other end has room for them.</param>
     public void Abort(MeshException error, bool sendsQueued)
     {

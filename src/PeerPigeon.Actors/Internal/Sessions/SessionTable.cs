@@ -48,7 +48,7 @@ internal sealed class SessionTable(SessionTransport transport)
         // The session key authenticates data. Every other packet counts only with the signature of its frame.
         if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session?.TryReceive(packet) == true)
             return;
-        // It was sent before or after a revocation that the other end did not know yet, and is retransmitted.
+        // The packet was sent before or after a revocation that the other end did not know yet, and is retransmitted.
         if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session is not null && transport.Managed is not null)
             transport.Mesh.Counters.Drop(DropReason.NotOpened);
         else if (isFromClient && !TryTakeHandshake(from))

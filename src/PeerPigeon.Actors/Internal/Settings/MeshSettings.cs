@@ -184,7 +184,7 @@ public sealed record RouterSettings
     /// <summary>Frame ids per generation.</summary>
     public required int SeenCapacity { get; init; }
 
-    /// <summary>How long an id is remembered at least.</summary>
+    /// <summary>The minimum time for which an id is remembered.</summary>
     public required TimeSpan SeenWindow { get; init; }
 
     /// <summary>The number of origins, in each of two generations, for which the time of their latest evicted frame id is kept.</summary>
@@ -220,7 +220,7 @@ public sealed record RouterSettings
     /// <summary>How long a native peer has to acknowledge.</summary>
     public required TimeSpan AcknowledgeTimeout { get; init; }
 
-    /// <summary>When an unacknowledged direct message goes over other links.</summary>
+    /// <summary>The delay before an unacknowledged direct message is retried over other links.</summary>
     public required TimeSpan RetryAfter { get; init; }
 
     /// <summary>How long a search may go unanswered.</summary>

@@ -3,7 +3,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The settings under <c>peerpigeon.stream</c>.</summary>
 /// <param name="Incoming">Streams that one neighbour may send at once.</param>
 /// <param name="Outgoing">Streams that may be sent to one neighbour at once.</param>
-/// <param name="MaxBytes">The largest stream that is taken, in bytes.</param>
+/// <param name="MaxBytes">The maximum size of an incoming stream, in bytes.</param>
 /// <param name="Patience">How long the application may leave a stream unread.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StreamSettings(int Incoming, int Outgoing, long MaxBytes, TimeSpan Patience)

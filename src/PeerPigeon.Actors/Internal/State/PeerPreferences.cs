@@ -43,7 +43,7 @@ public sealed record PeerPreferences
     /// <summary>The value last passed to <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/>; null if it was never called.</summary>
     public bool? AllowGlobalFallback { get; private init; }
 
-    /// <summary>The directory is used under this id from now on.</summary>
+    /// <summary>Records the id that the directory is used with from now on.</summary>
     public PeerPreferences WithId(PeerId id) => this with { Ids = Newest(id, Ids.Where(old => !old.SameBytes(id)), MostFormerIds + 1) };
 
     /// <summary>Records whether fallback to the global network is allowed.</summary>

@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// <c>peer.json</c> = <c>{"version":1,"key":"PKCS#8, base64"}</c> is written once and never again. What changes is in <c>preferences.json</c>
 /// (<see cref="PeerPreferences"/>), which may be lost without losing the key. <c>lock</c> is held while the directory is in use; the
-/// system lets go of it when the process ends, however it ends.
+/// system releases it when the process ends, however it ends.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerState : IDisposable
@@ -33,7 +33,7 @@ public sealed class PeerState : IDisposable
     /// <summary>The peer's key.</summary>
     public EcdsaPeerKey Key { get; }
 
-    /// <summary>What was remembered, as read or last written.</summary>
+    /// <summary>The preferences, as read or last written.</summary>
     public PeerPreferences Preferences { get; private set; } = PeerPreferences.Empty;
 
     /// <summary>A warning if a damaged file was set aside when the directory was opened; otherwise null.</summary>

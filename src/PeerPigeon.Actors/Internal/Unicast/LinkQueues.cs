@@ -2,7 +2,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Tells congestion from loss, by whether data waits in this peer's own links. It samples them only while it is asked.</summary>
+/// <summary>Distinguishes congestion from loss, by whether data waits in this peer's own links. It samples them only while it is asked.</summary>
 /// <remarks>A link that sends nothing is queued only while another one sends. They then share a full line; otherwise the link may be dead.</remarks>
 /// <param name="neighbours">The links to the neighbours.</param>
 /// <param name="clock">The time.</param>

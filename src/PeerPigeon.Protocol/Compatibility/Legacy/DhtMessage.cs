@@ -5,7 +5,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record DhtMessage
 {
-    /// <summary>Longest request id that is taken, in UTF-16 units; 1.1.3's are short, and may be empty.</summary>
+    /// <summary>The maximum length of a request id, in UTF-16 units; 1.1.3's are short, and may be empty.</summary>
     public const int MaxRequestLength = ProtocolLimits.MaxNameLength;
 
     private static readonly JsonFieldNames Names = new("type", "messageType", "data", "from", "timestamp");
@@ -115,7 +115,7 @@ public abstract record DhtMessage
         return read;
     }
 
-    // 1.1.3 asks whether found is truthy and data is there.
+    // Version 1.1.3 checks that "found" is truthy and "data" is present.
     private static bool TryReadResponse(RawJson data, out DhtMessage? message, out Rejection rejection)
     {
         message = null;

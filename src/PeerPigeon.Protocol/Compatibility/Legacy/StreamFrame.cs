@@ -28,7 +28,7 @@ public abstract record StreamFrame(string StreamId)
         /// <summary>The content type that the sender claims.</summary>
         public string? MimeType { get; init; }
 
-        /// <summary>Bytes that will come, if the sender knows.</summary>
+        /// <summary>The total size in bytes, if the sender knows it.</summary>
         public long? TotalSize { get; init; }
 
         /// <summary>Bytes of a full chunk.</summary>

@@ -87,7 +87,7 @@ internal sealed class LegacySignaling(Participant peer, LegacyTimers timers, Fun
 
     private void ConnectLater() => timers.After(Pause(++_failures), Connect);
 
-    // After ten attempts one long pause, then it goes on as if five had failed.
+    // After ten attempts it pauses for a long time, and then continues as if five had failed.
     private TimeSpan Pause(int failures)
     {
         bool linked = isLinked();

@@ -22,7 +22,7 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     private bool _segmenting;
     private bool _batching = true;
 
-    /// <param name="socket">Bound; belongs to this object from now on.</param>
+    /// <param name="socket">A bound socket, which this object then owns.</param>
     /// <param name="segmenting">Whether to use UDP_SEGMENT and UDP_GRO where the kernel has them.</param>
     public LinuxDatagramSocket(Socket socket, bool segmenting)
     {

@@ -57,7 +57,7 @@ internal sealed unsafe class ReceiveBatch : SafeHandle
         return _used;
     }
 
-    /// <summary>Cuts a message into its datagrams.</summary>
+    /// <summary>Splits a message into its datagrams.</summary>
     /// <returns>How many they were.</returns>
     public int Deliver(int message, bool isIPv6, IDatagramSink sink)
     {

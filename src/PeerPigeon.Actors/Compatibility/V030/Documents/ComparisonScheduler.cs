@@ -4,7 +4,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Schedules the comparisons with released members, one at a time.</summary>
 /// <remarks>
-/// This peer looks after its released neighbours, the released members whose custodian it is, and the released readers of the private documents here.
+/// This peer is responsible for its released neighbours, the released members whose custodian it is, and the released readers of the private
+/// documents here.
 /// It compares with all of them after a change that was not flooded, and periodically with one. While nothing changes, that interval grows to hours.
 /// </remarks>
 internal sealed class ComparisonScheduler(StorageContext context, DocumentComparison comparison, Custody custody)
@@ -26,7 +27,7 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
 
     private IActorClock Clock => context.Clock;
 
-    /// <summary>Chooses the members to look after, and compares with new ones and over new links, which may end a partition.</summary>
+    /// <summary>Chooses the members to synchronize, and compares with new ones and over new links, which may end a partition.</summary>
     public void Review()
     {
         HashSet<PeerId> before = _members;

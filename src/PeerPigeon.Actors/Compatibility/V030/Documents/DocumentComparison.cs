@@ -143,7 +143,7 @@ internal sealed class DocumentComparison(
             onEnded(null);
         }
 
-        // Of a leaf that exceeds a message, each round lists another section.
+        // If a leaf's list does not fit into one message, each round sends a different section of it.
         IEnumerable<(ulong Number, ulong Version)> ListOf(int leaf)
         {
             (ulong Number, ulong)[] all = [.. view.InLeaf(leaf).UnionBy(member.RefusedIn(leaf), one => one.Number)];

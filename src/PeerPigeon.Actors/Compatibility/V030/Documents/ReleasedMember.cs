@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>What the comparisons with one released member have shown, so that a lasting difference is transferred only once.</summary>
 internal sealed class ReleasedMember
 {
-    // As many as a store holds by default.
+    // The default capacity of a store.
     private const int MaxRefused = 262_144;
 
     private readonly Dictionary<int, Dictionary<ulong, ulong>> _refused = [];      // by leaf: the version of each number
@@ -28,7 +28,7 @@ internal sealed class ReleasedMember
     public bool HasRefused(ulong number, ulong version) =>
         _refused.GetValueOrDefault(DocumentStore.LeafOf(number))?.TryGetValue(number, out ulong known) == true && known == version;
 
-    /// <returns>Whether that is news.</returns>
+    /// <returns>Whether the information is new.</returns>
     public bool Refuse(ulong number, ulong version)
     {
         int leaf = DocumentStore.LeafOf(number);

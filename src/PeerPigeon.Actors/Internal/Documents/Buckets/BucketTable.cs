@@ -122,7 +122,7 @@ internal sealed class BucketTable
     }
 }
 
-/// <summary>What the stores of all buckets share.</summary>
+/// <summary>The components that the stores of all buckets share.</summary>
 /// <param name="Run">Numbers the writes.</param>
 /// <param name="Capacity">The limits of the whole store.</param>
 /// <param name="Cache">The limit of cached entries.</param>

@@ -77,7 +77,8 @@ internal sealed class CounterUpkeep(
             return current.Where(one => after.All(head => CounterRuns.AreListed(head) && CounterRuns.Of(head).Find(one.Id) is null));
         if (!table.Replica.Origins.IsDead(sum) || hasLegacyMembers())
             return [];
-        // The runs that the deletion saw have ended with the sum. If none of ours is among them, earlier runs cannot be told from later ones.
+        // The runs that the deletion saw have ended with the sum. If none of this peer's runs is among them, earlier runs cannot be told from later
+        // ones.
         return runs.Runs.Any(HasEnded) ? runs.Runs.TakeWhile(one => !HasEnded(one)) : current;
 
         bool HasEnded(CounterRun one) => table.Replica.Origins.HasEnded(owner: null, sum.Causality!.Origins[0] with { Number = one.Id });

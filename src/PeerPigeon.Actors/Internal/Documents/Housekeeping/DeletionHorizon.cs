@@ -61,7 +61,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     {
         if (!table.Replica.IsHalfFull)
             return;
-        // A removal stays until there is a much later entry, by which the members that are up to date can tell that they are.
+        // A removal is kept until there is a much later entry, which lets members detect that they are up to date.
         long newest = FindNewest();
         EntryHead[] old =
         [

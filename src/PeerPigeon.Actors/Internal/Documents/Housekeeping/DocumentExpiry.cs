@@ -118,7 +118,7 @@ internal sealed class DocumentExpiry
         }
         catch (MeshException)
         {
-            // It is hidden already, and is dropped or deleted later.
+            // The document is already hidden, and is dropped or deleted later.
         }
     }
 }

@@ -33,7 +33,7 @@ internal sealed class Pruning(
         EntryHead[] sums = [.. table.Entries.All.Where(head => head is { Kind: DocumentKind.Counter, IsDeleted: false, Description.IsReadable: true })
             .Where(IsAbandoned)];
 
-        // An owner that does not fit into the note objects by itself.
+        // An owner that does not fit into the note raises its own objection.
         int room = (int)(mesh.Settings.Documents.ValueBytes - 256) / 11;
         RetirementNote? others =
             named.Count > 0 ? null : new(active.Take(room).Select(owner => DocumentViews.PrefixOf(owner.Id)).ToHashSet(), before);

@@ -47,7 +47,7 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
         reply(answer is Total total ? new Total(total.Value + dropped) : answer);
     });
 
-    /// <exception cref="MeshException">This peer cannot tell who has departed, or a named owner is present.</exception>
+    /// <exception cref="MeshException">This peer cannot determine who has departed, or a named owner is present.</exception>
     public PrunePlan Plan(BucketStore store, PruneOptions options)
     {
         (IReadOnlyList<EntryHead> entries, ImmutableArray<IWrite> writes) = (options, store.Dropped) switch

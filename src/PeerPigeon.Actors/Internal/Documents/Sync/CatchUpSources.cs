@@ -45,7 +45,7 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
     public void Reset() => _sources.Clear();
 
     /// <param name="member">The member.</param>
-    /// <param name="answer">Its first answer, which says what it is worth as a source.</param>
+    /// <param name="answer">The member's first answer, which shows how complete its copy is.</param>
     /// <param name="isFull">Whether this peer has no room for what a partial source lacks.</param>
     public void OnCompared(PeerId member, DocumentMessage answer, bool isFull)
     {
@@ -67,7 +67,7 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
         Review();
     }
 
-    /// <summary>Gives the members that did not answer another chance.</summary>
+    /// <summary>Retries the members that did not answer.</summary>
     public void OnNewPath()
     {
         foreach ((PeerIdentity member, _) in _sources.Where(source => source.Value <= Source.Unreachable).ToArray())
@@ -102,7 +102,7 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
         }
     }
 
-    // Servers come first, then the members that have been running longest. Each that is of no use is replaced by the next.
+    // Servers come first, then the members that have been running longest. An unusable source is replaced by the next one.
     // Leaves may have metered lines.
     private PeerId[] Candidates()
     {

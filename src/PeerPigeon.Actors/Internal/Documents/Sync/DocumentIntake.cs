@@ -190,7 +190,7 @@ internal enum EntrySource
     Flood,
 }
 
-/// <summary>What became of the entries of a message.</summary>
+/// <summary>The result of storing the entries of a message.</summary>
 internal sealed class IntakeResult
 {
     public int Taken { get; private set; }

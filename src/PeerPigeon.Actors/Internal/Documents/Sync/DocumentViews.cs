@@ -97,7 +97,7 @@ internal sealed class DocumentView(DocumentTable table, bool isCausal, Immutable
     public IEnumerable<EntryHead> Find(IEnumerable<ulong> numbers) => numbers.GroupBy(DocumentStore.LeafOf)
         .SelectMany(leaf => HeadsIn(leaf.Key).IntersectBy(leaf, NumberOf));
 
-    /// <summary>Whether a member whose hashes are the same has this version, or has no use for it.</summary>
+    /// <summary>Whether a member whose hashes are the same has this version, or does not need it.</summary>
     public bool Includes(EntryHead head) =>
         isOffered(head) && head is not { Kind: DocumentKind.Note, Item.Length: > 0 } && !DocumentViews.IsOfOwner(head, without);
 

@@ -11,7 +11,7 @@ internal interface ISyncHost
 
     void Send(PeerId to, DocumentMessage message);
 
-    /// <summary>Adds to an answer what this peer is worth as a source.</summary>
+    /// <summary>Adds this peer's synchronization status to an answer, so that the requester can rate it as a source.</summary>
     DocumentMessage Describe(DocumentMessage request, DocumentMessage answer, PeerId requester);
 
     /// <summary>Stores the entries of a message.</summary>
@@ -24,6 +24,6 @@ internal interface ISyncHost
     void OnIdle(Partner partner);
 
     /// <param name="member">A member that does not answer.</param>
-    /// <param name="isLasting">Whether a search for a new route has not helped either, so that another member should stand in.</param>
+    /// <param name="isLasting">Whether a search for a new route has not helped either, so that another member should replace it.</param>
     void OnUnreachable(PeerId member, bool isLasting);
 }

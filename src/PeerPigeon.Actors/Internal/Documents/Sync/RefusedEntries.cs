@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Remembers why versions were refused, so that they are not fetched again until they could be accepted.</summary>
-/// <remarks>Of the versions that do not fit, it needs only the smallest, because their sizes are announced.</remarks>
+/// <remarks>Sizes are announced, so it remembers only the smallest of the versions that do not fit.</remarks>
 /// <param name="table">The documents.</param>
 /// <param name="isDiskBehind">Whether entries are refused until the disk has caught up.</param>
 /// <param name="clock">The clock.</param>

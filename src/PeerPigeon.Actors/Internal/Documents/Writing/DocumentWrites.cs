@@ -33,7 +33,7 @@ internal sealed class DocumentWrites(
             return;
         }
 
-        // A private default would hide the shared document that it stands in for.
+        // A private default would hide the shared document that it is the default for.
         StoreOptions options = store is { IsDefault: true, Options.Space: null } && !names.Parse(store.Name).IsOwned
             ? store.Options with { Space = DocumentSpace.Shared }
             : store.Options;

@@ -112,7 +112,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
             key, default, mesh.Self, Math.Max(time, (floor >> Causality.LogicalBits) + 1), life, kind: deleted.Kind, item: deleted.Item, past: past));
     }
 
-    // The earlier removals, newest first, that the next one includes and thereby replaces. Full ones are left alone, so that they can age.
+    // The earlier removals, newest first, that the next one includes and thereby replaces. Full ones are not replaced, so that they can age.
     private IEnumerable<EntryHead> Absorbed(ulong place, EntryHead[] held, RangeSet ended)
     {
         int since = _sinceSummary[place] = _sinceSummary.GetValueOrDefault(place, DeletionsPerSummary) + 1;

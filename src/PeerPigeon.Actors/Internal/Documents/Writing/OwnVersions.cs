@@ -114,7 +114,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
 
     private static ImmutableArray<Dot> SeenOf(VersionRequest request, EntryHead[] replaced, IReadOnlyList<EntryHead> held, bool dropsOrigins)
     {
-        // The latest writers come first. Histories of version 0.2.0 are never dropped: they tell that a deletion needs a tombstone.
+        // The latest writers come first. Histories of version 0.2.0 are never dropped: they show that a deletion needs a tombstone.
         Dot[] all =
         [
             .. replaced.Select(head => head.Causality?.Dot ?? new(head.Lineage, head.Time))

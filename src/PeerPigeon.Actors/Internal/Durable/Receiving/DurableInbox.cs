@@ -8,7 +8,7 @@ internal sealed class DurableInbox
 {
     private const int MaxCustodians = 8, MinBytesPerSecond = 8000;
 
-    // A full disk still takes this much at a time from its reserve, so that the device can be told to clean up.
+    // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
     private const int ReserveBytes = 64 * 1024;
 
     private static readonly TimeSpan SourceTimeout = TimeSpan.FromSeconds(5), GapTimeout = TimeSpan.FromMinutes(10);
@@ -275,7 +275,7 @@ internal sealed class DurableInbox
         return true;
     }
 
-    // A custodian may lack an earlier message. If nobody supplies it, losing the order is better than losing the later messages too.
+    // A custodian may lack an earlier message. If no member supplies it, losing the order is better than losing the later messages too.
     private bool HasGap(ItemKey key, DurableId? after)
     {
         if (after is null || after.Expires <= _context.Now || Knows(key with { Id = after }))
@@ -314,7 +314,9 @@ internal sealed class DurableInbox
 
     private void ForEachSender(Action<SenderInbox> then) => Array.ForEach([.. _senders.Values], then);
 
-    /// <summary>Who is sending a sender's messages, when it began or last supplied one, and the largest that it has offered since.</summary>
+    /// <summary>
+    /// The member that is transferring a sender's messages, when it began or last supplied one, and the largest that it has offered since.
+    /// </summary>
     private sealed record Source(PeerId Member, TimeSpan Since, int Bytes)
     {
         public TimeSpan Until => Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);

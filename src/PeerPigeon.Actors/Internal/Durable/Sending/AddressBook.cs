@@ -20,7 +20,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private Dictionary<PeerIdentity, MemberFact>? _present;
     private long _revision;
 
-    // By the name as it is stored, which is a keyed hash in a private network.
+    // Keyed by the stored form of the name, which is a keyed hash in a private network.
     private Dictionary<string, Address> Addresses => field ??= Load();
 
     private ImmutableArray<MemberFact> Members => context.Transport.Network.Members;

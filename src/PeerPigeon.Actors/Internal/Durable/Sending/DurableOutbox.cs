@@ -47,7 +47,7 @@ internal sealed class DurableOutbox
 
     public void Start()
     {
-        // The messages of a former key cannot be sent. They are left alone, in case that key returns.
+        // The messages of a former key cannot be sent. They are kept, in case that key returns.
         foreach (OutgoingMessage foreign in _loaded.Where(message => message.From != _context.Self))
         {
             if (foreign.HasBody)

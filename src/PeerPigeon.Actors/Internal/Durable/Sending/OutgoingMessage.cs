@@ -70,7 +70,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public bool HasBody => State is QueueState.Waiting or QueueState.Dead;
 
-    /// <summary>What the forwarder holds for it; null for work, and once it has finished.</summary>
+    /// <summary>The forwarder's item for this message; null for a work queue, and after the message has finished.</summary>
     public QueueItem? Item { get; set; }
 
     public Deadline? Timer { get; set; }

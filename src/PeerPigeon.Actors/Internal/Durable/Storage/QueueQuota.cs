@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors;
 /// <param name="describe">Names a sender or an addressee.</param>
 internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> describe)
 {
-    /// <summary>What a message counts in addition to its body, for its head on the disk and in memory.</summary>
+    /// <summary>The bytes charged for a message in addition to its body, for its head on the disk and in memory.</summary>
     public const int Overhead = 256;
 
     // The last sixteenth is kept for short queues, because queues that fill one after the other halve the free space each time.

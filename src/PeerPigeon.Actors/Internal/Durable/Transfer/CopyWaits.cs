@@ -51,7 +51,7 @@ internal sealed class CopyWaits
 
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 
-    // Finished messages need no copies, and the caller goes on to wait for the copies of documents.
+    // Finished messages need no copies, and the caller then waits for the copies of documents.
     private int CopiesOf(FlowKey key, QueueItem last) =>
         _forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last) || (flow.UsesDocuments && !_isWritingDocuments(key.To))
             ? int.MaxValue

@@ -68,7 +68,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     }
 
     /// <param name="item">The item.</param>
-    /// <param name="releases">Whether to tell the custodians that they can drop it.</param>
+    /// <param name="releases">Whether to notify the custodians that they can drop it.</param>
     public void Remove(QueueItem item, bool releases)
     {
         bool wasDeposited = !_untaken.Remove(item) && !_taken.Remove(item);

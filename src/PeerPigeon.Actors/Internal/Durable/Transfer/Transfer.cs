@@ -71,7 +71,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     public void Remove(QueueItem item) => _missing.Remove(item);
 
-    /// <summary>Something has changed, so a refused item is worth another try.</summary>
+    /// <summary>Something has changed, so a refused item is retried.</summary>
     public void Resume()
     {
         if (_failingSince is not null && _pausedUntil > Now + MinRetry)

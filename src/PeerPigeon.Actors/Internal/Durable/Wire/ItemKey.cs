@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What travels between the sender and the addressee of a durable message. The values are on the wire.</summary>
+/// <summary>The kinds of item that travel between the sender and the addressee of a durable message. The values are on the wire.</summary>
 internal enum ItemKind
 {
     Message,

@@ -10,7 +10,7 @@ internal enum OfferAnswer
     /// <summary>Send its body.</summary>
     Wanted,
 
-    /// <summary>It is on the disk.</summary>
+    /// <summary>The item is on the disk.</summary>
     Stored,
 
     /// <summary>From the member to which it is addressed: no copy is needed any more.</summary>
@@ -19,30 +19,30 @@ internal enum OfferAnswer
     /// <summary>There is no room for it.</summary>
     Full,
 
-    /// <summary>It is out of order, or is arriving from another member.</summary>
+    /// <summary>The item is out of order, or is arriving from another member.</summary>
     Later,
 
-    /// <summary>It has expired on the addressee's clock. The holder keeps it, and goes on.</summary>
+    /// <summary>The item has expired by the addressee's clock. The holder keeps it, and continues with the next one.</summary>
     Skipped,
 }
 
-/// <summary>What a worker reports about an assignment. The values are on the wire.</summary>
+/// <summary>The status that a worker reports for an assignment. The values are on the wire.</summary>
 internal enum WorkStatus
 {
-    /// <summary>It has started.</summary>
+    /// <summary>The work has started.</summary>
     Accepted,
 
-    /// <summary>It has not run, because the worker has no receiver or no room for it.</summary>
+    /// <summary>The work has not run, because the worker has no receiver or no room for it.</summary>
     Declined,
     Failed,
 
     /// <summary>The worker has finished it earlier.</summary>
     Done,
 
-    /// <summary>It waits for a receiver that is busy with other work.</summary>
+    /// <summary>The work waits for a receiver that is busy with other work.</summary>
     Queued,
 
-    /// <summary>It has waited too long, and is handed back.</summary>
+    /// <summary>The work has waited too long, and is handed back.</summary>
     Busy,
 }
 

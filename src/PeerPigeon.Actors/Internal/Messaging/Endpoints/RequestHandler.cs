@@ -85,7 +85,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         return await run.Outcome.Task;
     }
 
-    // Called from one of its own runs, it cannot wait: that run is among those that it would wait for.
+    // A call from inside the handler must not wait, because it would wait for itself.
     public ValueTask DisposeAsync()
     {
         registry.Remove(this);

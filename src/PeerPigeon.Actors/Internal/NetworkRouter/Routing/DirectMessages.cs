@@ -38,7 +38,7 @@ internal sealed class DirectMessages
     /// <param name="frames">Creates the frame of each attempt.</param>
     /// <param name="routed">Sends the frames.</param>
     /// <param name="searches">Searches for routes, and limits the traffic to unreachable members.</param>
-    /// <param name="queues">Tells whether this peer's line is congested.</param>
+    /// <param name="queues">Reports whether this peer's line is congested.</param>
     /// <param name="members">Fetches the announcement of a recipient whose key is unknown.</param>
     /// <param name="backpressure">Replies to the publisher.</param>
     /// <param name="encryption">Encrypts the messages.</param>
@@ -367,7 +367,7 @@ internal sealed class DirectMessages
 
     private sealed class PendingMessage(FrameId message, PublishDirect command, IActorRef replyTo, DateTimeOffset until)
     {
-        /// <summary>What the id of the first frame is derived from.</summary>
+        /// <summary>The value from which the id of the first frame is derived.</summary>
         public FrameId Salt { get; init; }
 
         public FrameId Message => message;

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a router asks of its network's members actor, which does not hear from idle members by itself.</summary>
+/// <summary>The router's queries to its network's members actor, which otherwise receives no updates from idle members.</summary>
 internal sealed class MemberInquiries(Func<IActorRef?> members)
 {
     public MembersProtocol.MembersChanged? List { get; set; }

@@ -89,7 +89,7 @@ internal sealed class RouteSearches(
 
     private TimeSpan Interval(int doublings, int max) => _settings.RetryAfter * (1 << Math.Clamp(doublings, 0, max));
 
-    // An old failure says nothing about the present, nor does one from before the clock was set back.
+    // Ignore an old failure, and one from before the clock was set back.
     private Backoff? Find(PeerId member) => _backoffs.TryGetValue(member, out Backoff? backoff)
         && backoff.SearchedAt <= clock.Now && clock.Now - backoff.SearchedAt < 2 * Interval(MaxSearchDoublings, MaxSearchDoublings)
         ? backoff

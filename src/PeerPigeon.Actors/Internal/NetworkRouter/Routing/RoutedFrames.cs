@@ -33,7 +33,7 @@ internal sealed class RoutedFrames
     /// <param name="neighbours">The router's open links.</param>
     /// <param name="routes">The routing table.</param>
     /// <param name="nextHops">Chooses the next hops.</param>
-    /// <param name="queues">Tells whether a link is congested.</param>
+    /// <param name="queues">Reports whether a link is congested.</param>
     /// <param name="frames">Creates this peer's frames, such as acknowledgements.</param>
     /// <param name="clock">Schedules the hop timeouts.</param>
     /// <param name="network">The network actor, which probes an unresponsive neighbour.</param>

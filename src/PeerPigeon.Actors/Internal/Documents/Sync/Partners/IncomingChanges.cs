@@ -50,7 +50,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         Probe(isLost: _request?.Message.Step == DocumentStep.Compare);
     }
 
-    /// <summary>Checks that the partner still has the session, and tells it this peer's interest.</summary>
+    /// <summary>Checks that the partner still has the session, and sends it this peer's interest.</summary>
     /// <param name="isLost">Whether an outstanding request has probably been lost.</param>
     public void Probe(bool isLost)
     {

@@ -93,7 +93,7 @@ internal sealed class OfferedEntries
     private sealed record LeafSummary((ulong Hash, int Count) Queues, (ulong Hash, int Count) Common, bool HasPrivate);
 }
 
-/// <summary>What a partner accepts.</summary>
+/// <summary>The filter that selects the entries for a partner.</summary>
 /// <param name="Member">The partner, which gets only the private documents that it is entitled to.</param>
 /// <param name="IsQueuesOnly">Whether it holds only durable messages.</param>
 /// <param name="Without">The owners that it blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</param>

@@ -35,7 +35,7 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
     /// <summary>Whether the partner has to compare again, because the log does not have all that it lacks.</summary>
     public bool IsReset { get; private set; }
 
-    /// <summary>The last local write that the partner has been told about, and has acknowledged.</summary>
+    /// <summary>The last local write that was announced to the partner, and the last one that it acknowledged.</summary>
     public long LastWrite { get; private set; } = sync.Pending.LastWrite;
 
     /// <summary>The last local write for which the partner was asked whether it has stored it.</summary>

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The changes that a partner wants to hear of at once. Of the two ends' interests, the greater one applies to both.</summary>
+/// <summary>The changes that a partner wants to be notified of immediately. Of the two ends' interests, the greater one applies to both.</summary>
 internal enum PartnerInterest
 {
     /// <summary>It compares once, or only returns the other end's interest.</summary>

@@ -57,7 +57,7 @@ internal sealed class PartnerSelection(StorageContext context, UnreliableMembers
 
         bool IsBetter(Keeper keeper) => RankOf(keeper).CompareTo(RankOf(self)) < 0;
 
-        // No keeper chooses a partial one, so that needs a parent whatever its rank.
+        // No keeper chooses a partial keeper as its parent, so a partial keeper needs a parent regardless of its rank.
         bool IsGood(Keeper keeper) => !unreliable.Contains(keeper) && (IsBetter(keeper) || (isSelfPartial && IsFullKeeper(keeper)));
 
         Keeper? Best(IEnumerable<Keeper> keepers) => keepers.MinBy(keeper => (RankOf(keeper).Class, keeper.WeightFor(self.Number)));

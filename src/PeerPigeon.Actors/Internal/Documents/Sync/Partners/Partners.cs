@@ -254,7 +254,7 @@ internal sealed class Partners : IPartnerHost
         return new(DocumentStep.Fetched, [], [], [.. entries]) { Session = request.Session, Request = request.Request, Answered = answered };
     }
 
-    // The latest version stands in for one that was replaced. Otherwise a slow partner would get none while the writes go on.
+    // The latest version is sent in place of a replaced one. Otherwise a slow partner would receive nothing while the writes continue.
     private IEnumerable<EntryHead> CurrentOf(VersionNotice version)
     {
         EntryHead[] held = [.. _sync.Table.Entries.At(version.Place).Where(_sync.Views.IsOffered)];

@@ -46,7 +46,7 @@ internal sealed class RangeComparison
 
         return new(DocumentStep.Compared, [.. split], [], []) { Request = request.Request, Answered = answered, Versions = [.. versions] };
 
-        // Of the versions that cannot fit, the smallest tells a full requester when to try again.
+        // The size of the smallest version that does not fit shows a full requester when to try again.
         VersionNotice[] List(PlaceRange range, long? room)
         {
             IEnumerable<VersionNotice> all = offered.In(range, filter).Select(offered.NoticeOf);

@@ -25,7 +25,7 @@ internal sealed class UnreliableMembers(StorageMemory memory, Action onChanged)
 
     public void OnSilent(PeerId member) => Set(member, isSilent: true);
 
-    /// <summary>Forgets the members that have left or restarted, and others that deserve another chance.</summary>
+    /// <summary>Forgets the members that have left or restarted, and others that should be retried.</summary>
     /// <param name="isOutdated">Gets a member, and whether it was silent.</param>
     public void Forget(Func<PeerId, bool, bool> isOutdated)
     {

@@ -18,7 +18,7 @@ internal sealed class Custody
     /// <summary>After an upgrade this peer holds the documents of all owners, and compares with the custodians of only this many at a time.</summary>
     public const int MaxHandovers = 4;
 
-    // Further keepers stand in for at most this many unreliable custodians.
+    // The maximum number of unreliable custodians that other keepers substitute for.
     private const int MaxSubstitutes = 6;
 
     private const int MaxDeclined = 4096;
@@ -45,7 +45,7 @@ internal sealed class Custody
     /// <summary>Raised for a member that is now entitled to documents that were not announced to it.</summary>
     public event Action<PeerId>? Entitled;
 
-    /// <summary>The members that stand in for custodians that do not confirm this peer's writes.</summary>
+    /// <summary>The substitutes for custodians that do not confirm this peer's writes.</summary>
     public IReadOnlyList<PeerId> Recruits => _recruits;
 
     /// <summary>The members with which this peer has to exchange private documents.</summary>
