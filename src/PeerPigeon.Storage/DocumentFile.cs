@@ -196,7 +196,7 @@ internal sealed class DocumentFile : IDisposable
         using SqliteCommand delete = Delete();
         foreach (StoredEntry change in changes.OrderBy(change => change.Entry is not null))
         {
-            long number = unchecked((long)DocumentStore.NumberOf(change.Slot));
+            long number = unchecked((long)DocumentSlots.NumberOf(change.Slot));
             object[] values = change.Entry is null ? [network.WireName, number] : [network.WireName, number, .. ColumnsOf(number, change)];
             SqliteCommand command = change.Entry is null ? delete : put;
             for (var i = 0; i < values.Length; i++)
@@ -228,7 +228,7 @@ internal sealed class DocumentFile : IDisposable
     {
         if (ContentOf(row) is not { } content || !RawJson.TryParse(content, ProtocolLimits.Default, out RawJson json, out _)
             || !DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
-            || DocumentStore.NumberOf(entry.Slot) != unchecked((ulong)row.GetInt64(0)))
+            || DocumentSlots.NumberOf(entry.Slot) != unchecked((ulong)row.GetInt64(0)))
             return null;
         PeerId? signer = row.GetValue(4) is string text && PeerId.TryParse(text, out PeerId id) ? id : null;
         return new(entry.Slot, new(entry, new((ProofLevel)row.GetInt32(3), signer)), row.GetInt64(1) != 0) { IsWrittenHere = row.GetInt64(2) != 0 };

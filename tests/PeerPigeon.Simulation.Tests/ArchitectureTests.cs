@@ -30,7 +30,7 @@ public sealed class ArchitectureTests
 
         Assert.DoesNotContain(Simulator.GetTypes(), type => words.Any(word => type.Name.Contains(word, StringComparison.Ordinal)));
         // The one actor stands in for released versions, which cannot run in this process.
-        Assert.Equal([typeof(ReleasedStoreActor)], Simulator.GetTypes().Where(typeof(ActorBase).IsAssignableFrom));
+        Assert.Equal([typeof(V030StoreActor)], Simulator.GetTypes().Where(typeof(ActorBase).IsAssignableFrom));
     }
 
     [Fact]

@@ -5,7 +5,7 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>Refuses incoming files when <c>--save</c> is not given, and notifies both the sender and the local user.</summary>
 internal sealed class FileRefuser : IDisposable
 {
-    /// <summary>The abort reason that the sender receives. Released senders match this text, so it must not change.</summary>
+    /// <summary>The abort reason that the sender receives. Older senders match this text, so it must not change.</summary>
     public const string Reason = "it saves no files; pigeon join --save DIR does";
 
     private readonly IPeerPigeonMesh _mesh;

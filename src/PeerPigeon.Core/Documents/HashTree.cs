@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 /// <param name="inLeaf">The numbers and versions in a leaf, in the same order at every peer.</param>
 internal sealed class HashTree(Func<int, IReadOnlyList<(ulong Number, ulong Version)>> inLeaf)
 {
-    public const int Width = DocumentStore.Width, Leaves = Width * Width;
+    public const int Width = 64, Leaves = Width * Width;
 
     private readonly ulong[] _leafHashes = new ulong[Leaves];
     private readonly ulong[] _branchHashes = new ulong[Width];

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>A storage that returns entries one at a time, so that their values need not be in memory.</summary>
-/// <remarks>A row's number is <see cref="DocumentStore.NumberOf"/> of its slot.</remarks>
+/// <remarks>A row's number is <see cref="DocumentSlots.NumberOf"/> of its slot.</remarks>
 internal interface IIndexedDocumentStorage : IDocumentStorage
 {
     /// <summary>All rows of a network, without their entries.</summary>

@@ -95,8 +95,6 @@ internal sealed class Roster
 
     public IReadOnlyCollection<RosterEntry> Members => _members.Values;
 
-    public IEnumerable<StatementNode> Removals => _removals.Values;
-
     /// <summary>The invitations that are neither used nor withdrawn, and whose issuer can still accept them. Some may have expired.</summary>
     public IEnumerable<StatementNode> OpenInvitations => _invitations.Values.Where(
         node => !IsWithdrawn(node.Statement.Id) && UsersOf(node.Statement.Id).IsEmpty && node.Author is { } issuer && IsAdmin(issuer));

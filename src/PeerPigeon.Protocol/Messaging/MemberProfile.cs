@@ -11,7 +11,7 @@ internal sealed record MemberProfile(long Run, long Version)
     /// <summary>Limits of a peer's subscription groups, so that one pattern for each always fits into an announcement.</summary>
     public const int MaxGroups = 32, MaxGroupBytes = 512;
 
-    // Keeps an encrypted announcement with a full path below the 8 KiB that released versions accept.
+    // Keeps an encrypted announcement with a full path below the 8 KiB that older versions accept.
     private const int MaxPatternBytes = 1200;
     private const int MaxPatterns = 512;
 

@@ -27,7 +27,7 @@ internal enum SessionPacketType : byte
 }
 
 /// <summary>One packet of a session between two members: type (1 byte), session id (8 bytes) and body, as base64url in JSON.</summary>
-/// <remarks>It is the content of a <see cref="Subtypes.Dht"/> frame, because released versions route those without reading them.</remarks>
+/// <remarks>It is the content of a <see cref="Subtypes.Dht"/> frame, because older versions route those without reading them.</remarks>
 internal readonly record struct SessionPacket(SessionPacketType Type, long Session, ReadOnlyMemory<byte> Body)
 {
     // A multiple of three, so that header and body can be encoded separately.

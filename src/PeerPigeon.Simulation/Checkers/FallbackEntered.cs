@@ -21,9 +21,6 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
 
     private readonly Dictionary<PeerId, State> _states = [];
 
-    /// <summary>The number of fallbacks that have begun so far.</summary>
-    public long Departures { get; private set; }
-
     public override void Sample(DateTimeOffset now)
     {
         foreach (SimulatedPeer peer in World.Peers)
@@ -91,7 +88,6 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             state.Departures++;
             state.Remembered++;
             state.LeftAt = Now;
-            Departures++;
         }
 
         state.Phase = phase;

@@ -129,7 +129,7 @@ internal sealed class QueueMember
         }
         finally
         {
-            (run.IsRunning, run.EndedAt) = (false, World.Now);
+            run.EndedAt = World.Now;
         }
         if (process.IsAlive)
             run.Outcome = React(message, delivery);

@@ -81,8 +81,6 @@ internal sealed class TrackedMessage(int number, QueueMember sender, QueueMember
 /// <param name="Attempt">The attempt number that the receiver saw.</param>
 internal sealed record HandlerRun(ServiceProcess Process, int Disk, int Attempt)
 {
-    public bool IsRunning { get; set; } = true;
-
     /// <summary>Handled or rejected; null if the run failed or has not ended.</summary>
     public QueueState? Outcome { get; set; }
 

@@ -49,7 +49,7 @@ internal sealed class LifetimeScenario
         string[] others = [.. Plans.Where(plan => plan != first && fleet.Random.Next(8) == 0)];
         fleet.Random.Shuffle(others);
         ImmutableArray<string> features = [first, .. others];
-        // The stand-in for released versions does not encrypt, and such a member restores deletions that it has missed for over a year.
+        // The stand-in for older versions does not encrypt, and such a member restores deletions that it has missed for over a year.
         if (features.Contains("upgrade") && features.Any(feature => feature is "rotation" or "absence"))
             features = first is "rotation" or "absence" ? features.Remove("upgrade") : features.Remove("rotation").Remove("absence");
         LifetimeScenario scenario = new(fleet, features);

@@ -42,7 +42,7 @@ internal sealed class QuietChecks(DeviceFleet fleet, DocumentModel model, Worklo
             CheckClearedSums(device, bucket);
             int runs = bucket.SelectMany(item => model.On(item, device.Known)).Select(operation => operation.Run).Distinct().Count();
             long limit = BytesOfDeletions + (runs * BytesPerRun) + (versions * BytesPerVersion);
-            long bytes = device.EntriesOf(bucket.Key).Sum(DocumentStore.SizeOf);
+            long bytes = device.EntriesOf(bucket.Key).Sum(DocumentSlots.SizeOf);
             ViolationException.ThrowUnless(
                 bytes <= limit, StoreFollowsData,
                 $"device {device} stores {bytes} bytes for {versions} live versions after {runs} runs, where {limit} suffice: "

@@ -105,7 +105,7 @@ public sealed class SimulatedPeer : Participant
     /// <summary>The entries of all buckets, on its disk or in memory.</summary>
     internal IReadOnlyList<StoredEntry> StoredEntries => Memory?.ReadAll() ?? Disk.ReadAll();
 
-    /// <summary>The released version that its next run stands in for.</summary>
+    /// <summary>The older version that its next run stands in for.</summary>
     internal StandIn? StandIn { get; set; }
 
     /// <summary>If set, its storage actor draws the same random numbers in every run.</summary>

@@ -32,9 +32,6 @@ internal sealed class FaultInjector : MinimalActorRef
     /// <param name="path">One actor, or several by a wildcard.</param>
     public void Fail(string path) => _system.ActorSelection(path).Tell(new Fault(), ActorRefs.NoSender);
 
-    /// <inheritdoc cref="Fail(string)" />
-    public static void Fail(IActorRef actor) => actor.Tell(new Fault(), ActorRefs.NoSender);
-
     /// <inheritdoc />
     protected override void TellInternal(object message, IActorRef sender)
     {

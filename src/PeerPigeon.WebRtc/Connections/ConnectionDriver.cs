@@ -84,7 +84,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         ImmutableArray<IceCandidate> candidates = _engine.Candidates(now);
         // A native peer reads candidates from the answer. One signal instead of many lets a server answer all its leaves within the hub's rate limit.
         if (!_hasOpened && remote is { IsRoaming: true })
-            sdp = SdpWriter.WithCandidates(sdp, candidates.Where(candidate => _session.Ice.AddLocal(now, candidate with { Ufrag = local.Ufrag })));
+            sdp = SdpWriter.WithCandidates(sdp, candidates.Where(candidate => _session.Ice.AddLocal(candidate with { Ufrag = local.Ufrag })));
         Observer.Notify(observer => observer.OnDescription(isOffer, sdp));
         SetLocalCandidates(now, candidates, onlyPortsChanged: false);
         if (remote is not null)
@@ -101,9 +101,9 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     }
 
     /// <summary>Takes a candidate of the other side.</summary>
-    public void AddCandidate(long now, string candidate, string? ufrag)
+    public void AddCandidate(string candidate, string? ufrag)
     {
-        _session?.AddCandidate(now, candidate, ufrag);
+        _session?.AddCandidate(candidate, ufrag);
         ResolveNames();
     }
 
@@ -118,9 +118,9 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     public void OnRelayReady(long now) => _session?.Ice.OnPacketRelayReady(now);
 
     /// <summary>A remote candidate's mDNS name has been resolved.</summary>
-    public void OnNameResolved(long now, string name, IPAddress address)
+    public void OnNameResolved(string name, IPAddress address)
     {
-        _session?.Ice.OnResolved(now, name, address);
+        _session?.Ice.OnResolved(name, address);
         _engine.MarkDirty(this);
     }
 
@@ -138,7 +138,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         string ufrag = _session.Ice.Local.Ufrag;
         foreach (IceCandidate candidate in candidates.Select(candidate => candidate with { Ufrag = ufrag }))
         {
-            if (_session.Ice.AddLocal(now, candidate))
+            if (_session.Ice.AddLocal(candidate))
                 Observer.Notify(observer => observer.OnCandidate(new(candidate.ToString(), _mid, _mLineIndex, ufrag)));
         }
     }

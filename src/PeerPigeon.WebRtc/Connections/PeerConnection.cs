@@ -99,7 +99,7 @@ public sealed class PeerConnection : IDisposable
     public void AddCandidate(string candidate, string? ufrag)
     {
         ArgumentNullException.ThrowIfNull(candidate);
-        _engine.Post(Driver, now => Driver.AddCandidate(now, candidate, ufrag));
+        _engine.Post(Driver, _ => Driver.AddCandidate(candidate, ufrag));
     }
 
     /// <summary>Creates an ordered, reliable channel. It opens once the connection is established, and the observer is notified.</summary>

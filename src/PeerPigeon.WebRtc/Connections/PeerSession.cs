@@ -86,17 +86,17 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         if (isFirst && remote.IsRoaming)
             Ice.BeginRoaming(now, hasPacketRelay, remote.HasKeepAlive);
         foreach (string line in remote.Candidates)
-            AddCandidate(now, line, null);
+            AddCandidate(line, null);
         if (_records is null)
             _connectDeadline = now + WebRtc.Deadline.Micros(_options.ConnectTimeout);
         Advance(now);
     }
 
     /// <summary>Adds a remote candidate. An unusable one is ignored.</summary>
-    public void AddCandidate(long now, string line, string? ufrag)
+    public void AddCandidate(string line, string? ufrag)
     {
         if (!_isOver && IceCandidate.TryParse(line) is { } candidate)
-            Ice.AddRemote(now, ufrag is null ? candidate : candidate with { Ufrag = ufrag });
+            Ice.AddRemote(ufrag is null ? candidate : candidate with { Ufrag = ufrag });
     }
 
     /// <summary>Handles a datagram that arrived on <paramref name="path"/>.</summary>

@@ -44,12 +44,12 @@ internal sealed class MdnsCandidateResolver(IMdnsResolver? resolver, Inbox inbox
             return;
         }
 
-        inbox.Post(now =>
+        inbox.Post(_ =>
         {
             if (found.IsEmpty)
                 counters.UnresolvedNames++;
             foreach (IPAddress address in found)
-                connection.OnNameResolved(now, name, address);
+                connection.OnNameResolved(name, address);
         });
     }
 }

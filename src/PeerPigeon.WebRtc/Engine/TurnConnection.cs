@@ -29,9 +29,6 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
     /// </summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Messages dropped because the server reads too slowly.</summary>
-    public long Dropped { get; private set; }
-
     /// <inheritdoc />
     public async Task RunAsync(IPEndPoint[] server, Action<byte[]> onMessage, Action<string> ended)
     {
@@ -79,11 +76,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
     }
 
     /// <inheritdoc />
-    public void Send(ReadOnlySpan<byte> message)
-    {
-        if (!_outgoing.Writer.TryWrite(message.ToArray()))
-            Dropped++;
-    }
+    public void Send(ReadOnlySpan<byte> message) => _outgoing.Writer.TryWrite(message.ToArray());
 
     /// <inheritdoc />
     public void OnProcessed() => _receiveSlots.Release();

@@ -56,7 +56,7 @@ internal sealed partial class IceAgent
     {
         _locals.Clear();
         foreach (IceCandidate candidate in candidates)
-            AddLocal(now, candidate);
+            AddLocal(candidate);
         _pairs.RemoveWhere(path => path.Relay != 0 && _locals.Best(path) is null, _selection.Selected);
         _pairs.UpdatePriority();
         // A NAT picks another port whenever its mapping to the STUN server has expired. That does not concern a path that works.

@@ -40,7 +40,7 @@ internal sealed partial class IceAgent
         _role = new(isControlling, random);
         _locals = new(options, Counters);
         _remotes = new(options, _locals, Counters);
-        _pairs = new(options, _locals, _role, Counters);
+        _pairs = new(options, _locals, _role);
         _checks = new(options, _pairs);
         _selection = new(options, _role, _pairs, _checks);
         _consent = new(options, random);
@@ -101,7 +101,7 @@ internal sealed partial class IceAgent
 
     /// <summary>Adds a local candidate. A relayed candidate is also a new base.</summary>
     /// <returns>False for a duplicate or if the limit is reached; do not signal it then.</returns>
-    public bool AddLocal(long now, IceCandidate candidate)
+    public bool AddLocal(IceCandidate candidate)
     {
         if (State == IceState.Closed || !_locals.TryAdd(candidate))
             return false;
@@ -137,7 +137,7 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>Adds a remote candidate, before or after the remote credentials are known.</summary>
-    public void AddRemote(long now, IceCandidate candidate)
+    public void AddRemote(IceCandidate candidate)
     {
         if (State == IceState.Closed || !_remotes.Add(candidate))
             return;
@@ -149,7 +149,7 @@ internal sealed partial class IceAgent
     public bool TryTakeName(out string name) => _remotes.TryTakeName(out name);
 
     /// <summary>Supplies the addresses of a name from <see cref="TryTakeName"/>.</summary>
-    public void OnResolved(long now, string name, IPAddress address)
+    public void OnResolved(string name, IPAddress address)
     {
         _remotes.Resolve(name, address);
         PairNewRemotes();

@@ -113,8 +113,6 @@ internal sealed class IceCounters
 {
     public long IgnoredCandidates { get; set; }
 
-    public long DroppedPairs { get; set; }
-
     public long DroppedAnswers { get; set; }
 
     public long IgnoredMessages { get; set; }

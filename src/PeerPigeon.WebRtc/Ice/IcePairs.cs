@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The candidate pairs of an agent, one per <see cref="IcePath"/>, with their priorities and states (RFC 8445 §6.1.2).</summary>
-internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, IceRole role, IceCounters counters)
+internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, IceRole role)
 {
     // The lowest priority of all, so the packet relay is used only while nothing else works.
     private static readonly IceCandidate PacketRelay = new("relay", 1, Priority: 1, default, IceCandidateType.Relayed);
@@ -145,7 +145,6 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
     {
         if (_pairs.Count < options.MaxPairs)
             return true;
-        counters.DroppedPairs++;
         var worst = _pairs.Values.Where(p => p.State != IcePairState.Succeeded && p != selected && !p.IsTriggered && !p.Path.IsPacketRelay)
             .MinBy(p => p.Priority);
         return worst is not null && worst.Priority < pair.Priority && _pairs.Remove(worst.Path);

@@ -223,11 +223,11 @@ public sealed class ServiceStreamTests : MessagingSpec
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void Frames_of_remoting_are_flushed_when_a_peer_leaves(bool isReleased)
+    public void Frames_of_remoting_are_flushed_when_a_peer_leaves(bool isV030)
     {
         TestPeer other = Add("other");
         other.Crash();
-        other.StandIn = isReleased ? new(static (_, _) => null, Lacks: [Capabilities.Messaging2]) : null;
+        other.StandIn = isV030 ? new(static (_, _) => null, Lacks: [Capabilities.Messaging2]) : null;
         other.Start();
         ServiceStream? accepted = null;
         EndpointsOf(other).RemotingListener = tunnel => (accepted = new(tunnel, ((PeerPigeonMesh)other.Mesh).View)) is not null;
@@ -235,7 +235,7 @@ public sealed class ServiceStreamTests : MessagingSpec
         ServiceStream stream = World.Run(() => ((PeerPigeonMesh)_office.Mesh).OpenRemotingAsync(other.Id));
         Task reading = World.Begin(() => accepted!.ReadExactlyAsync(new byte[4 * ((1 << 20) + 4)]).AsTask());
 
-        Assert.Equal(isReleased, stream.Tunnel.IsLegacy);
+        Assert.Equal(isV030, stream.Tunnel.IsV030);
         Assert.Equal(4, Enumerable.Range(0, 10).Count(_ => stream.Tunnel.TryWriteFrame(new byte[1 << 20])));
         _office.Leave();
         World.Run(() => reading);

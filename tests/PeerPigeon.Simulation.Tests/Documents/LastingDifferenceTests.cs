@@ -107,7 +107,7 @@ public sealed class LastingDifferenceTests() : DocumentBench("peerpigeon.storage
     public void Released_member_with_more_than_fits_is_downloaded_once_and_still_gets_new_writes(bool isCausal)
     {
         SimulatedPeer member = Members(1)[0];
-        ReleasedStore store = new(isCausal);
+        V030Store store = new(isCausal);
         SimulatedPeer released = World.AddStopped(new() { NetworkName = "family", AllowGlobalFallback = false });
         store.InstallAt(released);
         Store(member, "early", 1);

@@ -33,8 +33,8 @@ internal sealed class RoamingWire
         Assert.True(A.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
         A.Begin(isControlling: true, seenByA);
         B.Begin(isControlling: false, seenByB);
-        A.Session.Ice.AddRemote(0, B.Candidate);
-        B.Session.Ice.AddRemote(0, A.Candidate);
+        A.Session.Ice.AddRemote(B.Candidate);
+        B.Session.Ice.AddRemote(A.Candidate);
     }
 
     public End A { get; }
@@ -143,7 +143,7 @@ internal sealed class RoamingWire
             Session = new(
                 Options with { MonitorsPaths = roams && hasKeepAlive },
                 new(new(), Negotiation.Local, isControlling, wire._random.Fill), _ => new PlaintextRecordLayer(), wire._random.Fill, this);
-            Session.Ice.AddLocal(0, Candidate);
+            Session.Ice.AddLocal(Candidate);
             Session.SetRemoteDescription(0, remote, hasPacketRelay: true);
         }
 
@@ -162,8 +162,8 @@ internal sealed class RoamingWire
             {
                 Foundation = "2", Priority = IceCandidate.PriorityOf(IceCandidateType.Host, 1), Address = Address with { Port = SecondPort },
             };
-            Session.Ice.AddLocal(wire.Now, second);
-            Other.Session.Ice.AddRemote(wire.Now, second);
+            Session.Ice.AddLocal(second);
+            Other.Session.Ice.AddRemote(second);
         }
 
         /// <summary>Moves to another address, and notifies the session.</summary>

@@ -30,8 +30,8 @@ internal sealed class VirtualWire
         Assert.True(a.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
         a.Begin(isControlling: true, seenByA);
         b.Begin(isControlling: false, seenByB);
-        a.Session.AddCandidate(0, b.Candidate, null);
-        b.Session.AddCandidate(0, a.Candidate, null);
+        a.Session.AddCandidate(b.Candidate, null);
+        b.Session.AddCandidate(a.Candidate, null);
     }
 
     public long Now { get; private set; }
@@ -132,7 +132,7 @@ internal sealed class VirtualWire
         {
             Session = new(
                 Options, new(new(), Negotiation.Local, isControlling, wire._random.Fill), _ => new PlaintextRecordLayer(), wire._random.Fill, this);
-            Session.Ice.AddLocal(0, Local);
+            Session.Ice.AddLocal(Local);
             Session.SetRemoteDescription(0, remote);
         }
 

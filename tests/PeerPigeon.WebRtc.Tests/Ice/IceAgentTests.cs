@@ -82,8 +82,8 @@ public sealed class IceAgentTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         world.Introduce(a, b, withCandidates: false);
-        b.Agent.AddRemote(world.Now, IceWorld.Host(a.Local));
-        a.Agent.AddRemote(world.Now, IceCandidate.TryParse("candidate:1 1 udp 2113937151 4dd2f2a8-6e8f-4a70-9a5e-d0d7cbd7bd2c.local 5000 typ host")!);
+        b.Agent.AddRemote(IceWorld.Host(a.Local));
+        a.Agent.AddRemote(IceCandidate.TryParse("candidate:1 1 udp 2113937151 4dd2f2a8-6e8f-4a70-9a5e-d0d7cbd7bd2c.local 5000 typ host")!);
         Assert.True(a.Agent.TryTakeName(out string name));
         Assert.Equal("4dd2f2a8-6e8f-4a70-9a5e-d0d7cbd7bd2c.local", name);
         Assert.True(world.Run(Long, () => Agreed(a, b)));
@@ -96,8 +96,8 @@ public sealed class IceAgentTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         world.Introduce(a, b, withCandidates: false);
-        a.Agent.AddRemote(world.Now, IceCandidate.TryParse("candidate:1 1 udp 2113937151 b.local 5000 typ host")!);
-        a.Agent.OnResolved(world.Now, "b.local", b.Local.ToIP());
+        a.Agent.AddRemote(IceCandidate.TryParse("candidate:1 1 udp 2113937151 b.local 5000 typ host")!);
+        a.Agent.OnResolved("b.local", b.Local.ToIP());
         Assert.True(world.Run(Long, () => Agreed(a, b)));
     }
 
@@ -108,8 +108,8 @@ public sealed class IceAgentTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         b.Agent.SetRemote(world.Now, a.Agent.Local);
-        b.Agent.AddRemote(world.Now, IceWorld.Host(a.Local));
-        a.Agent.AddRemote(world.Now, IceWorld.Host(b.Local));
+        b.Agent.AddRemote(IceWorld.Host(a.Local));
+        a.Agent.AddRemote(IceWorld.Host(b.Local));
         Assert.True(world.Run(Long, () => b.Agent.State == IceState.Connected), "answers need no description of the other side");
         Assert.Equal(IceState.New, a.Agent.State);
         long begin = world.Now;
@@ -137,7 +137,7 @@ public sealed class IceAgentTests
             "candidate:1 1 udp 1 0.0.0.0 5353 typ host",
             "candidate:1 1 udp 1 example.org 5353 typ host",
         })
-            a.Agent.AddRemote(world.Now, IceCandidate.TryParse(line)!);
+            a.Agent.AddRemote(IceCandidate.TryParse(line)!);
         Assert.Equal(9, a.Agent.Counters.IgnoredCandidates);
         Assert.Equal(0, a.Agent.PairCount);
     }
@@ -150,7 +150,6 @@ public sealed class IceAgentTests
         var b = world.Add("b", isControlling: false, "10.9.0.2:5000", NatKind.Symmetric, "203.0.113.2:2000");
         world.Introduce(a, b);
         b.Agent.AddRemote(
-            world.Now,
             new(
                 "s", 1, IceCandidate.PriorityOf(IceCandidateType.ServerReflexive, 1), IceWorld.Address("203.0.113.1:1000"),
                 IceCandidateType.ServerReflexive));
@@ -171,8 +170,8 @@ public sealed class IceAgentTests
             Relay = 1
         };
         world.Introduce(a, b);
-        a.Agent.AddLocal(world.Now, relay);
-        b.Agent.AddRemote(world.Now, relay with { Relay = 0 });
+        a.Agent.AddLocal(relay);
+        b.Agent.AddRemote(relay with { Relay = 0 });
         Assert.True(world.Run(Long, () => Agreed(a, b)));
         Assert.Equal(1, a.Agent.Selected!.Value.Relay);
         Assert.Equal(a.Relay, b.Agent.Selected!.Value.Remote);
@@ -185,7 +184,7 @@ public sealed class IceAgentTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         a.Relay = IceWorld.Address("198.51.100.1:3000");
-        a.Agent.AddLocal(world.Now, new("r", 1, 255, a.Relay.Value, IceCandidateType.Relayed) { Relay = 1 });
+        a.Agent.AddLocal(new("r", 1, 255, a.Relay.Value, IceCandidateType.Relayed) { Relay = 1 });
         world.Introduce(a, b);
         Assert.True(world.Run(Long, () => Agreed(a, b)));
         Assert.Equal(0, a.Agent.Selected!.Value.Relay);
@@ -198,7 +197,7 @@ public sealed class IceAgentTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         for (int i = 0; i < 8; i++)
-            a.Agent.AddRemote(world.Now, new($"x{i}", 1, uint.MaxValue, IceWorld.Address($"172.17.0.{i + 1}:5000"), IceCandidateType.Host));
+            a.Agent.AddRemote(new($"x{i}", 1, uint.MaxValue, IceWorld.Address($"172.17.0.{i + 1}:5000"), IceCandidateType.Host));
         long begin = world.Now;
         world.Introduce(a, b);
         Assert.True(world.Run(Long, () => Agreed(a, b)));
@@ -309,8 +308,8 @@ public sealed class IceAgentTests
 
         b.Local = IceWorld.Address("10.0.0.3:5001");
         b.Agent.Restart(IceCredentials.Create(random.NextBytes), isControlling: false);
-        b.Agent.AddLocal(world.Now, IceWorld.Host(b.Local));
-        a.Agent.AddLocal(world.Now, IceWorld.Host(a.Local));
+        b.Agent.AddLocal(IceWorld.Host(b.Local));
+        a.Agent.AddLocal(IceWorld.Host(a.Local));
         world.Introduce(a, b);
         Assert.True(world.Run(Long, () => Agreed(a, b) && a.Agent.Selected!.Value.Remote == b.Local));
         world.Run(TimeSpan.FromMinutes(1));
@@ -329,7 +328,7 @@ public sealed class IceAgentTests
         foreach (var node in world.Nodes)
         {
             node.Agent.Restart(IceCredentials.Create(random.NextBytes), node == a);
-            node.Agent.AddLocal(world.Now, IceWorld.Host(node.Local));
+            node.Agent.AddLocal(IceWorld.Host(node.Local));
         }
 
         world.Introduce(a, b);

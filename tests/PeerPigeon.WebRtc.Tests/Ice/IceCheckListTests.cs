@@ -14,7 +14,7 @@ public sealed class IceCheckListTests
         var counters = new IceCounters();
         var locals = new IceLocalCandidates(options, counters);
         locals.TryAdd(IceWorld.Host(IceWorld.Address("10.0.0.1:5000")));
-        _pairs = new(options, locals, new(isControlling: true, random.Fill), counters);
+        _pairs = new(options, locals, new(isControlling: true, random.Fill));
         _pairs.Begin(new(IceCredentials.Create(random.Fill), IceCredentials.Create(random.Fill)));
         _checks = new(options, _pairs);
     }

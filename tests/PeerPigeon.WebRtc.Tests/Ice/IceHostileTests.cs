@@ -34,7 +34,7 @@ public sealed class IceHostileTests
         var mallory = world.Add("m", isControlling: true, "10.0.0.66:5000");
         world.Introduce(a, b);
         mallory.Agent.SetRemote(world.Now, IceCredentials.TryCreate(b.Agent.Local.Ufrag, new string('x', 24))!);
-        mallory.Agent.AddRemote(world.Now, IceWorld.Host(b.Local));
+        mallory.Agent.AddRemote(IceWorld.Host(b.Local));
         world.Run(TimeSpan.FromSeconds(9));
         Assert.Equal(IceState.Checking, mallory.Agent.State);
         Assert.Equal(a.Local, b.Agent.Selected!.Value.Remote);
@@ -69,9 +69,9 @@ public sealed class IceHostileTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         world.Introduce(a, b, withCandidates: false);
-        b.Agent.AddRemote(world.Now, IceWorld.Host(a.Local));
+        b.Agent.AddRemote(IceWorld.Host(a.Local));
         for (int i = 0; i < 5_000; i++)
-            a.Agent.AddRemote(world.Now, new("same", 1, uint.MaxValue, UdpAddress.FromIPv4(0x0B00_0000u + (uint)i, 9), IceCandidateType.Host));
+            a.Agent.AddRemote(new("same", 1, uint.MaxValue, UdpAddress.FromIPv4(0x0B00_0000u + (uint)i, 9), IceCandidateType.Host));
         Assert.InRange(a.Agent.PairCount, 1, 100);
         Assert.InRange(a.Agent.Counters.IgnoredCandidates, 4_900, 5_000);
         Assert.True(world.Run(TimeSpan.FromSeconds(10), () => a.Agent.IsNominated && b.Agent.IsNominated));

@@ -11,18 +11,18 @@ public sealed class IceRelayTests
         var random = new SplitMix(5);
         _agent = new(new(), IceCredentials.Create(random.Fill), isControlling: true, random.Fill);
         _agent.SetRemote(_now, IceCredentials.Create(random.Fill));
-        _agent.AddRemote(_now, IceWorld.Host(IceWorld.Address("10.0.0.2:5000")));
+        _agent.AddRemote(IceWorld.Host(IceWorld.Address("10.0.0.2:5000")));
     }
 
     [Fact]
     public void Pairs_that_failed_on_the_old_allocation_are_retried_on_the_new_one()
     {
-        Assert.True(_agent.AddLocal(_now, Relay(3_000)));
+        Assert.True(_agent.AddLocal(Relay(3_000)));
         int first = Checks(seconds: 12);
         Assert.InRange(first, 5, 20);
         Assert.Equal(0, Checks(seconds: 1));
 
-        Assert.True(_agent.AddLocal(_now, Relay(3_001)));
+        Assert.True(_agent.AddLocal(Relay(3_001)));
 
         Assert.Equal(first, Checks(seconds: 12));
     }
@@ -31,9 +31,9 @@ public sealed class IceRelayTests
     public void New_relayed_address_is_accepted_after_every_reallocation()
     {
         for (int i = 0; i < 500; i++)
-            Assert.True(_agent.AddLocal(_now, Relay(3_000 + i)));
+            Assert.True(_agent.AddLocal(Relay(3_000 + i)));
 
-        Assert.False(_agent.AddLocal(_now, Relay(3_499)));
+        Assert.False(_agent.AddLocal(Relay(3_499)));
         Assert.Equal(0, _agent.Counters.IgnoredCandidates);
     }
 

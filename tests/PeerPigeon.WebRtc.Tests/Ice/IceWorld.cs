@@ -78,7 +78,7 @@ internal sealed class IceWorld(int seed)
     {
         var agent = new IceAgent(options ?? new(), IceCredentials.Create(_random.NextBytes), isControlling, _random.NextBytes);
         var node = new IceNode(name, agent, Address(local), nat, Address(outside));
-        agent.AddLocal(Now, Host(node.Local));
+        agent.AddLocal(Host(node.Local));
         Nodes.Add(node);
         return node;
     }
@@ -92,8 +92,8 @@ internal sealed class IceWorld(int seed)
         b.Agent.SetRemote(Now, a.Agent.Local);
         if (!withCandidates)
             return;
-        a.Agent.AddRemote(Now, Host(b.Local));
-        b.Agent.AddRemote(Now, Host(a.Local));
+        a.Agent.AddRemote(Host(b.Local));
+        b.Agent.AddRemote(Host(a.Local));
     }
 
     /// <summary>Runs until <paramref name="until"/> holds or the time is over.</summary>

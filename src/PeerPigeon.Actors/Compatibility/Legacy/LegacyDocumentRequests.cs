@@ -28,7 +28,7 @@ internal sealed class LegacyDocumentRequests(
         legacyFeed.Add(record.Key.Name);
         DhtKey key = table.KeyOf(record.Key.Name, owner: null, isFrozen: false);
         ulong place = EntryHead.PlaceOf(key);
-        EntryHead? held = VersionRules.LegacyWinner([.. table.Entries.At(place), .. table.Arriving(place)]);
+        EntryHead? held = VersionRules.V020Winner([.. table.Entries.At(place), .. table.Arriving(place)]);
         if (held?.Time >= record.Timestamp || legacyFeed.DeletedAt(record.Key.Name) >= record.Timestamp)
             return;
         // The entry has no causal metadata, so every member linked to the legacy peer creates an identical entry.

@@ -33,7 +33,7 @@ internal static class StoredValues
             return released.Deserialize<T>(json);      // a binary serializer has misread the JSON
         if (matched < fields && Attempt<T>.Run(released, json) is { Error: null } former)
         {
-            // An error stands if the released format would hide it by skipping every field.
+            // An error stands if the older format would hide it by skipping every field.
             int formerly = former.Match(stored, released, StringComparison.OrdinalIgnoreCase);
             if (formerly > matched && (formerly > 0 || fields == 0))
                 return former.Value;

@@ -44,18 +44,18 @@ internal sealed class BucketStore
         (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
 
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
-        OwnRemovals removals = new(mesh, _table, entries, run, HasLegacyMembers);
+        OwnRemovals removals = new(mesh, _table, entries, run, HasV020Members);
         Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
         AgreedTime agreed = new(run, clock);
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
-        (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers, _pending.Contains));
+        (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasV020Members, _pending.Contains));
         (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, clock));
         _horizon = new(mesh, _table, _pending, writers, agreed);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
         _counterUpkeep = new(
-            _table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasLegacyMembers, Write, clock);
+            _table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasV020Members, Write, clock);
         Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
         Sync.Compared += _ =>
         {
@@ -93,7 +93,7 @@ internal sealed class BucketStore
         _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
         _pending.Shared += _commits.Rewrite;
 
-        bool HasLegacyMembers() => Sync!.HasLegacyMembers;
+        bool HasV020Members() => Sync!.HasV020Members;
     }
 
     /// <inheritdoc cref="Bucket.KeyNetwork" />
@@ -227,7 +227,7 @@ internal sealed class BucketStore
         (_context.Clock as BucketClock)?.Stop();
     }
 
-    // Durable messages come first, because those for released members become documents.
+    // Durable messages come first, because those for older members become documents.
     private void AwaitCopies(AwaitCopies call, IActorRef replyTo)
     {
         TimeSpan start = _context.Clock.Monotonic;
@@ -325,7 +325,7 @@ internal sealed class BucketStore
         || (head.Kind == DocumentKind.Note && !AcceptsNote(head));
 
     private bool AcceptsNote(EntryHead note) => Custody.IsNote(note) || _retired.Accepts(note) || _nameNote.Accepts(note)
-        || (Bucket.IsDefault && LegacyMembers.IsNote(note) && !Sync.Legacy.IsOutdated(note));
+        || (Bucket.IsDefault && V020Members.IsNote(note) && !Sync.V020.IsOutdated(note));
 
     // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>
@@ -369,7 +369,7 @@ internal sealed class BucketStore
         void Repair(HashSet<ulong> damaged)
         {
             foreach (EntryHead head in _table.Entries.All.Where(
-                head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
+                head => damaged.Count > 0 && damaged.Contains(DocumentSlots.NumberOf(head.SlotIn(Network)))))
                 _commits.Rewrite(head);
         }
     }

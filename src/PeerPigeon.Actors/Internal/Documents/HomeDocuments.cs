@@ -181,7 +181,7 @@ internal sealed class HomeDocuments
         }
 
         if (store.Access!.BothRead(from) ? claimed is null || claimed == bucket.Name : bucket.Name is null && store.Table.Entries.Count == 0)
-            return message.Step > DocumentStep.Entries;      // the earlier steps are those of released members
+            return message.Step > DocumentStep.Entries;      // the earlier steps are those of older members
 
         // With the name, the member sees for itself that the two may not share the bucket.
         if (claimed is null && bucket.Name is { } name && message.Step == DocumentStep.Compare)

@@ -51,7 +51,7 @@ internal sealed class PendingEntries
             _written.Remove(before[0].Place);
     }
 
-    private Dictionary<EntryHead, long> BranchOf(EntryHead head) => _pending[DocumentStore.LeafOf(head.Place) / HashTree.Width];
+    private Dictionary<EntryHead, long> BranchOf(EntryHead head) => _pending[DocumentSlots.LeafOf(head.Place) / HashTree.Width];
 
     private bool Remove(EntryHead head)
     {

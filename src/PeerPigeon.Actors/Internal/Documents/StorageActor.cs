@@ -43,7 +43,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view)
     {
-        StorageMemory memory = new() { IgnoresReleased = mesh.Ports.Managed is not null };
+        StorageMemory memory = new() { IgnoresV030 = mesh.Ports.Managed is not null };
         return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, memory));
     }
 

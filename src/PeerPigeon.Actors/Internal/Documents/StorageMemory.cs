@@ -11,8 +11,8 @@ internal sealed class StorageMemory
 {
     private Dictionary<PeerIdentity, Keeper>? _keepers;
 
-    /// <summary>Set in a managed network, where only a malicious member would announce a released version.</summary>
-    public bool IgnoresReleased { get; init; }
+    /// <summary>Set in a managed network, where only a malicious member would announce an older version.</summary>
+    public bool IgnoresV030 { get; init; }
 
     /// <summary>The known members of the home network.</summary>
     public ImmutableArray<MemberFact> Members { get; private set; } = [];
@@ -34,7 +34,7 @@ internal sealed class StorageMemory
     public IReadOnlyDictionary<PeerIdentity, Keeper> Keepers => _keepers ??= FindKeepers();
 
     /// <summary>Whether one of them is of version 0.2.0 or 0.3.0.</summary>
-    public bool HasReleasedHolder { get; private set; }
+    public bool HasV030Holder { get; private set; }
 
     /// <summary>Whether one of them does not keep the default bucket.</summary>
     public bool HasQueuesOnlyKeeper => Keepers.Values.Any(keeper => !keeper.KeepsDefault);
@@ -46,7 +46,7 @@ internal sealed class StorageMemory
     public bool KnowsAll => WasComplete && Directory?.Coverage is null;
 
     /// <summary>Whether one of them is of version 0.2.0.</summary>
-    public bool HasLegacyHolder { get; private set; }
+    public bool HasV020Holder { get; private set; }
 
     /// <summary>Whether the hub reports no other member.</summary>
     public bool IsAlone { get; set; }
@@ -81,10 +81,10 @@ internal sealed class StorageMemory
         (PeerId Id, bool IsCurrent, ImmutableArray<string> Capabilities)[] holders = [.. Members.Select(member => (member.Id, member.Capabilities))
             .Concat(Links.Entries.Values.Select(link => (Id: link.Peer, Capabilities: link.Capabilities ?? [])))
             .Select(peer => (peer.Id, IsCurrent: peer.Capabilities.Contains(Capabilities.DocumentFeeds), peer.Capabilities))
-            .Where(peer => peer.IsCurrent || (!IgnoresReleased && peer.Capabilities.Contains(Capabilities.Documents)))];
+            .Where(peer => peer.IsCurrent || (!IgnoresV030 && peer.Capabilities.Contains(Capabilities.Documents)))];
         Holders = before.Clear().SetItems(
             holders.Select(peer => KeyValuePair.Create(peer.Id, peer.IsCurrent || peer.Capabilities.Contains(Capabilities.CausalDocuments))));
-        (HasLegacyHolder, HasReleasedHolder, _keepers) = (Holders.ContainsValue(false), Array.Exists(holders, peer => !peer.IsCurrent), null);
+        (HasV020Holder, HasV030Holder, _keepers) = (Holders.ContainsValue(false), Array.Exists(holders, peer => !peer.IsCurrent), null);
         return Holders.Keys.Any(holder => !before.ContainsKey(holder));
     }
 

@@ -20,8 +20,8 @@ internal sealed class DurableQueues
     private readonly WorkDispatcher _dispatcher;
     private readonly WorkRunner _runner;
     private readonly CopyWaits _copies;
-    private readonly ReleasedInbox _releasedInbox;
-    private readonly ReleasedOutbox _releasedOutbox;
+    private readonly V030Inbox _v030Inbox;
+    private readonly V030Outbox _v030Outbox;
     private readonly QueueMonitor _monitor;
     private readonly Dictionary<long, Action<object>> _calls = [];
     private IReadOnlyList<QueueRow> _rows = [];
@@ -34,16 +34,16 @@ internal sealed class DurableQueues
         QueueContext context = _context = new(storage, table.Network);
         QueueStore documents = new(storage, table, writers, writes);
         (_blocked, _addresses, _receivers) = (blocked, new(storage, table, writers, writes), new(context));
-        _forwarder = new(context, _addresses.IsReleased);
+        _forwarder = new(context, _addresses.IsV030);
         _held = new(context, _forwarder, Describe);
         (_inbox, _outbox) = (new(context, _held, _receivers, Describe), new(context, _addresses, _forwarder, _held, Describe));
-        (_releasedInbox, _releasedOutbox) = (new(context, documents, _inbox, sync), new(context, documents, _outbox, _forwarder));
-        _reports = new(context, _outbox, _forwarder, _releasedOutbox.WasHandled);
+        (_v030Inbox, _v030Outbox) = (new(context, documents, _inbox, sync), new(context, documents, _outbox, _forwarder));
+        _reports = new(context, _outbox, _forwarder, _v030Outbox.WasHandled);
         _intake = new(context, _held, _inbox, _outbox, blocked.Blocks);
         (_dispatcher, _runner) = (new(context, _outbox, _receivers), new(context, _inbox, _receivers));
-        _copies = new(context, _forwarder, _releasedOutbox.IsWriting);
+        _copies = new(context, _forwarder, _v030Outbox.IsWriting);
         _monitor = new(context, _outbox.Table, _reports, _inbox, _held);
-        _releasedOutbox.Written += _copies.Review;
+        _v030Outbox.Written += _copies.Review;
         context.Looped += packet => OnPacket(context.Self, packet, TimeSpan.Zero, channel: null);
         context.Journal.Failed += OnCommitFailed;
         table.DocumentChanged += OnDocumentChanged;
@@ -70,8 +70,8 @@ internal sealed class DurableQueues
         _rows = [];
         _outbox.Start();
         _inbox.Start();
-        _releasedOutbox.Start();
-        _releasedInbox.Start();
+        _v030Outbox.Start();
+        _v030Inbox.Start();
         DropBlocked();
         OnMembers();
         _monitor.Publish();
@@ -276,9 +276,9 @@ internal sealed class DurableQueues
         if (!_isStarted || (after ?? before) is not { } head || QueueKey.Of(head) is not { } key)
             return;
         if (key.From == _context.Self)
-            _releasedOutbox.OnChanged(key);
+            _v030Outbox.OnChanged(key);
         if (key.To == _context.Self)
-            _releasedInbox.OnChanged(key);
+            _v030Inbox.OnChanged(key);
     }
 
     private void OnCommitFailed(string error)

@@ -219,7 +219,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
         // A member dials again only if it has given up its earlier session. One that this peer has dialed may be dead too.
         LanSessionEntry[] earlier = [.. _sessions.With(hello.Peer)];
         _sessions.Open(entry, hello.Peer);
-        _listeners.OnOpened(hello, entry.Remote, _discovery.Instance.Name, _clock.Now);
+        _listeners.OnOpened(hello, entry.Remote, _discovery.Instance.Name);
         Context.Parent.Tell(new LanProtocol.Found(hello.Peer, hello.Capabilities));
         foreach (LanSessionEntry other in earlier)
         {

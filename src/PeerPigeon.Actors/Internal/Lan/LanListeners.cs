@@ -82,7 +82,7 @@ internal sealed class LanListeners
     }
 
     /// <summary>Records a session. It replaces what was known of the same member, name or port.</summary>
-    public void OnOpened(LanHello hello, IPAddress remote, ulong ownName, DateTimeOffset now)
+    public void OnOpened(LanHello hello, IPAddress remote, ulong ownName)
     {
         IEnumerable<IPAddress> others = _all.Find(one => one.Instance.Name == hello.Instance.Name)?.Addresses ?? [];
         ImmutableArray<IPAddress> addresses = [.. others.Prepend(remote).Distinct().Take(MaxAddresses)];

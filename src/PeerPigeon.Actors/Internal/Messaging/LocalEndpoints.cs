@@ -25,7 +25,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
 
     public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
 
-    public Tunnel Accept(ServerSession session, long id, string service, bool isLegacy) => _tunnels.Accept(session, id, service, isLegacy);
+    public Tunnel Accept(ServerSession session, long id, string service, bool isV030) => _tunnels.Accept(session, id, service, isV030);
 
     public void Refresh(bool mustAnnounce)
     {

@@ -49,7 +49,7 @@ internal sealed class SessionTunnels(Session session)
 
         try
         {
-            Add(acceptor.Accept((ServerSession)session, opening.Id, service, isLegacy: opening is TunnelOpen));
+            Add(acceptor.Accept((ServerSession)session, opening.Id, service, isV030: opening is TunnelOpen));
         }
         catch (MeshException refusal)
         {
@@ -156,7 +156,7 @@ internal sealed class SessionTunnels(Session session)
         if (IsEmpty)
             session.WakeAt((_usedSince = session.Now) + (Timeout / 4));
         _open.Add(tunnel.Id, tunnel);
-        AllowsBinaryFrames |= !tunnel.IsLegacy;
+        AllowsBinaryFrames |= !tunnel.IsV030;
         OnWritten(tunnel);
     }
 
@@ -172,12 +172,12 @@ internal sealed class SessionTunnels(Session session)
     private void Reset(Tunnel tunnel, MeshException error)
     {
         End(tunnel, error);
-        SendReset(tunnel.Id, tunnel.IsLegacy, error);
+        SendReset(tunnel.Id, tunnel.IsV030, error);
     }
 
-    private void SendReset(long id, bool isLegacy, MeshException error)
+    private void SendReset(long id, bool isV030, MeshException error)
     {
-        _refusals.Enqueue(isLegacy ? new TunnelClose(id) : new TunnelReset(id, error.Code, error.Message));
+        _refusals.Enqueue(isV030 ? new TunnelClose(id) : new TunnelReset(id, error.Code, error.Message));
         if (_refusals.Count > MaxRefusals)
             session.Close();
         else

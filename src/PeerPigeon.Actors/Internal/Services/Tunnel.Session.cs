@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Protocol.SessionMessage;
 
@@ -13,16 +12,13 @@ internal sealed partial class Tunnel
 
     public required bool IsIncoming { get; init; }
 
-    /// <summary>Whether the other end has version 0.3.0, whose tunnels carry whole frames of Akka.Remote, and know only a clean end.</summary>
-    public required bool IsLegacy { get; init; }
-
     /// <summary>Takes the next message to send, if any. After null, the tunnel signals when it has more.</summary>
     /// <param name="scratch">Holds the bytes of a data message until the next call.</param>
     public SessionMessage? TakeNext(byte[] scratch)
     {
         lock (_gate)
         {
-            SessionMessage? next = _isDetached ? null : !_hasSentFirst ? TakeFirst() : IsLegacy ? TakeFrame() : TakeStreamMessage(scratch);
+            SessionMessage? next = _isDetached ? null : !_hasSentFirst ? TakeFirst() : IsV030 ? TakeFrame() : TakeStreamMessage(scratch);
             _isSignalled = next is not null;
             return next;
         }
@@ -33,11 +29,11 @@ internal sealed partial class Tunnel
     {
         lock (_gate)
         {
-            if (IsLegacy ? _incoming.Count > 2 * MaxFramedBytes : _hasPeerFinished || (_allowance -= bytes.Length) < 0)
+            if (IsV030 ? _incoming.Count > 2 * MaxFramedBytes : _hasPeerFinished || (_allowance -= bytes.Length) < 0)
                 return false;
             if (_isDisposed)
                 Signal();
-            else if (IsLegacy)
+            else if (IsV030)
                 AddFrame(_incoming, bytes);
             else
                 _incoming.Add(bytes);
@@ -82,7 +78,7 @@ internal sealed partial class Tunnel
     private SessionMessage TakeFirst()
     {
         _hasSentFirst = true;
-        return IsLegacy ? new TunnelOpen(id, service) : IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
+        return IsV030 ? new TunnelOpen(id, service) : IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
     }
 
     private SessionMessage? TakeStreamMessage(byte[] scratch)
@@ -114,15 +110,5 @@ internal sealed partial class Tunnel
             return null;
         _hasSentFinish = true;
         return new TunnelFinish(id);
-    }
-
-    private SessionMessage? TakeFrame()
-    {
-        Span<byte> length = stackalloc byte[sizeof(int)];
-        if (_outgoing.Take(length) == 0)
-            return _isDisposed || _reset is not null ? new TunnelClose(id) : null;
-        byte[] frame = GC.AllocateUninitializedArray<byte>(BinaryPrimitives.ReadInt32BigEndian(length));
-        _outgoing.Take(frame);
-        return new TunnelData(id, frame);
     }
 }

@@ -176,7 +176,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     private int Consume(int bytes)
     {
         _consumed += bytes;
-        if (_consumed < _window / 4 || IsLegacy || Ended.IsCompleted)
+        if (_consumed < _window / 4 || IsV030 || Ended.IsCompleted)
             return bytes;
         TimeSpan now = session.Now;
         bool grows = _window < MaxWindow && _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval

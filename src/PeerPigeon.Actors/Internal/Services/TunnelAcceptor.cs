@@ -6,16 +6,16 @@ namespace PeerPigeon.Actors;
 internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry endpoints)
 {
     /// <inheritdoc cref="ISessionAcceptor.Accept" />
-    public Tunnel Accept(ServerSession session, long id, string service, bool isLegacy)
+    public Tunnel Accept(ServerSession session, long id, string service, bool isV030)
     {
         try
         {
-            Func<Tunnel, bool> listener = Find(session.Peer, service, isLegacy);
+            Func<Tunnel, bool> listener = Find(session.Peer, service, isV030);
             if (endpoints.IncomingTunnels.TryAdd(session.Peer, network.Context.Mesh.Settings.Services) is { } limit)
                 throw new MeshException(MeshErrors.Busy, $"the member has accepted {limit}; close some, or raise its limit");
             Tunnel tunnel = new(session, id, service, endpoints.IncomingTunnels)
             {
-                IsIncoming = true, IsLegacy = isLegacy, PeerName = session.ClientName,
+                IsIncoming = true, IsV030 = isV030, PeerName = session.ClientName,
             };
             if (listener(tunnel))
                 return tunnel;
@@ -30,7 +30,7 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
         }
     }
 
-    private Func<Tunnel, bool> Find(PeerId client, string service, bool isLegacy)
+    private Func<Tunnel, bool> Find(PeerId client, string service, bool isV030)
     {
         if (network.IsFallback)
             return static _ => false;
@@ -39,7 +39,7 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
         if (service == ServiceNames.Remoting)
             return endpoints.RemotingListener ?? (static _ => false);
         EndpointRegistry.Snapshot current = endpoints.Current;
-        return !isLegacy && !current.IsDraining && !network.Name.IsGlobal
+        return !isV030 && !current.IsDraining && !network.Name.IsGlobal
             && current.Endpoints.OfType<ServiceListener>().FirstOrDefault(one => Topics.Comparer.Equals(one.Service, service)) is { } found
             ? found.TryAccept
             : throw new MeshException(

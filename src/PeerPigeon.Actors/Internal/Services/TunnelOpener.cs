@@ -38,7 +38,7 @@ internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory dire
         ClientSession session = member.OpenSession();
         member.LastOpening = ++_openings;
         Tunnel tunnel = session.Tunnels.Open(
-            id => new(session, id, call.Service, budget) { IsIncoming = false, IsLegacy = !member.HasMessaging2, PeerName = member.Profile.Name },
+            id => new(session, id, call.Service, budget) { IsIncoming = false, IsV030 = !member.HasMessaging2, PeerName = member.Profile.Name },
             call.Result, isOnly ? Timeout : FailoverTimeout);
 
         // The first bytes then travel with the opening, and a refusal fails the first read.

@@ -52,7 +52,7 @@ internal interface ISessionAcceptor
 
     /// <summary>Passes a tunnel that a client has opened to its listener.</summary>
     /// <exception cref="MeshException">It is refused.</exception>
-    Tunnel Accept(ServerSession session, long id, string service, bool isLegacy);
+    Tunnel Accept(ServerSession session, long id, string service, bool isV030);
 
     ISessionServer Serve(ServerSession session);
 }

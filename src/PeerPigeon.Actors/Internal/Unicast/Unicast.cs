@@ -22,7 +22,7 @@ internal enum UnicastKind
 /// <param name="Attempt">0 for the best path. A retry passes a higher number to use another first hop.</param>
 internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int Attempt = 0) : NetworkRouterProtocol.ICommand, IDeadLetterSuppression
 {
-    /// <summary>The subtype of every unicast frame. Released members route it without reading the content.</summary>
+    /// <summary>The subtype of every unicast frame. Older members route it without reading the content.</summary>
     public const string Subtype = Subtypes.Dht;
 
     /// <summary>Whether the known routes have failed, so that the router should search for another.</summary>

@@ -9,7 +9,7 @@ namespace PeerPigeon.Simulation;
 /// <remarks>It meets only all regular devices together, so that it is never the only way by which an operation travels.</remarks>
 internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload workload)
 {
-    private ReleasedStore? _store;
+    private V030Store? _store;
     private int _restsLeft;
 
     /// <summary>The member that has not been upgraded, if any.</summary>
@@ -18,7 +18,7 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
     public void Begin()
     {
         (_store, _restsLeft) = (new(isCausal: fleet.Random.Next(3) == 0), fleet.Random.Next(4));
-        Device device = fleet.Add(standIn: ReleasedStoreActor.StandInFor(_store));
+        Device device = fleet.Add(standIn: V030StoreActor.StandInFor(_store));
         Released.Add(device);
         fleet.Log(device, _store.IsCausal ? "runs 0.3.0" : "runs 0.2.0");
         (model.HasTombstones, model.LastMixedOperation) = (true, _store.IsCausal ? 0 : int.MaxValue);

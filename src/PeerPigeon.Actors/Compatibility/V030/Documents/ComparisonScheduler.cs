@@ -2,9 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Schedules the comparisons with released members, one at a time.</summary>
+/// <summary>Schedules the comparisons with older members, one at a time.</summary>
 /// <remarks>
-/// This peer is responsible for its released neighbours, the released members whose custodian it is, and the released readers of the private
+/// This peer is responsible for its older neighbours, the older members whose custodian it is, and the older readers of the private
 /// documents here.
 /// It compares with all of them after a change that was not flooded, and periodically with one. While nothing changes, that interval grows to hours.
 /// </remarks>
@@ -32,7 +32,7 @@ internal sealed class ComparisonScheduler(StorageContext context, DocumentCompar
     {
         HashSet<PeerId> before = _members;
         // Without the default bucket, this peer would have to download it to find the durable messages in it.
-        bool isActive = Memory.HasReleasedHolder && !(context.Bucket.KeepsOnlyQueues && Memory.Keepers.Values.Any(keeper => keeper.KeepsDefault));
+        bool isActive = Memory.HasV030Holder && !(context.Bucket.KeepsOnlyQueues && Memory.Keepers.Values.Any(keeper => keeper.KeepsDefault));
         HashSet<PeerId> holders = isActive ? [.. custody.OtherHolders] : [];
         _members = !isActive ? [] : [.. Memory.Holders.Keys.Where(member => !Memory.Keepers.ContainsKey(member)).Where(member =>
             Memory.Links.Contains(member) || holders.Contains(member.ToLowerCase())

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Compares hash trees with a released member, and exchanges the entries that differ.</summary>
+/// <summary>Compares hash trees with an older member, and exchanges the entries that differ.</summary>
 /// <remarks>
 /// The initiator drives the exchange step by step (<see cref="DocumentMessage"/>). This peer passes over the tree once, and stays at some leaves only
 /// while they bring something new, so lasting differences neither prolong a comparison nor hide others. Unsolicited entries are ignored.
@@ -25,7 +25,7 @@ internal sealed class DocumentComparison(
     // The timeout doubles with each failure, as a slow line needs it.
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5), MaxTimeout = TimeSpan.FromSeconds(80);
 
-    private readonly Dictionary<PeerId, ReleasedMember> _members = [];
+    private readonly Dictionary<PeerId, V030Member> _members = [];
     private Round? _round;
     private int _request;
 
@@ -44,8 +44,8 @@ internal sealed class DocumentComparison(
     /// <summary>A document waits for parts, which may have been refused while it was unknown.</summary>
     public void OnArriving(EntryHead document)
     {
-        foreach (ReleasedMember member in _members.Values)
-            member.ForgetLeaf(DocumentStore.LeafOf(document.Place));
+        foreach (V030Member member in _members.Values)
+            member.ForgetLeaf(DocumentSlots.LeafOf(document.Place));
     }
 
     /// <summary>Handles a comparison message from another member.</summary>
@@ -77,7 +77,7 @@ internal sealed class DocumentComparison(
         IReadOnlyList<ulong> local = view.Tree.Branches();
         ImmutableArray<int> differing = [.. From(message.Places.FirstOrDefault()).Where(branch => local[branch] != message.Numbers[branch])];
         DocumentMessage answer = new(DocumentStep.Leaves, differing, [.. differing.Take(MaxBranches).SelectMany(view.Tree.LeavesOf)], []);
-        // A released member does not know partial sources, and tries others only if this one is not settled.
+        // An older member does not know partial sources, and tries others only if this one is not settled.
         bool isSettled = message.IsCausal && host.Describe(message with { IsSettled = true }, answer, from) is { IsSettled: true, IsPartial: false };
         Send(from, view, message.Request, answer with { IsSettled = isSettled });
     }
@@ -101,7 +101,7 @@ internal sealed class DocumentComparison(
         {
             IReadOnlyList<ulong> local = view.Tree.LeavesOf(branch), remote = message.Numbers.Slice(index * Width, Width);
             pending.OnShared(pending.In(branch, round.LastWrite)
-                .Where(head => DocumentStore.LeafOf(head.Place) % Width is var leaf && local[leaf] == remote[leaf] && view.Includes(head)));
+                .Where(head => DocumentSlots.LeafOf(head.Place) % Width is var leaf && local[leaf] == remote[leaf] && view.Includes(head)));
             foreach (int leaf in From(0).Where(leaf => local[leaf] != remote[leaf]))
             {
                 if (!MemberOf(round.Other).IsSettled((branch * Width) + leaf, local[leaf], remote[leaf]))
@@ -116,7 +116,7 @@ internal sealed class DocumentComparison(
     private void Continue(Round round)
     {
         DocumentView view = views.For(round.IsCausal, round.Without);
-        ReleasedMember member = MemberOf(round.Other);
+        V030Member member = MemberOf(round.Other);
         int count = round.Asked.Sum(asked => ListOf(asked.Leaf).Count());
         while (count < MaxVersions && round.Asked.Count < MaxVersions && round.Leaves.TryDequeue(out (int Leaf, ulong Hash) next))
         {
@@ -154,7 +154,7 @@ internal sealed class DocumentComparison(
     private void AnswerVersions(PeerId from, DocumentMessage message)
     {
         DocumentView view = ViewFor(message);
-        ReleasedMember member = MemberOf(from);
+        V030Member member = MemberOf(from);
         var theirs = new Dictionary<ulong, ulong>();
         for (var i = 0; i + 1 < message.Numbers.Length; i += 2)
             theirs[message.Numbers[i]] = message.Numbers[i + 1];
@@ -197,12 +197,12 @@ internal sealed class DocumentComparison(
         Continue(round);
     }
 
-    private void Settle(Round round, DocumentView view, ReleasedMember member, ImmutableArray<ulong> stillWanted)
+    private void Settle(Round round, DocumentView view, V030Member member, ImmutableArray<ulong> stillWanted)
     {
         foreach ((int leaf, ulong remote) in round.Asked)
         {
             member.Settle(leaf, view.Tree.LeavesOf(leaf / Width)[leaf % Width], remote);
-            pending.OnShared(pending.In(leaf / Width, round.LastWrite).Where(head => DocumentStore.LeafOf(head.Place) == leaf && view.Includes(head)
+            pending.OnShared(pending.In(leaf / Width, round.LastWrite).Where(head => DocumentSlots.LeafOf(head.Place) == leaf && view.Includes(head)
                 && round.IsCausal && stillWanted.Length < DocumentMessage.MaxEntries && !stillWanted.Contains(head.Number)));
         }
 
@@ -213,7 +213,7 @@ internal sealed class DocumentComparison(
 
     private void Request(Round round, DocumentView view, DocumentMessage message)
     {
-        ReleasedMember member = MemberOf(round.Other);
+        V030Member member = MemberOf(round.Other);
         Send(round.Other, view, _request = (_request + 1) % int.MaxValue, message);
         clock.Once(this, TimeSpan.FromTicks(Math.Min(MinTimeout.Ticks << Math.Min(member.Failures, MaxFailures), MaxTimeout.Ticks)), () =>
         {
@@ -224,9 +224,9 @@ internal sealed class DocumentComparison(
         });
     }
 
-    private ReleasedMember MemberOf(PeerId peer)
+    private V030Member MemberOf(PeerId peer)
     {
-        if (_members.TryGetValue(peer, out ReleasedMember? member))
+        if (_members.TryGetValue(peer, out V030Member? member))
             return member;
         if (_members.Count >= MaxMembers)
             _members.Clear();
@@ -256,7 +256,7 @@ internal sealed class DocumentComparison(
 
         IEnumerable<DocumentEntry> Load(EntryHead head)
         {
-            // A released member would drop the whole message for an entry that is nested too deeply. Only floods can carry that.
+            // An older member would drop the whole message for an entry that is nested too deeply. Only floods can carry that.
             if (table.Cache.Find(head)?.Entry is not { } entry || !DocumentMessage.IsShallow(entry.Encode()))
                 return [];
             loaded.Add(head);

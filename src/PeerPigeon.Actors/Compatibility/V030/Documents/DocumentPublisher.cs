@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Floods local writes while there are released members, which do not follow changes. Comparisons carry what exceeds its rate.</summary>
+/// <summary>Floods local writes while there are older members, which do not follow changes. Comparisons carry what exceeds its rate.</summary>
 /// <param name="context">Knows the members, and reaches the router.</param>
 /// <param name="onPublished">Called after each flood, with whether entries were left out.</param>
 internal sealed class DocumentPublisher(StorageContext context, Action<bool> onPublished)
@@ -17,7 +17,7 @@ internal sealed class DocumentPublisher(StorageContext context, Action<bool> onP
     private readonly RateLimit _rate = new(BytesPerSecond, BurstBytes);
     private bool _isDue, _hasLeftOut;
 
-    public bool IsNeeded => context.Bucket.IsDefault && context.Memory.HasReleasedHolder;
+    public bool IsNeeded => context.Bucket.IsDefault && context.Memory.HasV030Holder;
 
     /// <summary>Queues an entry for the next flood. Members fetch parts at their own pace.</summary>
     /// <returns>Whether it is flooded.</returns>
@@ -27,7 +27,7 @@ internal sealed class DocumentPublisher(StorageContext context, Action<bool> onP
             return false;
         if (!_isDue)
             context.Clock.Next(Flush);
-        bool isFlooded = entry.Kind != DocumentKind.Part && _rate.TryTake(DocumentStore.SizeOf(entry), context.Clock.Now);
+        bool isFlooded = entry.Kind != DocumentKind.Part && _rate.TryTake(DocumentSlots.SizeOf(entry), context.Clock.Now);
         (_isDue, _hasLeftOut) = (true, _hasLeftOut || !isFlooded);
         if (isFlooded)
             _unpublished.Add(entry);

@@ -76,7 +76,7 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         return false;
     }
 
-    // In a managed network, durable messages need no partners, because no member has a released version.
+    // In a managed network, durable messages need no partners, because no member has an older version.
     private IEnumerable<MemberFact> PartnersOf(BucketStore store) => store.Access is not { } access
         ? Of(store.Bucket.Id)
         : Of(store.Bucket.Id).Where(member => !store.Bucket.KeepsOnlyQueues && access.IsSharedWith(member.Id));

@@ -113,7 +113,7 @@ internal sealed class BucketTable
             Bucket = bucket,
             Access = access,
             Clock = new BucketClock(_context.Clock),
-            Memory = isDefault && access is null ? _context.Memory : new() { IgnoresReleased = access is not null },
+            Memory = isDefault && access is null ? _context.Memory : new() { IgnoresV030 = access is not null },
         };
         Capacity whole = _shared.Capacity;
         long quota = _quotas.GetValueOrDefault(id, _settings.Quotas.GetValueOrDefault(BucketName.Wildcard, long.MaxValue));

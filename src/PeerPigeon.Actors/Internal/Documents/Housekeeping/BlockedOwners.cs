@@ -77,6 +77,6 @@ internal sealed class BlockedOwners
         if (!IsNote(head) || !PeerId.TryParse(head.Item, out PeerId owner))
             return;
         _ = isBlocked ? _notes.TryAdd(owner, head) : _notes.Remove(owner);
-        Prefixes = [.. Owners.Select(DocumentViews.PrefixOf).Distinct().Order()];
+        Prefixes = [.. Owners.Select(OwnerPrefix.Of).Distinct().Order()];
     }
 }

@@ -10,11 +10,11 @@ namespace PeerPigeon.Actors;
 /// <param name="run">The wall clock.</param>
 /// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
 /// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
-/// <param name="hasLegacyMembers">Whether clearing a counter deletes the sums, including concurrent additions.</param>
+/// <param name="hasV020Members">Whether clearing a counter deletes the sums, including concurrent additions.</param>
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="clock">The timers.</param>
 internal sealed class CounterUpkeep(
-    DocumentTable table, CounterWrites counters, RunClock run, TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasLegacyMembers,
+    DocumentTable table, CounterWrites counters, RunClock run, TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasV020Members,
     Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
@@ -75,7 +75,7 @@ internal sealed class CounterUpkeep(
         // By a slow clock, the current run looks like one of the earlier runs that the other branch no longer lists.
         if (after.Count > 0)
             return current.Where(one => after.All(head => CounterRuns.AreListed(head) && CounterRuns.Of(head).Find(one.Id) is null));
-        if (!table.Replica.Origins.IsDead(sum) || hasLegacyMembers())
+        if (!table.Replica.Origins.IsDead(sum) || hasV020Members())
             return [];
         // The runs that the deletion saw have ended with the sum. If none of this peer's runs is among them, earlier runs cannot be told from later
         // ones.

@@ -29,8 +29,6 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
 
     private long Kept => (long)mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
 
-    public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
-
     /// <summary>Whether an entry records a deletion that was made before a time, and can be purged.</summary>
     /// <remarks>Only its tombstone prevents reuse of a frozen name. A removal of version 0.3.0 has no clock, so its age is unknown.</remarks>
     public static bool IsOlderThan(EntryHead head, long time) =>

@@ -84,7 +84,7 @@ internal sealed class DocumentExpiry
 
     // Version 0.2.0 returns a document without its expiry, and so does a copy that was made for it.
     private bool MustBeDeleted(EntryHead head) => head.Causality!.IsOutlived || (head.Owner is null
-        && (_writers.Removals.HasLegacyMembers || _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false })));
+        && (_writers.Removals.HasV020Members || _table.Entries.At(head.Place).Any(other => other is { Causality: null, IsDeleted: false })));
 
     private void Expire(EntryHead head)
     {

@@ -36,7 +36,7 @@ internal sealed class Pruning(
         // An owner that does not fit into the note raises its own objection.
         int room = (int)(mesh.Settings.Documents.ValueBytes - 256) / 11;
         RetirementNote? others =
-            named.Count > 0 ? null : new(active.Take(room).Select(owner => DocumentViews.PrefixOf(owner.Id)).ToHashSet(), before);
+            named.Count > 0 ? null : new(active.Take(room).Select(owner => OwnerPrefix.Of(owner.Id)).ToHashSet(), before);
         PeerId[] owners = [.. documents.Select(WriterOf).Union(named).Select(owner => owner.Id)];
         return (
             [.. documents, .. sums],

@@ -51,8 +51,8 @@ internal sealed class RetiredOwners
             return false;
         if (head is { IsHeld: false, IsPrivate: true })
             _table.Describe(head);
-        (ulong prefix, long returned) = (DocumentViews.PrefixOf(owner), _returned.GetValueOrDefault(owner, -1));
-        // An owner of a released version cannot answer a note, so what it writes afterwards has to count by itself.
+        (ulong prefix, long returned) = (OwnerPrefix.Of(owner), _returned.GetValueOrDefault(owner, -1));
+        // An owner of an older version cannot answer a note, so what it writes afterwards has to count by itself.
         return _obeyed.Any(note => note.Key.Time > returned && note.Key.Time >= head.Time
             && note.Value.Covers(prefix, head, () => LastWrites.GetValueOrDefault(owner)));
     }
@@ -67,7 +67,7 @@ internal sealed class RetiredOwners
         if (Self is not { } self)
             throw new MeshException(MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot sign a retirement; omit the id");
         EntryHead[] own = [.. _notes.Where(note => note.Owner?.SameBytes(self) == true)];
-        ulong[][] lists = [.. owners.Select(DocumentViews.PrefixOf).Chunk(RetirementNote.OwnersPerList)];
+        ulong[][] lists = [.. owners.Select(OwnerPrefix.Of).Chunk(RetirementNote.OwnersPerList)];
         string[] free = [.. Enumerable.Range(0, RetirementNote.MaxLists).Select(RetirementNote.ItemOf)
             .Except(own.Select(note => note.Item), StringComparer.Ordinal)];
         if (lists.Length > free.Length)
@@ -142,7 +142,7 @@ internal sealed class RetiredOwners
     {
         if (note is null || Self is not { } self || head.Time <= _ownRetiredAt)
             return;
-        bool isListed = note.Owners.Contains(DocumentViews.PrefixOf(self));
+        bool isListed = note.Owners.Contains(OwnerPrefix.Of(self));
         if (note.Before is null ? !isListed : isListed || _oldestOwnPrivate >= note.Before)
             return;
         _ownRetiredAt = head.Time;

@@ -26,7 +26,7 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
             all[index] = all[index] with { Name = scope.Value };
         else
             all.Add(new(scope.Value, Bucket.TextOf(id), isKept, KeepersOf(id, isKept)) { CatchUp = buckets.Default.Bucket.State.CatchUp });
-        LegacyMembers legacy = buckets.Default.Sync.Legacy;
+        V020Members legacy = buckets.Default.Sync.V020;
         return new(
             capacity.Entries, capacity.Bounds.MaxRecords, capacity.Bytes, capacity.Bounds.MaxBytes, index < 0 ? [] : all[index].Shares,
             buckets.Default.Blocked.Owners)

@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// The latest runs of a peer that have added to its sum of a counter. A sum continues across restarts, so a restored disk forks it. This list tells
 /// a fork from an ancestor, and how much each branch has added.
 /// </summary>
-/// <remarks>It is stored in <see cref="Causality.Seen"/>, which released versions forward, and ignore in counters.</remarks>
+/// <remarks>It is stored in <see cref="Causality.Seen"/>, which older versions forward, and ignore in counters.</remarks>
 /// <param name="Runs">The latest runs, newest first.</param>
 /// <param name="Earlier">The number of earlier runs, which are no longer listed.</param>
 /// <param name="Floor">The latest clock of those.</param>

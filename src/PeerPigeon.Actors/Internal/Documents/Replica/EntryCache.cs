@@ -34,7 +34,7 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
             return cached;
         try
         {
-            if (storage!.Read(network, DocumentStore.NumberOf(head.SlotIn(network)))?.Entry is { } found && found.Entry.Time == head.Time)
+            if (storage!.Read(network, DocumentSlots.NumberOf(head.SlotIn(network)))?.Entry is { } found && found.Entry.Time == head.Time)
             {
                 head.Entry = found;
                 OnDisk(head);

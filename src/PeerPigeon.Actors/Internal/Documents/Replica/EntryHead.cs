@@ -83,7 +83,7 @@ internal sealed class EntryHead
     public bool IsRegister => Kind is DocumentKind.Document or DocumentKind.Map or DocumentKind.Set && !IsFrozen;
 
     /// <summary>Whether version 0.2.0 knows its kind.</summary>
-    public bool IsLegacyKind => Kind <= DocumentKind.Part;
+    public bool IsV020Kind => Kind <= DocumentKind.Part;
 
     /// <summary>Whether it is an owned document whose causality was stripped by a peer of version 0.2.0 or a malicious peer.</summary>
     public bool IsStripped => Causality is null && Kind == DocumentKind.Document && !IsDeleted && Life >= CausalLife && Owner is not null;
@@ -112,7 +112,7 @@ internal sealed class EntryHead
         {
             Name = entry.Key.Name, Kind = entry.Kind, Item = entry.Item, Place = PlaceOf(entry.Key, entry.Kind, entry.Item), Writer = entry.Writer,
             Time = entry.Time, Life = entry.Life, Fingerprint = entry.Fingerprint, Id = entry.Id, Lineage = IdOf(entry.First),
-            Parent = entry.Past.IsEmpty ? 0 : IdOf(entry.Past[0]), Size = (int)DocumentStore.SizeOf(entry), Parts = entry.Parts,
+            Parent = entry.Past.IsEmpty ? 0 : IdOf(entry.Past[0]), Size = (int)DocumentSlots.SizeOf(entry), Parts = entry.Parts,
             Traits = (entry.IsDeleted ? EntryTraits.Deleted : EntryTraits.None) | (entry.IsPrivate ? EntryTraits.Private : EntryTraits.None)
                 | (entry.Key.IsOwned ? EntryTraits.Owned : EntryTraits.None) | (entry.Key.IsFrozen ? EntryTraits.Frozen : EntryTraits.None),
             Causality = entry.Causality is { } causality ? causality with { Signature = null } : null,
@@ -122,7 +122,7 @@ internal sealed class EntryHead
     }
 
     public static ulong PlaceOf(DhtKey key, DocumentKind kind = DocumentKind.Document, string item = "") =>
-        DocumentStore.NumberOf(new(key.Stored, kind, item));
+        DocumentSlots.NumberOf(new(key.Stored, kind, item));
 
     /// <summary>Replaces the top bits of an id, so that it lies in the same hash tree leaf as a place.</summary>
     public static ulong InLeafOf(ulong place, ulong id) => (place & ~BelowLeaf) | (id & BelowLeaf);
@@ -144,7 +144,7 @@ internal sealed class EntryHead
 
     /// <summary>For a part, the place of its document; otherwise its own place.</summary>
     public ulong DocumentPlaceIn(NetworkName network) =>
-        Kind == DocumentKind.Part ? DocumentStore.NumberOf(new($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
+        Kind == DocumentKind.Part ? DocumentSlots.NumberOf(new($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
 }
 
 [Flags]

@@ -16,12 +16,6 @@ internal sealed class EntryTable
     /// <summary>All entries but those of durable messages.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Entries that record deletions. They take bytes, and do not count against <c>storage.documents</c>.</summary>
-    public int Deletions { get; private set; }
-
-    /// <summary>The size of all entries, as counted against <c>storage.bytes</c>.</summary>
-    public long Bytes { get; private set; }
-
     /// <summary>The size of the entries of durable messages, which counts against <c>storage.queue-bytes</c> instead.</summary>
     public long QueueBytes { get; private set; }
 
@@ -46,7 +40,7 @@ internal sealed class EntryTable
     /// <summary>A copy of the versions in a place.</summary>
     public IReadOnlyList<EntryHead> At(ulong place)
     {
-        ReadOnlySpan<EntryHead> leaf = CollectionsMarshal.AsSpan(_leaves[DocumentStore.LeafOf(place)]);
+        ReadOnlySpan<EntryHead> leaf = CollectionsMarshal.AsSpan(_leaves[DocumentSlots.LeafOf(place)]);
         int first = ~leaf.BinarySearch(new Before(place)), end = first;
         while (end < leaf.Length && leaf[end].Place == place)
             end++;
@@ -59,7 +53,7 @@ internal sealed class EntryTable
 
     public void Add(EntryHead head)
     {
-        List<EntryHead> leaf = _leaves[DocumentStore.LeafOf(head.Place)] ??= [];
+        List<EntryHead> leaf = _leaves[DocumentSlots.LeafOf(head.Place)] ??= [];
         leaf.Insert(~leaf.BinarySearch(head, Order), head);
         Account(head, 1);
         if (!IsItem(head))
@@ -71,7 +65,7 @@ internal sealed class EntryTable
 
     public void Remove(EntryHead head)
     {
-        List<EntryHead> leaf = _leaves[DocumentStore.LeafOf(head.Place)]!;
+        List<EntryHead> leaf = _leaves[DocumentSlots.LeafOf(head.Place)]!;
         leaf.RemoveAt(leaf.BinarySearch(head, Order));
         Account(head, -1);
         if (IsItem(head) && !At(head.Place).Any(IsItem) && _items[(head.Name, head.Kind)] is var places && places.Remove(head.Place)
@@ -91,8 +85,6 @@ internal sealed class EntryTable
         }
 
         Count += sign;
-        Deletions += head.IsDeletion ? sign : 0;
-        Bytes += sign * head.Size;
     }
 
     // Never equal, so that the search ends at the first version of the place.

@@ -6,14 +6,14 @@ namespace PeerPigeon.Actors;
 /// <summary>The merge rules that decide which versions of an entry are kept and which are visible (docs/protocol.md, "Causal order").</summary>
 /// <remarks>
 /// A version is dropped only when its replacement is stored or it was deleted, so a writer that leaves during a transfer causes no data loss. A place
-/// has at most one version without causality, called its legacy version.
+/// has at most one version without causality, called its old version because it has the format of 0.2.0.
 /// </remarks>
 internal static class VersionRules
 {
     /// <summary>The maximum number of concurrent versions in a place.</summary>
     public const int MaxVersions = 16;
 
-    private static readonly Comparer<EntryHead> ByLegacyOrder = Comparer<EntryHead>.Create(CompareAsLegacy);
+    private static readonly Comparer<EntryHead> ByV020Order = Comparer<EntryHead>.Create(CompareAsV020);
     private static readonly Comparer<EntryHead> ByRank = Comparer<EntryHead>.Create(CompareConcurrent);
 
     /// <summary>The versions of one place that are kept. The result does not depend on the order in which they came.</summary>
@@ -27,15 +27,15 @@ internal static class VersionRules
         if (alive is [] or [{ IsRegister: false }])
             return alive;
         if (!alive[0].IsRegister)
-            return alive.Max(ByLegacyOrder)! is var last && CounterRuns.AreListed(last) ? KeepForks(alive) : [last];
+            return alive.Max(ByV020Order)! is var last && CounterRuns.AreListed(last) ? KeepForks(alive) : [last];
 
-        EntryHead? legacy = LegacyWinner(alive.Where(version => version.Causality is null));
-        List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !(legacy is not null && Deletes(legacy, version))
+        EntryHead? old = V020Winner(alive.Where(version => version.Causality is null));
+        List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !(old is not null && Deletes(old, version))
             && !(version == alive[^1] ? alive.Exists(other => Replaces(other, version)) : Replaces(alive[^1], version)))];
         if (kept.Count > MaxVersions)
             kept = Limit(kept);
-        if (legacy is not null && IsNeeded(legacy, kept, origins))
-            kept.Add(legacy);
+        if (old is not null && IsNeeded(old, kept, origins))
+            kept.Add(old);
         return kept;
     }
 
@@ -44,13 +44,13 @@ internal static class VersionRules
     {
         if (versions is [{ IsDeleted: false, IsExpired: false }])
             return versions;
-        EntryHead? legacy = versions.FirstOrDefault(version => version.Causality is null);
+        EntryHead? old = versions.FirstOrDefault(version => version.Causality is null);
         return [.. versions.Where(version => version is { IsDeleted: false, IsExpired: false } && !IsHidden(version)).OrderDescending(ByRank)];
 
-        bool IsHidden(EntryHead version) => version == legacy
-            ? versions.Any(other => other != legacy && Covers(other, legacy))
-            : legacy is { IsDeleted: false } && legacy.Lineage == version.Lineage && !Covers(version, legacy)
-                && !versions.Any(other => other != legacy && IsSameWrite(other, legacy));
+        bool IsHidden(EntryHead version) => version == old
+            ? versions.Any(other => other != old && Covers(other, old))
+            : old is { IsDeleted: false } && old.Lineage == version.Lineage && !Covers(version, old)
+                && !versions.Any(other => other != old && IsSameWrite(other, old));
     }
 
     /// <summary>The floor of a write or deletion that replaces these versions: theirs, or the latest clock if some may have been dropped.</summary>
@@ -60,7 +60,7 @@ internal static class VersionRules
             : versions.Select(version => version.Causality?.Floor ?? 0).DefaultIfEmpty().Max();
 
     /// <summary>The one version that a peer of version 0.2.0 keeps of these.</summary>
-    public static EntryHead? LegacyWinner(IEnumerable<EntryHead> versions) => versions.Max(ByLegacyOrder);
+    public static EntryHead? V020Winner(IEnumerable<EntryHead> versions) => versions.Max(ByV020Order);
 
     /// <summary>Whether both are the same write, possibly in different generations.</summary>
     public static bool IsSameWrite(EntryHead one, EntryHead other) =>
@@ -73,7 +73,7 @@ internal static class VersionRules
         // Of two writes that required the entry to be absent, the earlier one wins.
         if (order == 0)
             order = left!.Causality?.IsProvisional == true ? right!.Clock.CompareTo(left.Clock) : left.Clock.CompareTo(right!.Clock);
-        return order != 0 ? order : CompareAsLegacy(left, right);
+        return order != 0 ? order : CompareAsV020(left, right);
     }
 
     private static int PriorityOf(EntryHead version) => version.Causality switch { { IsDefault: true } => 0, { IsProvisional: true } => 1, _ => 2 };
@@ -89,7 +89,7 @@ internal static class VersionRules
     private static List<EntryHead> KeepForks(List<EntryHead> versions)
     {
         (EntryHead Head, CounterRuns Runs)[] all =
-            [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByLegacyOrder).Select(version => (version, CounterRuns.Of(version)))];
+            [.. versions.Where(CounterRuns.AreListed).OrderDescending(ByV020Order).Select(version => (version, CounterRuns.Of(version)))];
         return [.. all.Where((_, index) => !IsIncluded(index)).Take(MaxVersions).Select(one => one.Head)];
 
         // Of versions that include each other, the first stays.
@@ -97,7 +97,7 @@ internal static class VersionRules
             && (at < index || !all[index].Runs.Includes(other.Runs))).Any();
     }
 
-    private static int CompareAsLegacy(EntryHead? left, EntryHead? right)
+    private static int CompareAsV020(EntryHead? left, EntryHead? right)
     {
         // A re-encrypted cleared marker keeps the time of the sum it refers to.
         int order = left!.Kind == DocumentKind.Cleared
@@ -110,7 +110,7 @@ internal static class VersionRules
     // Members that re-encrypt the same version make the same dot, and one of their results is enough.
     private static bool Replaces(EntryHead later, EntryHead earlier) => later.Causality is { } causality && (later.Clock > earlier.Clock
         ? causality.HasSeen(earlier.Causality!.Dot) || (!causality.IsProvisional && earlier.Clock <= causality.Floor)
-        : later.Clock == earlier.Clock && causality.Dot == earlier.Causality!.Dot && CompareAsLegacy(later, earlier) > 0);
+        : later.Clock == earlier.Clock && causality.Dot == earlier.Causality!.Dot && CompareAsV020(later, earlier) > 0);
 
     // A tombstone without a history stands for a floor, or version 0.2.0 has cleared a map or a set with it.
     private static bool Deletes(EntryHead tombstone, EntryHead version) => tombstone.IsDeleted && tombstone.Life >= version.Causality!.Since
@@ -118,26 +118,26 @@ internal static class VersionRules
             ? tombstone.Time > Math.Min(version.Time, version.Clock >> Causality.LogicalBits)
             : tombstone.Lineage == version.Lineage);
 
-    // Whether a causal version builds on a legacy one, or is the original of that copy. A copy has a higher life than the descendants of its
+    // Whether a causal version builds on an old one, or is the original of that copy. A copy has a higher life than the descendants of its
     // original, so their times decide.
-    private static bool Covers(EntryHead causal, EntryHead legacy) =>
-        causal.Causality!.HasSeen(new(legacy.Lineage, legacy.Time))
-        || (causal.Lineage == legacy.Lineage
-            && (CompareAsLegacy(causal, legacy) > 0 || causal.Time > legacy.Time || IsSameWrite(causal, legacy)
-                || causal.Parent == EntryHead.IdOf(new(legacy.Writer, legacy.Time))));
+    private static bool Covers(EntryHead causal, EntryHead old) =>
+        causal.Causality!.HasSeen(new(old.Lineage, old.Time))
+        || (causal.Lineage == old.Lineage
+            && (CompareAsV020(causal, old) > 0 || causal.Time > old.Time || IsSameWrite(causal, old)
+                || causal.Parent == EntryHead.IdOf(new(old.Writer, old.Time))));
 
-    private static bool IsNeeded(EntryHead legacy, List<EntryHead> causal, Origins origins)
+    private static bool IsNeeded(EntryHead old, List<EntryHead> causal, Origins origins)
     {
         // Without causality it is indistinguishable from a replay of a deleted document. If it is live, the original arrives with the removals.
-        if (legacy.IsStripped && origins.HasRemovalSince(legacy.Owner!.Value, legacy.Time)
-            && !causal.Exists(other => other.Lineage == legacy.Lineage))
+        if (old.IsStripped && origins.HasRemovalSince(old.Owner!.Value, old.Time)
+            && !causal.Exists(other => other.Lineage == old.Lineage))
             return false;
         // A later history in a higher life was begun after a deletion, whose tombstone may be gone.
-        if (!legacy.IsDeleted && legacy.Owner is null
-            && causal.Exists(other => other.Causality is { IsProvisional: false } later && later.Since > legacy.Life && other.Time > legacy.Time))
+        if (!old.IsDeleted && old.Owner is null
+            && causal.Exists(other => other.Causality is { IsProvisional: false } later && later.Since > old.Life && other.Time > old.Time))
             return false;
         // Peers of version 0.2.0 hold the highest-ranking version, so keep it: the next write must outrank it.
-        return legacy.IsDeleted || !causal.Exists(other => Covers(other, legacy)) || causal.TrueForAll(other => CompareAsLegacy(legacy, other) > 0);
+        return old.IsDeleted || !causal.Exists(other => Covers(other, old)) || causal.TrueForAll(other => CompareAsV020(old, other) > 0);
     }
 
     // A removal is dropped when later removals together cover all of its origins.

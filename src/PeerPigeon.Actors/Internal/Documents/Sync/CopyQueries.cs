@@ -76,13 +76,13 @@ internal sealed class CopyQueries
             End(id, message);
     }
 
-    // Unlike the number in a comparison with a released member, it tells two versions without causality apart.
+    // Unlike the number in a comparison with an older member, it tells two versions without causality apart.
     private static ulong NumberOf(EntryHead head) => EntryHead.InLeafOf(head.Place, head.Id);
 
     private DocumentMessage Answer(DocumentMessage request)
     {
         bool hasDisk = _context.Mesh.HasState;
-        IEnumerable<ulong> stored = request.Numbers.GroupBy(DocumentStore.LeafOf).SelectMany(leaf => _table.Entries.InLeaf(leaf.Key)
+        IEnumerable<ulong> stored = request.Numbers.GroupBy(DocumentSlots.LeafOf).SelectMany(leaf => _table.Entries.InLeaf(leaf.Key)
             .Where(head => _context.Bucket.IsKept || OfferedEntries.IsForQueues(head))      // the rest is about to be erased
             .Where(head => request.HasPending || (hasDisk && head.IsOnDisk)).Select(NumberOf).Intersect(leaf));
         return new(DocumentStep.Confirmed, [], [.. stored], []) { IsCausal = true, Request = request.Request, IsSettled = hasDisk, Epoch = _epoch };
@@ -109,5 +109,5 @@ internal sealed class CopyQueries
 /// <param name="Asked">The number of places in the request.</param>
 /// <param name="Places">Those of which it has all versions.</param>
 /// <param name="HasDisk">Whether it has a state directory.</param>
-/// <param name="Epoch">Changes when it restarts or loses a version. Released members send none.</param>
+/// <param name="Epoch">Changes when it restarts or loses a version. Older members send none.</param>
 internal sealed record CopyReport(int Asked, ulong[] Places, bool HasDisk, int? Epoch);

@@ -184,7 +184,7 @@ internal enum EntrySource
 {
     Partner,
 
-    /// <summary>A comparison with a released member.</summary>
+    /// <summary>A comparison with an older member.</summary>
     Released,
 
     Flood,

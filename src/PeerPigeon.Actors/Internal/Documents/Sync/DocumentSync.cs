@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Replicates the documents of one bucket: connects the table to the partners, the released members and the confirmations.</summary>
+/// <summary>Replicates the documents of one bucket: connects the table to the partners, the older members and the confirmations.</summary>
 internal sealed class DocumentSync : ISyncHost
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromHours(4), ReviewDelay = TimeSpan.FromMilliseconds(200);
@@ -18,7 +18,6 @@ internal sealed class DocumentSync : ISyncHost
     private readonly BlockedOwners _blocked;
     private readonly DeletionHorizon _horizon;
     private readonly ClockWarnings _clocks;
-    private readonly DocumentViews _views;
     private readonly UnreliableMembers _unreliable;
     private readonly Custody _custody;
     private readonly RefusedEntries _refused;
@@ -30,9 +29,7 @@ internal sealed class DocumentSync : ISyncHost
     private readonly SurplusCopies _surplus;
     private readonly CatchUpSources _sources;
     private readonly ReaderRepair _readers;
-    private readonly DocumentComparison _comparison;
-    private readonly ComparisonScheduler _scheduler;
-    private readonly DocumentPublisher _publisher;
+    private readonly V030Sync _v030;
     private (PeerId From, EntrySource Source)? _receiving;
     private LinkTable _links = LinkTable.Empty;
     private bool _isReviewDue, _isLoaded;
@@ -45,19 +42,19 @@ internal sealed class DocumentSync : ISyncHost
         (_context, _table, _pending, _writers, CatchUp, _blocked) = (context, table, pending, writers, catchUp, blocked);
         _horizon = horizon;
         (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
-        (_views, _clocks, _unreliable) = (new(table), new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
+        WithheldVersions withheld = new(table);
+        (_clocks, _unreliable) = (new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
         (_custody, _refused, _queries) = (new(context, table, _unreliable), new(table, isDiskBehind, clock), new(context, table, pending, this));
         _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
-        OfferedEntries offered = new(table, _views, _custody);
-        _partners = new(new(context, table, offered, _views, _intake, new(table.Entries), pending, Send), this);
+        OfferedEntries offered = new(table, withheld, _custody);
+        _partners = new(new(context, table, offered, withheld, _intake, new(table.Entries), pending, Send), this);
         (_selection, _pendingChecks) = (new(context, _unreliable, _custody), new(pending, offered, _queries, clock));
         (_surplus, _sources) = (new(context, table, _custody, _queries, _partners, release), new(context, table, catchUp, _custody, CompareWith));
-        _comparison = new(table, _views, pending, this, clock, context.Random, OnReleasedEnded);
-        (_scheduler, _publisher) = (new(context, _comparison, _custody), new(context, OnFlooded));
+        _v030 = new(context, table, withheld, pending, _custody, this);
         (Confirmations, Lookups) = (new(context, table, pending, _queries, _custody, CompareWith), new(context, table, _custody, this, CompareWith));
-        LegacyCopies copies = new(mesh, table, writers, _views.IsOffered, entry => _publisher.Add(entry), clock);
-        Legacy = new(mesh, table, context.Memory, copies, clock);
-        _readers = new(table, _views, writes, enqueue, OnReleased);
+        V020Copies copies = new(mesh, table, writers, withheld.IsOffered, _v030.Flood, clock);
+        V020 = new(mesh, table, context.Memory, copies, clock);
+        _readers = new(table, withheld, writes, enqueue, OnReleased);
         table.Replica.Changed += OnChanged;
         table.Replica.Changed += copies.OnChanged;
         table.Replica.Changed += _refused.OnChanged;
@@ -81,13 +78,13 @@ internal sealed class DocumentSync : ISyncHost
 
     public PrivateLookups Lookups { get; }
 
-    public LegacyMembers Legacy { get; }
+    public V020Members V020 { get; }
 
     /// <inheritdoc cref="DocumentIntake.Rules" />
     public DocumentRules Rules => _intake.Rules;
 
-    /// <inheritdoc cref="LegacyMembers.AreAny" />
-    public bool HasLegacyMembers => Legacy.AreAny;
+    /// <inheritdoc cref="V020Members.AreAny" />
+    public bool HasV020Members => V020.AreAny;
 
     ImmutableArray<ulong> ISyncHost.Blocked => _blocked.Prefixes;
 
@@ -108,8 +105,7 @@ internal sealed class DocumentSync : ISyncHost
     {
         foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Note))
             OnPending(head);
-        foreach (EntryHead head in heads.Where(head => _views.IsOffered(head) && head is not { Kind: DocumentKind.Note, Item.Length: > 0 }))
-            _publisher.Add(head.Entry!.Entry);
+        _v030.OnWritten(heads);
     }
 
     /// <summary>Marks a version as not yet replicated to any other member.</summary>
@@ -123,7 +119,7 @@ internal sealed class DocumentSync : ISyncHost
     /// <summary>The members or links have changed, or time has passed.</summary>
     public void OnMembers(bool isAnyNew)
     {
-        Legacy.Review(_writers);
+        V020.Review(_writers);
         bool hasNewLinks = !ReferenceEquals(_links, _context.Memory.Links);
         _links = _context.Memory.Links;
         _unreliable.Forget((_, isSilent) => isSilent && hasNewLinks && isAnyNew);
@@ -136,8 +132,8 @@ internal sealed class DocumentSync : ISyncHost
             _sources.OnNewPath();
     }
 
-    /// <inheritdoc cref="LegacyMembers.EndCompatibility" />
-    public void EndCompatibility(Action<object> end) => Legacy.EndCompatibility(_writers, end);
+    /// <inheritdoc cref="V020Members.EndCompatibility" />
+    public void EndCompatibility(Action<object> end) => V020.EndCompatibility(_writers, end);
 
     /// <summary>Waits for copies of this peer's writes. If its private documents need more custodians for that, they keep them.</summary>
     public void AwaitCopies(int members, TimeSpan within, Action<object> reply)
@@ -165,9 +161,8 @@ internal sealed class DocumentSync : ISyncHost
     public void Resync()
     {
         _refused.Clear();
-        _comparison.Forget(static _ => true);
         _partners.CompareAll();
-        _scheduler.ScheduleAll();
+        _v030.Resync();
         OnStatusChanged();
     }
 
@@ -216,7 +211,7 @@ internal sealed class DocumentSync : ISyncHost
             Confirmations.OnFetched();
         switch (message.Step)
         {
-            case <= DocumentStep.Entries: _comparison.On(from, message); break;
+            case <= DocumentStep.Entries: _v030.OnMessage(from, message); break;
             case DocumentStep.Confirm or DocumentStep.Confirmed: _queries.On(from, message); break;
             case DocumentStep.Find or DocumentStep.Found: Lookups.On(from, message); break;
             default: _partners.On(from, message); break;
@@ -261,13 +256,9 @@ internal sealed class DocumentSync : ISyncHost
         _receiving = (from, source);
         IntakeResult result = _intake.Take(from, message, source);
         _receiving = null;
-        result.Arriving.ForEach(_comparison.OnArriving);
-        if (result.Taken == 0)
-            return result;
-        CatchUp.OnProgress();
-        // A flood reaches the released members too, unless it has parts, or members without the default bucket lie in between.
-        if (source != EntrySource.Flood || result.Arriving.Count > 0 || _context.Memory.HasQueuesOnlyKeeper)
-            _scheduler.ScheduleAll(except: source == EntrySource.Flood ? null : from);
+        if (result.Taken > 0)
+            CatchUp.OnProgress();
+        _v030.OnTaken(from, result, source);
         return result;
     }
 
@@ -294,7 +285,7 @@ internal sealed class DocumentSync : ISyncHost
     private void CompareWith(PeerId member)
     {
         if (_context.Memory.Holders.ContainsKey(member) && !_context.Memory.Keepers.ContainsKey(member))
-            _scheduler.ScheduleWith(member);
+            _v030.CompareWith(member);
         else
             _partners.CompareOnce(member);
     }
@@ -314,21 +305,6 @@ internal sealed class DocumentSync : ISyncHost
         ReviewSoon();
     }
 
-    private void OnFlooded(bool hasLeftOut)
-    {
-        if (hasLeftOut || _context.Memory.HasQueuesOnlyKeeper || _context.Bucket.KeepsOnlyQueues)
-            _scheduler.ScheduleAll();
-        else
-            _scheduler.ScheduleAny();
-    }
-
-    private void OnReleasedEnded(PeerId? unanswered)
-    {
-        if (unanswered is { } member)
-            _scheduler.ScheduleWith(member);
-        _scheduler.OnEnded();
-    }
-
     private void ReviewSoon()
     {
         if (_isReviewDue || !_isLoaded)
@@ -341,13 +317,9 @@ internal sealed class DocumentSync : ISyncHost
     {
         _isReviewDue = false;
         if (_custody.Review())
-        {
-            _comparison.Forget(static _ => true);
-            _scheduler.ScheduleAll();
-        }
-
+            _v030.Resync();
         _partners.SetInterests(_selection.Choose(IsPartial));
-        _scheduler.Review();
+        _v030.Review();
         _sources.Review();
         _surplus.Review();
     }
@@ -368,19 +340,18 @@ internal sealed class DocumentSync : ISyncHost
     {
         _pending.Add(head);
         _partners.Announce(head, source: null, isFlooded: false);
-        _scheduler.ScheduleAll();
+        _v030.CompareAll();
     }
 
     // The reviews are deferred, because they write and the table is in the middle of a change.
     private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> versions)
     {
-        bool isFlooded = _receiving is { } receiving ? receiving.Source == EntrySource.Flood : _publisher.IsNeeded;
+        bool isFlooded = _receiving is { } receiving ? receiving.Source == EntrySource.Flood : _v030.IsFlooding;
         foreach (EntryHead added in _isLoaded ? versions.Where(head => !before.Contains(head)) : [])
             _partners.Announce(added, _receiving?.Source == EntrySource.Partner ? _receiving?.From : null, isFlooded && added.Parts == 0);
-        if (versions is not [{ Kind: DocumentKind.Note }])
-            _scheduler.OnChanged();
-        if (Legacy.OnChanged(versions))
-            _context.Clock.Next(() => Legacy.Review(_writers));
+        _v030.OnChanged(versions);
+        if (V020.OnChanged(versions))
+            _context.Clock.Next(() => V020.Review(_writers));
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(Custody.Covers) && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
         {
             _readers.MarkForCheck(first.Place);

@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The services that the exchanges with partners and with released members need from the local peer.</summary>
+/// <summary>The services that the exchanges with partners and with older members need from the local peer.</summary>
 internal interface ISyncHost
 {
-    /// <summary>The owners that this peer blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</summary>
+    /// <summary>The owners that this peer blocks, as a sorted list of <see cref="OwnerPrefix"/> values.</summary>
     ImmutableArray<ulong> Blocked { get; }
 
     void Send(PeerId to, DocumentMessage message);

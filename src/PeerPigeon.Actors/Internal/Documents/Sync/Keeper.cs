@@ -17,7 +17,7 @@ internal sealed record Keeper(PeerId Id, bool KeepsDefault, bool IsServer, bool 
     /// <summary>Null for a neighbour whose announcement has not arrived.</summary>
     public long? Incarnation { get; init; }
 
-    public ulong Number { get; } = DocumentViews.PrefixOf(Id);
+    public ulong Number { get; } = OwnerPrefix.Of(Id);
 
     public static Keeper Of(PeerId id, ImmutableArray<string> capabilities) => new(
         id, capabilities.Contains(Capabilities.Documents), capabilities.Contains(Capabilities.Server), capabilities.Contains(Capabilities.Leaf))

@@ -8,12 +8,13 @@ namespace PeerPigeon.Actors;
 /// different readers, the versions are rewritten for the merged reader list before they are released.
 /// </remarks>
 /// <param name="table">The documents.</param>
-/// <param name="views">Withholds and releases versions.</param>
+/// <param name="withheld">Withholds and releases versions.</param>
 /// <param name="writes">Finds versions with wrong readers.</param>
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="onReleased">Called for each version that is released to other members.</param>
 internal sealed class ReaderRepair(
-    DocumentTable table, DocumentViews views, DocumentWrites writes, Action<IWrite, Action<object>> enqueue, Action<EntryHead> onReleased)
+    DocumentTable table, WithheldVersions withheld, DocumentWrites writes, Action<IWrite, Action<object>> enqueue,
+    Action<EntryHead> onReleased)
 {
     private readonly SortedSet<ulong> _unchecked = [], _inFlight = [];
 
@@ -23,8 +24,8 @@ internal sealed class ReaderRepair(
         if (!head.Description.HasOtherReaders)
             return;
         MarkForCheck(head.Place);
-        foreach (EntryHead withheld in table.PartsOf(head).Append(head))
-            views.Withhold(withheld);
+        foreach (EntryHead version in table.PartsOf(head).Append(head))
+            withheld.Withhold(version);
     }
 
     /// <summary>Marks a private document of this peer as needing a check of its readers.</summary>
@@ -64,9 +65,10 @@ internal sealed class ReaderRepair(
         }
 
         _unchecked.Remove(place);
-        foreach (EntryHead head in table.Entries.At(place).SelectMany(head => table.PartsOf(head).Append(head)).Where(head => !views.IsOffered(head)))
+        foreach (EntryHead head in table.Entries.At(place).SelectMany(head => table.PartsOf(head).Append(head))
+            .Where(head => !withheld.IsOffered(head)))
         {
-            views.Release(head);
+            withheld.Release(head);
             onReleased(head);
         }
     }

@@ -106,7 +106,7 @@ internal sealed class RefusedEntries(DocumentTable table, Func<bool> isDiskBehin
         clock.Cancel(nameof(PollInterval));
     }
 
-    private static ulong NumberOf(PeerId? member) => member is { } id ? DocumentViews.PrefixOf(id) : 0;
+    private static ulong NumberOf(PeerId? member) => member is { } id ? OwnerPrefix.Of(id) : 0;
 
     private void Note(Action change)
     {

@@ -12,9 +12,9 @@ namespace PeerPigeon.Actors;
 /// <param name="pending">Knows what was written in this run.</param>
 /// <param name="queries">Asks the members.</param>
 /// <param name="custody">Knows who gets private documents.</param>
-/// <param name="compareWithReleased">Called for a released member that lacks the writes.</param>
+/// <param name="compareWithV030">Called for an older member that lacks the writes.</param>
 internal sealed class WriteConfirmations(
-    StorageContext context, DocumentTable table, PendingEntries pending, CopyQueries queries, Custody custody, Action<PeerId> compareWithReleased)
+    StorageContext context, DocumentTable table, PendingEntries pending, CopyQueries queries, Custody custody, Action<PeerId> compareWithV030)
 {
     // Extra members to ask beyond the required number, and rounds in which the writes should reach the neighbours by themselves.
     private const int Spare = 3, RoundsOfGossip = 4;
@@ -141,7 +141,7 @@ internal sealed class WriteConfirmations(
             return;
         }
 
-        // A released member that restarts has a new incarnation, and may have a new disk. If that is unknown, its answer holds only for this wait.
+        // An older member that restarts has a new incarnation, and may have a new disk. If that is unknown, its answer holds only for this wait.
         long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation ?? -wait.HalfTime.UtcTicks;
         bool hasLost = copy.Epoch is not null && copy.Epoch != epoch;
         if (hasLost)
@@ -157,7 +157,7 @@ internal sealed class WriteConfirmations(
         else if (copy.Remaining.Count > 0 && (hasLost || report.Places.Length > 0))
             Ask(wait, member);
         else if (copy.Remaining.Count > 0 && wait.Round > RoundsOfGossip && !Memory.Keepers.ContainsKey(member))
-            compareWithReleased(member);
+            compareWithV030(member);
     }
 
     private void End(Wait wait, object answer)

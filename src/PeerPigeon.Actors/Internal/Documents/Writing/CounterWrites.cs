@@ -10,10 +10,10 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
-/// <param name="hasLegacyMembers">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
+/// <param name="hasV020Members">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
 /// <param name="isPending">Whether no other member is known to have a version.</param>
 internal sealed class CounterWrites(
-    MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers, Func<EntryHead, bool> isPending)
+    MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<bool> hasV020Members, Func<EntryHead, bool> isPending)
 {
     // An addition advances a sum's time by two and a re-encryption by one, so re-encrypting a stale copy cannot outrank an addition.
     private const int AdditionStep = 2;
@@ -40,7 +40,7 @@ internal sealed class CounterWrites(
         foreach (CounterShare share in CounterShare.AllOf(table, key.Name))
         {
             // Only its writer knows that a sum will not grow any more.
-            if (IsOwn(share.Latest) || hasLegacyMembers() || share.Amount is null)
+            if (IsOwn(share.Latest) || hasV020Members() || share.Amount is null)
                 deleted.AddRange(share.Sums);
             else if (!share.IsCleared)
                 markers.Add(MarkerOf(name, key, share));

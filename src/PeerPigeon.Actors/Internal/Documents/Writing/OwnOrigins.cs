@@ -37,7 +37,7 @@ internal sealed class OwnOrigins(MeshContext mesh, Origins known, RunClock run)
             Random random = mesh.Ports.NewRandom();
             long first = random.NextInt64(1, owner is null ? SharedStarts : OwnedStarts);
             // A malicious peer may have ended all origins of the usual replica.
-            ulong replica = attempt < Attempts ? 1 + (DocumentViews.PrefixOf(mesh.Self) % Replicas) : (ulong)random.NextInt64();
+            ulong replica = attempt < Attempts ? 1 + (OwnerPrefix.Of(mesh.Self) % Replicas) : (ulong)random.NextInt64();
             block = new(first, new(replica, first));
         }
 

@@ -8,8 +8,8 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="run">Numbers the writes.</param>
-/// <param name="hasLegacyMembers">Whether members of version 0.2.0 may have a copy.</param>
-internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, Func<bool> hasLegacyMembers)
+/// <param name="hasV020Members">Whether members of version 0.2.0 may have a copy.</param>
+internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, Func<bool> hasV020Members)
 {
     private const long MaxTime = JsonNumber.MaxSafeInteger - 1;
 
@@ -25,7 +25,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
     public OwnOrigins Origins { get; } = new(mesh, table.Replica.Origins, run);
 
     /// <summary>Whether members of version 0.2.0 may have a copy.</summary>
-    public bool HasLegacyMembers => hasLegacyMembers();
+    public bool HasV020Members => hasV020Members();
 
     /// <summary>Deletes versions of one document, map, set or counter.</summary>
     /// <param name="name">Its name, for error messages.</param>
@@ -36,7 +36,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
     /// <exception cref="MeshException">They cannot be deleted.</exception>
     public void Delete(string name, DhtKey key, IReadOnlyList<EntryHead> versions, IReadOnlyList<EntryHead> with, Action<MeshProtocol.Refused?> then)
     {
-        bool isMixed = hasLegacyMembers();
+        bool isMixed = hasV020Members();
         List<EntryHead> tombstones = [];
         List<Dot> ended = [];
         foreach (IGrouping<ulong, EntryHead> group in versions.GroupBy(head => head.Place).Where(group => group.Any(head => !head.IsDeleted)))
@@ -45,7 +45,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
             // A reverted machine or a malicious peer can give two entries the same origin. Ending it would delete both.
             ILookup<bool, Dot> byAmbiguity = place.SelectMany(OriginsOf).Distinct().ToLookup(origin => IsUsedElsewhere(origin, place[0]));
             ended.AddRange(byAmbiguity[false]);
-            bool mustOutrank = isMixed || byAmbiguity[true].Any() || place.Any(head => !head.IsDeleted && HasLegacyCopies(head));
+            bool mustOutrank = isMixed || byAmbiguity[true].Any() || place.Any(head => !head.IsDeleted && HasV020Copies(head));
             long floor = place[0].IsRegister ? VersionRules.FloorOver(place) : 0;
             if (mustOutrank || floor > 0)
                 tombstones.Add(Tombstone(name, key, place, floor, mustOutrank));
@@ -91,7 +91,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
         : [];
 
     // It, or a version that it replaced, was written without causality; a member that was away may still hold that.
-    private static bool HasLegacyCopies(EntryHead head) =>
+    private static bool HasV020Copies(EntryHead head) =>
         head.Causality is not { } causality || (head.IsRegister && causality.Seen.Any(dot => EntryHead.IsLineage(dot.Replica)));
 
     private bool IsUsedElsewhere(Dot origin, EntryHead deleted) => table.Replica.Origins.PlacesOf(deleted.Owner, origin)
@@ -103,7 +103,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
     {
         IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);
         EntryHead deleted = visible.FirstOrDefault(head => head.Causality is null) ?? visible.Concat(place).First(head => !head.IsDeleted);
-        EntryHead top = VersionRules.LegacyWinner(place.Union(table.Entries.At(deleted.Place)))!;
+        EntryHead top = VersionRules.V020Winner(place.Union(table.Entries.At(deleted.Place)))!;
         (long time, long life) = mustOutrank ? run.Outrank(top) : (top.Life, top.Life);
         // It takes the place of an earlier tombstone, so it has to cover that one's floor.
         floor = place.Where(head => head is { IsDeleted: true, Parent: 0, IsRegister: true }).Select(head => head.Clock).Append(floor).Max();

@@ -70,7 +70,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         // So does a write over an expiring version: the expiry is a deletion by a writer that may not have seen this write.
         bool isRenewal = request.Rewritten is null && (request.EndsOrigins || replaced.Any(head => head.Causality?.Expires > 0));
 
-        EntryHead? top = VersionRules.LegacyWinner(known);
+        EntryHead? top = VersionRules.V020Winner(known);
         (long time, long life) = run.Outrank(top);
         life = Math.Max(life, top is { IsDeleted: true } || isRenewal ? top!.Life + 1 : 1);
         life = Math.Max(life, request.Key.IsOwned ? EntryHead.CausalLife : 1);

@@ -14,7 +14,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private const int MaxObserved = 4096;
 
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
-    private readonly Dictionary<PeerIdentity, bool> _isReleased = [];
+    private readonly Dictionary<PeerIdentity, bool> _isV030 = [];
     private Dictionary<string, (PeerId, bool)> _observed = new(StringComparer.Ordinal);
     private ImmutableArray<MemberFact> _observedMembers = [];
     private Dictionary<PeerIdentity, MemberFact>? _present;
@@ -30,12 +30,10 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     private MeshContext Mesh => context.Mesh;
 
-    public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
-
     /// <summary>Records the names of the present members.</summary>
     public void Observe()
     {
-        _isReleased.Clear();
+        _isV030.Clear();
         if (_observedMembers == Members || Mesh.Ports.Managed is not null)
             return;
         Dictionary<string, (PeerId, bool)> before = _observed;
@@ -47,32 +45,32 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             .GroupBy(member => member.Profile!.Name!, Labels.NameComparer).Where(claims => claims.Count() == 1))
         {
             MemberFact member = claims.First();
-            (PeerId id, bool isReleased) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsReleased(member));
-            if (before.GetValueOrDefault(claims.Key) == (id, isReleased) || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
+            (PeerId id, bool isV030) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsV030(member));
+            if (before.GetValueOrDefault(claims.Key) == (id, isV030) || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
                 continue;
             Address? known = Find(claims.Key);
             if (known is not null || Addresses.Count < MaxObserved)
-                Save(claims.Key, new(id, key, HasState: true, known?.Pinned ?? id, isReleased));
+                Save(claims.Key, new(id, key, HasState: true, known?.Pinned ?? id, isV030));
         }
 
         // The same member may also be known by its id, or by a former name.
         foreach ((string item, Address known) in Addresses
-            .Where(entry => entry.Value.IsReleased && Present.TryGetValue(entry.Value.Id, out MemberFact? member) && !IsReleased(member)).ToArray())
-            SaveItem(item, known with { IsReleased = false });
+            .Where(entry => entry.Value.IsV030 && Present.TryGetValue(entry.Value.Id, out MemberFact? member) && !IsV030(member)).ToArray())
+            SaveItem(item, known with { IsV030 = false });
     }
 
     /// <summary>Whether a member was last seen with a version that receives durable messages only as documents.</summary>
-    public bool IsReleased(PeerId id)
+    public bool IsV030(PeerId id)
     {
-        if (!_isReleased.TryGetValue(id, out bool isReleased))
+        if (!_isV030.TryGetValue(id, out bool isV030))
         {
-            _isReleased[id] = isReleased = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null
+            _isV030[id] = isV030 = !id.SameBytes(Mesh.Self) && Mesh.Ports.Managed is null
                 && (Present.GetValueOrDefault(id) is { } present
-                    ? IsReleased(present)
-                    : FindById(id)?.IsReleased ?? context.Transport.Network.HasReleasedHolder);
+                    ? IsV030(present)
+                    : FindById(id)?.IsV030 ?? context.Transport.Network.HasV030Holder);
         }
 
-        return isReleased;
+        return isV030;
     }
 
     /// <exception cref="MeshException">The addressee is unknown, ambiguous or changed, or cannot receive durable messages.</exception>
@@ -104,7 +102,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
 
-    private static bool IsReleased(MemberFact member) => !member.Capabilities.Contains(Capabilities.Queue);
+    private static bool IsV030(MemberFact member) => !member.Capabilities.Contains(Capabilities.Queue);
 
     private Address? FindById(PeerId id) =>
         Find(id.ToLowerCase().ToString()) ?? Addresses.Values.FirstOrDefault(address => address.Id.SameBytes(id));
@@ -127,7 +125,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         }
 
         if (members is not [var found])
-            return self.Length == 0 ? null : new(Mesh.Self, Mesh.Ports.Key!.PublicKey, HasState: true, Mesh.Self, IsReleased: false);
+            return self.Length == 0 ? null : new(Mesh.Self, Mesh.Ports.Key!.PublicKey, HasState: true, Mesh.Self, IsV030: false);
 
         // A member that announces no profile reports a missing state directory in its receipt.
         return found.Capabilities.Contains(Capabilities.Messaging) ? Describe(found.Id, found.Profile?.HasState ?? true) : throw new MeshException(
@@ -135,7 +133,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     }
 
     private Address? Describe(PeerId id, bool hasState) =>
-        writes.FindPublicKey(id) is { } key ? new(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsReleased(id)) : null;
+        writes.FindPublicKey(id) is { } key ? new(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsV030(id)) : null;
 
     // The member that had the name stays reachable by its id.
     private void Save(string name, Address address)
@@ -150,7 +148,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         if (!_unsaved.Remove(item) && Addresses.GetValueOrDefault(item) == address)
             return;
         Addresses[item] = address;
-        RawJson value = RawJson.From(new JArray(address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsReleased));
+        RawJson value = RawJson.From(new JArray(address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsV030));
         try
         {
             EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
@@ -180,5 +178,5 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     }
 
     /// <summary>The member that was last seen with a name, and the id that the name is expected to have.</summary>
-    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsReleased);
+    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsV030);
 }

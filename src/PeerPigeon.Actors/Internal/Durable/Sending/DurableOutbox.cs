@@ -139,7 +139,7 @@ internal sealed class DurableOutbox
     {
         if (message.State != QueueState.Waiting)
             return;
-        if (!message.IsWork && !_forwarder.IsReleased(message.Key.To))
+        if (!message.IsWork && !_forwarder.IsV030(message.Key.To))
             _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], message.Id.Expires - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
     }
@@ -233,9 +233,9 @@ internal sealed class DurableOutbox
     private static EnqueuedMessage Describe(OutgoingMessage message) =>
         new(message.MessageId.ToString(), message.To.MemberId ?? default, message.Id.ExpiresAt);
 
-    // Released addressees share a stream, because each stream of documents leaves a removal behind.
+    // Older addressees share a stream, because each stream of documents leaves a removal behind.
     private DurableId NextId(To to, long lifetime) =>
-        _ids.Next(to.MemberId is not { } id ? To.Any : _forwarder.IsReleased(id) ? To.Peer(default) : to, lifetime);
+        _ids.Next(to.MemberId is not { } id ? To.Any : _forwarder.IsV030(id) ? To.Peer(default) : to, lifetime);
 
     private OutgoingMessage Adopted(PeerId to, DurableId id, string topic)
     {

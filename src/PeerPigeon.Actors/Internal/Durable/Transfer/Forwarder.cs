@@ -11,9 +11,9 @@ internal sealed class Forwarder
     private readonly Dictionary<long, Transfer> _rounds = [];
     private long _lastRound;
 
-    public Forwarder(QueueContext context, Func<PeerId, bool> isReleased)
+    public Forwarder(QueueContext context, Func<PeerId, bool> isV030)
     {
-        (_context, IsReleased) = (context, isReleased);
+        (_context, IsV030) = (context, isV030);
         context.Members.Changed += () => ForEachFlow(flow => flow.Review());
         context.Members.PresenceChanged += member =>
         {
@@ -31,14 +31,14 @@ internal sealed class Forwarder
     /// <summary>Raised when the body of an item is damaged. The holder must remove it.</summary>
     public event Action<QueueItem>? Damaged;
 
-    /// <summary>Raised with an addressee whose messages must also be written in the released format.</summary>
+    /// <summary>Raised with an addressee whose messages must also be written in the older format.</summary>
     public event Action<PeerId>? DocumentsNeeded;
 
     /// <summary>Raised when an item has gained a copy, or has been removed.</summary>
     public event Action? Progressed;
 
-    /// <summary>Whether a member was last seen with a released version.</summary>
-    public Func<PeerId, bool> IsReleased { get; }
+    /// <summary>Whether a member was last seen with an older version.</summary>
+    public Func<PeerId, bool> IsV030 { get; }
 
     public IEnumerable<ItemFlow> OwnMessages => _flows.Values.Where(flow => !flow.Key.IsNotices && flow.Key.From == _context.Self);
 

@@ -35,7 +35,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     public QueueItem Last => _items.Max!;
 
-    /// <summary>Whether its messages also travel as documents, because the addressee or all possible custodians are of a released version.</summary>
+    /// <summary>Whether its messages also travel as documents, because the addressee or all possible custodians are of an older version.</summary>
     public bool UsesDocuments { get; private set; }
 
     private bool IsOwn => key.From == context.Self;
@@ -200,7 +200,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private TimeSpan DepositTime(QueueItem item)
     {
         if (_direct is null)
-            return item.AddedAt + (context.Members.IsComplete || forwarder.IsReleased(key.To) ? TimeSpan.Zero : TakeTimeout);
+            return item.AddedAt + (context.Members.IsComplete || forwarder.IsV030(key.To) ? TimeSpan.Zero : TakeTimeout);
 
         // An addressee that is still taking items is limited by the line, which custodians would have to share.
         return (item.AddedAt > _direct.TakingUntil ? item.AddedAt : _direct.TakingUntil) + TakeTimeout;
@@ -247,10 +247,10 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         // Members that are known early would be sent copies that the right custodians already have.
         if (IsOwn && _custodians.Count == 0 && !_isAwaited && context.Members.IsJoining && _items.Min is { IsOld: true } or { WasSent: true })
             return;
-        bool isReleased = IsOwn && !key.IsNotices && forwarder.IsReleased(key.To);
-        PeerId[] best = isReleased ? [] : context.Members.ChooseCustodians(key, _avoided);
+        bool isV030 = IsOwn && !key.IsNotices && forwarder.IsV030(key.To);
+        PeerId[] best = isV030 ? [] : context.Members.ChooseCustodians(key, _avoided);
         if (IsOwn && !key.IsNotices)
-            SetUsesDocuments(isReleased || (best.Length == 0 && context.Members.HasReleased));
+            SetUsesDocuments(isV030 || (best.Length == 0 && context.Members.HasV030));
         bool isChanged = _chosen is null || _chosen.Length != best.Length || _chosen.Except(best).Any();
         if (IsOwn && (isUrgent || _custodians.Count == 0 || _chosen is null || !_chosen.Except(best).Any()))
         {

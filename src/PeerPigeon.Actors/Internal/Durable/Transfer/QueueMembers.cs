@@ -28,8 +28,8 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>Whether a member that is not present is known to be absent.</summary>
     public bool IsComplete => memory.Directory?.Directory == DirectoryState.Complete && !IsLeaf;
 
-    /// <summary>Whether members of a released version are present. They carry durable messages only as documents.</summary>
-    public bool HasReleased => memory.HasReleasedHolder;
+    /// <summary>Whether members of an older version are present. They carry durable messages only as documents.</summary>
+    public bool HasV030 => memory.HasV030Holder;
 
     /// <summary>False while this peer is offline, although it may still list members.</summary>
     public bool HasLinks => memory.Links.Entries.Count > 0;
@@ -122,7 +122,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
         [
             .. All.Select(member => member.Keeper).Append(Keeper.Of(context.Self, context.Mesh.Capabilities))
                 .Where(member => member is { HasDisk: true, IsLeaf: false } && member.Id != addressee)
-                .OrderBy(member => (member.IsSuspected, !member.IsServer, member.WeightFor(DocumentViews.PrefixOf(addressee))))
+                .OrderBy(member => (member.IsSuspected, !member.IsServer, member.WeightFor(OwnerPrefix.Of(addressee))))
                 .Take((2 * Custodians) + 1),
         ]);
     }

@@ -10,14 +10,14 @@ namespace PeerPigeon.Actors;
 internal sealed class OfferedEntries
 {
     private readonly DocumentTable _table;
-    private readonly DocumentViews _views;
+    private readonly WithheldVersions _withheld;
     private readonly Custody _custody;
     private readonly Dictionary<int, LeafSummary> _leaves = [];
 
-    public OfferedEntries(DocumentTable table, DocumentViews views, Custody custody)
+    public OfferedEntries(DocumentTable table, WithheldVersions withheld, Custody custody)
     {
-        (_table, _views, _custody) = (table, views, custody);
-        views.Invalidated += leaf => _leaves.Remove(leaf);
+        (_table, _withheld, _custody) = (table, withheld, custody);
+        withheld.Invalidated += leaf => _leaves.Remove(leaf);
     }
 
     /// <summary>Whether every member holds it, for durable messages. The removals of messages look like those of other owned documents.</summary>
@@ -25,7 +25,7 @@ internal sealed class OfferedEntries
         && (head.Kind == DocumentKind.Removal || QueueKey.IsReserved(head.Name.AsSpan(PeerId.TextLength + 2)));
 
     public bool Offers(EntryHead head, PartnerFilter filter) => IsListed(head) && (!filter.IsQueuesOnly || IsForQueues(head))
-        && (!Custody.Covers(head) || _custody.IsEntitled(filter.Member, head)) && !DocumentViews.IsOfOwner(head, filter.Without);
+        && (!Custody.Covers(head) || _custody.IsEntitled(filter.Member, head)) && !OwnerPrefix.IsListed(head, filter.Without);
 
     /// <summary>The offered versions in a range.</summary>
     public IEnumerable<EntryHead> In(PlaceRange range, PartnerFilter filter) =>
@@ -40,7 +40,7 @@ internal sealed class OfferedEntries
     public (ulong Hash, int Count) Summarize(PlaceRange range, PartnerFilter filter)
     {
         filter = filter with { Without = [] };
-        if (DocumentStore.LeafOf(range.First) == DocumentStore.LeafOf(range.Last))
+        if (DocumentSlots.LeafOf(range.First) == DocumentSlots.LeafOf(range.Last))
             return Summarize(In(range, filter));
         List<ulong> hashes = [];
         var total = 0;
@@ -75,10 +75,10 @@ internal sealed class OfferedEntries
         return numbers.Count == 0 ? 0 : BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(bytes));
     }
 
-    private bool IsListed(EntryHead head) => head.Kind != DocumentKind.Part && _views.IsOffered(head);
+    private bool IsListed(EntryHead head) => head.Kind != DocumentKind.Part && _withheld.IsOffered(head);
 
     private List<int> LeavesOf(PlaceRange range) =>
-        _table.Entries.OccupiedLeaves(DocumentStore.LeafOf(range.First), DocumentStore.LeafOf(range.Last));
+        _table.Entries.OccupiedLeaves(DocumentSlots.LeafOf(range.First), DocumentSlots.LeafOf(range.Last));
 
     private LeafSummary SummaryOf(int leaf)
     {
@@ -96,5 +96,5 @@ internal sealed class OfferedEntries
 /// <summary>The filter that selects the entries for a partner.</summary>
 /// <param name="Member">The partner, which gets only the private documents that it is entitled to.</param>
 /// <param name="IsQueuesOnly">Whether it holds only durable messages.</param>
-/// <param name="Without">The owners that it blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</param>
+/// <param name="Without">The owners that it blocks, as a sorted list of <see cref="OwnerPrefix"/> values.</param>
 internal sealed record PartnerFilter(PeerId Member, bool IsQueuesOnly, ImmutableArray<ulong> Without);

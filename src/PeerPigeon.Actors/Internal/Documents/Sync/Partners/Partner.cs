@@ -48,7 +48,7 @@ internal sealed class Partner(PeerId id, int epoch)
 
 /// <summary>The components of one bucket that the exchanges with all its partners use.</summary>
 internal sealed record SyncComponents(
-    StorageContext Context, DocumentTable Table, OfferedEntries Offered, DocumentViews Views, DocumentIntake Intake, ChangeLog Log,
+    StorageContext Context, DocumentTable Table, OfferedEntries Offered, WithheldVersions Withheld, DocumentIntake Intake, ChangeLog Log,
     PendingEntries Pending, Action<PeerId, DocumentMessage> Send)
 {
     public IActorClock Clock => Context.Clock;

@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Chooses the partners for one bucket: the linked keepers, the other holders of private documents, and a parent if one is needed.</summary>
 /// <remarks>
 /// The keepers are ranked. Where some members do not keep the bucket, each keeper has a reliable parent of a better rank, so they form a tree. Where
-/// all do, the links connect them except at unreliable or released members, whose neighbours all take the best reliable keeper as their parent.
+/// all do, the links connect them except at unreliable or older members, whose neighbours all take the best reliable keeper as their parent.
 /// </remarks>
 internal sealed class PartnerSelection(StorageContext context, UnreliableMembers unreliable, Custody custody)
 {

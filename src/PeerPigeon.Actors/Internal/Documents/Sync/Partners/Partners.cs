@@ -257,7 +257,7 @@ internal sealed class Partners : IPartnerHost
     // The latest version is sent in place of a replaced one. Otherwise a slow partner would receive nothing while the writes continue.
     private IEnumerable<EntryHead> CurrentOf(VersionNotice version)
     {
-        EntryHead[] held = [.. _sync.Table.Entries.At(version.Place).Where(_sync.Views.IsOffered)];
+        EntryHead[] held = [.. _sync.Table.Entries.At(version.Place).Where(_sync.Withheld.IsOffered)];
         return version.Id == 0 ? held : held.OrderByDescending(head => head.Id == version.Id).ThenByDescending(head => head.Time).Take(1);
     }
 

@@ -81,7 +81,7 @@ internal sealed class Custody
 
     public bool IsSurplus(EntryHead head) => !IsEntitled(Self, head);
 
-    /// <summary>Whether to store a private document from a released member, which sends them to all.</summary>
+    /// <summary>Whether to store a private document from an older member, which sends them to all.</summary>
     /// <param name="head">The version, with its description.</param>
     /// <param name="isPlaceHeld">Whether it may replace a version that is held here.</param>
     public bool Accepts(EntryHead head, bool isPlaceHeld)
@@ -152,7 +152,7 @@ internal sealed class Custody
         // A joining peer knows only its neighbours, and would give them all its private documents.
         if (!_context.Transport.Network.WasComplete)
             return [];
-        (ulong key, int copies) = (DocumentViews.PrefixOf(owner), CopiesOf(owner));
+        (ulong key, int copies) = (OwnerPrefix.Of(owner), CopiesOf(owner));
         Keeper self = Keeper.Of(_context.Mesh) with { KeepsDefault = !_context.Bucket.KeepsOnlyQueues };
         IEnumerable<Keeper> ranked = _context.Memory.Keepers.Values.Append(self)
             .Where(keeper => !keeper.IsLeaf && (keeper.KeepsDefault || !_context.Bucket.IsDefault) && !keeper.Id.SameBytes(owner))

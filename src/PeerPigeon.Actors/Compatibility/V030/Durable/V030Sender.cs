@@ -9,8 +9,8 @@ namespace PeerPigeon.Actors;
 /// <param name="inbox">Delivers the messages.</param>
 /// <param name="sender">The sender.</param>
 /// <param name="compareWith">Fetches missing messages from the sender.</param>
-internal sealed class ReleasedSender(
-    QueueContext context, QueueStore store, ReleasedInbox receipts, DurableInbox inbox, PeerId sender, Action<PeerId> compareWith)
+internal sealed class V030Sender(
+    QueueContext context, QueueStore store, V030Inbox receipts, DurableInbox inbox, PeerId sender, Action<PeerId> compareWith)
 {
     // A message that this many comparisons with its sender did not bring is lost, for example because the sender was restored from a backup.
     private const int ComparisonsUntilLost = 6;
@@ -56,7 +56,7 @@ internal sealed class ReleasedSender(
 
     private bool TryPass(QueueKey key)
     {
-        ItemKey item = ReleasedInbox.ItemOf(key);
+        ItemKey item = V030Inbox.ItemOf(key);
         if (store.Find(key) is not { IsPrivate: true } head || inbox.Knows(item))
             return true;
         if (_clock.HasExpired(key.Id) is not { } hasExpired)
@@ -88,7 +88,7 @@ internal sealed class ReleasedSender(
     {
         QueueKey[] missing =
         [
-            .. envelope.After.Select(id => message with { Id = id }).Where(key => !inbox.Knows(ReleasedInbox.ItemOf(key))
+            .. envelope.After.Select(id => message with { Id = id }).Where(key => !inbox.Knows(V030Inbox.ItemOf(key))
                 && store.Find(key) is not { IsPrivate: false } && store.Find(key.Receipt) is null && !store.IsDeleted(key)
                 && _clock.HasExpired(key.Id) != true),
         ];

@@ -3,16 +3,16 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Passes the messages that arrive as documents to the inbox, and writes their receipts as documents.</summary>
-internal sealed class ReleasedInbox
+internal sealed class V030Inbox
 {
     private readonly QueueContext _context;
     private readonly QueueStore _store;
     private readonly DurableInbox _inbox;
     private readonly DocumentSync _sync;
-    private readonly Dictionary<PeerIdentity, ReleasedSender> _senders = [];
+    private readonly Dictionary<PeerIdentity, V030Sender> _senders = [];
     private readonly HashSet<QueueKey> _writing = [];
 
-    public ReleasedInbox(QueueContext context, QueueStore store, DurableInbox inbox, DocumentSync sync)
+    public V030Inbox(QueueContext context, QueueStore store, DurableInbox inbox, DocumentSync sync)
     {
         (_context, _store, _inbox, _sync) = (context, store, inbox, sync);
         sync.ClockReported += (member, time) => _senders.GetValueOrDefault(member)?.OnClock(time);
@@ -85,7 +85,7 @@ internal sealed class ReleasedInbox
 
     private void SetWaiting(QueueKey key, bool isWaiting)
     {
-        if (!_senders.TryGetValue(key.From, out ReleasedSender? sender) && isWaiting)
+        if (!_senders.TryGetValue(key.From, out V030Sender? sender) && isWaiting)
             _senders[key.From] = sender = new(_context, _store, this, _inbox, key.From, _sync.CompareLater);
         sender?.Set(key, isWaiting);
         if (sender is { IsEmpty: true })

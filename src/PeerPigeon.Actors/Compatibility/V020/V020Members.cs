@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors;
 /// <param name="memory">Knows the members.</param>
 /// <param name="copies">Makes the entries that such members need.</param>
 /// <param name="clock">The time.</param>
-internal sealed class LegacyMembers(MeshContext mesh, DocumentTable table, StorageMemory memory, LegacyCopies copies, IActorClock clock)
+internal sealed class V020Members(MeshContext mesh, DocumentTable table, StorageMemory memory, V020Copies copies, IActorClock clock)
 {
     private const string Label = "legacy-members";
     private const int MaxNotes = 256;
@@ -25,7 +25,7 @@ internal sealed class LegacyMembers(MeshContext mesh, DocumentTable table, Stora
     private bool _wereAny, _isNoting;
 
     /// <summary>Whether such a member is here, or was within <c>storage.deletions-kept</c> and has been neither upgraded nor retired.</summary>
-    public bool AreAny => memory.HasLegacyHolder || Noted.Any();
+    public bool AreAny => memory.HasV020Holder || Noted.Any();
 
     /// <summary>The members that keep compatibility mode on. Null stands for members that version 0.3.0 has seen.</summary>
     public IEnumerable<PeerId?> Members => Noted.Union(Present, StringComparer.Ordinal)
@@ -62,7 +62,7 @@ internal sealed class LegacyMembers(MeshContext mesh, DocumentTable table, Stora
     /// <exception cref="MeshException">One of them is present, or the notes cannot be written.</exception>
     public void EndCompatibility(Writers writers, Action<object> end)
     {
-        if (memory.HasLegacyHolder)
+        if (memory.HasV020Holder)
             throw new MeshException(
                 MeshErrors.Conflict, $"members of version 0.2.0 are in the network ({string.Join(", ", Present.Take(8))}); upgrade or stop them first");
         if (Noted.ToArray() is { Length: > 0 } noted)

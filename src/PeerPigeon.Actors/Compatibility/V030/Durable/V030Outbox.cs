@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Mirrors this peer's messages as documents where released members need that, and takes over the documents that an earlier version has left.
+/// Mirrors this peer's messages as documents where older members need that, and takes over the documents that an earlier version has left.
 /// </summary>
 /// <remarks>In that format, a handled message is deleted, and a failed one is overwritten with its error code.</remarks>
-internal sealed class ReleasedOutbox
+internal sealed class V030Outbox
 {
     // How far back a predecessor with a longer lifetime is looked for.
     private const int MaxSearched = 1024;
@@ -17,7 +17,7 @@ internal sealed class ReleasedOutbox
     private readonly Dictionary<PeerIdentity, Queue<OutgoingMessage>> _unwritten = [];
     private readonly HashSet<DurableId> _writing = [];
 
-    public ReleasedOutbox(QueueContext context, QueueStore store, DurableOutbox outbox, Forwarder forwarder)
+    public V030Outbox(QueueContext context, QueueStore store, DurableOutbox outbox, Forwarder forwarder)
     {
         (_context, _store, _outbox) = (context, store, outbox);
         forwarder.DocumentsNeeded += to => Export(to, outbox.Table.Addressees[To.Peer(to)].Waiting.Where(message => message.Item is not null));

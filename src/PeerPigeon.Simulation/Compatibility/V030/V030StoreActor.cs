@@ -8,17 +8,17 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Stands in for the storage actor of a released version: it takes floods and answers comparisons as docs/protocol.md describes. It starts no
+/// Stands in for the storage actor of an older version: it takes floods and answers comparisons as docs/protocol.md describes. It starts no
 /// comparison and serves no calls; tests/mixed-versions runs the real programs.
 /// </summary>
-internal sealed class ReleasedStoreActor(MeshContext mesh, NetworkName network, ReleasedStore store) : UntypedActor
+internal sealed class V030StoreActor(MeshContext mesh, NetworkName network, V030Store store) : UntypedActor
 {
     private const int MaxBranches = 8, EnoughBytes = 48 * 1024;
 
     private IActorRef _networks = ActorRefs.Nobody;
 
-    public static StandIn StandInFor(ReleasedStore store) => new(
-        (mesh, network) => Props.Create(() => new ReleasedStoreActor(mesh, network, store)),
+    public static StandIn StandInFor(V030Store store) => new(
+        (mesh, network) => Props.Create(() => new V030StoreActor(mesh, network, store)),
         store.IsCausal ? ["storage/3", "queue/1"] : ["storage/2", "storage/3", "queue/1"]);
 
     protected override void PreStart()

@@ -1,6 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
@@ -10,7 +7,7 @@ namespace PeerPigeon.Core;
 /// </summary>
 /// <remarks>
 /// The tree has 64 branches of 64 leaves. The first bits of a slot's hash select its leaf. A full store rejects new entries and evicts none, because
-/// it may hold the only copy.
+/// it may hold the only copy. The mesh no longer uses this class.
 /// </remarks>
 /// <param name="rules">The validation rules.</param>
 /// <param name="bounds">The capacity limits.</param>
@@ -18,9 +15,9 @@ namespace PeerPigeon.Core;
 public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
 {
     /// <summary>Branches of the tree, and leaves of each branch.</summary>
-    public const int Width = 64;
+    public const int Width = HashTree.Width;
 
-    private const int Leaves = Width * Width, LeafShift = 64 - 12;
+    private const int Leaves = Width * Width;
 
     private readonly SortedDictionary<ulong, ProvenEntry>?[] _leaves = new SortedDictionary<ulong, ProvenEntry>?[Leaves];
 
@@ -43,17 +40,6 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
     public IEnumerable<ProvenEntry> Entries => _leaves.Where(leaf => leaf is not null).SelectMany(leaf => leaf!.Values);
 
     private HashTree Tree => field ??= new(InLeaf);
-
-    /// <summary>The number of a slot in the tree. Parts share their document's leaf, so synchronizing that leaf transfers both.</summary>
-    public static ulong NumberOf(DocumentSlot slot)
-    {
-        ulong number = BinaryPrimitives.ReadUInt64BigEndian(
-            SHA256.HashData(Encoding.UTF8.GetBytes($"{slot.Key}\n{(int)slot.Kind}\n{slot.Item}")));
-        if (slot.Kind != DocumentKind.Part)
-            return number;
-        ulong document = NumberOf(new(slot.Key, DocumentKind.Document, ""));
-        return (document >> LeafShift << LeafShift) | (number & ((1UL << LeafShift) - 1));
-    }
 
     /// <summary>Validates an entry, and stores it if it wins over the current one and there is room.</summary>
     public RecordVerdict Put(ProvenEntry incoming, DateTimeOffset now)
@@ -139,16 +125,14 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         return [.. (_leaves[leaf] ?? []).Select(pair => (pair.Key, pair.Value.Entry.Fingerprint))];
     }
 
+    /// <summary>The number of a slot in the tree.</summary>
+    public static ulong NumberOf(DocumentSlot slot) => DocumentSlots.NumberOf(slot);
+
     /// <summary>The size of an entry in bytes, including overhead.</summary>
-    public static long SizeOf(DocumentEntry entry)
-    {
-        ArgumentNullException.ThrowIfNull(entry);
-        int names = Encoding.UTF8.GetByteCount(entry.Key.Stored) + Encoding.UTF8.GetByteCount(entry.Item);
-        return entry.Value.Utf8.Length + names + StoreBounds.PerRecord;
-    }
+    public static long SizeOf(DocumentEntry entry) => DocumentSlots.SizeOf(entry ?? throw new ArgumentNullException(nameof(entry)));
 
     /// <summary>The leaf of a number.</summary>
-    public static int LeafOf(ulong number) => (int)(number >> LeafShift);
+    public static int LeafOf(ulong number) => DocumentSlots.LeafOf(number);
 
     private bool Remove(ulong number)
     {

@@ -5,9 +5,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The entries that a member of a released version keeps, by the rules in docs/protocol.md.</summary>
+/// <summary>The entries that a member of an older version keeps, by the rules in docs/protocol.md.</summary>
 /// <param name="isCausal">True for version 0.3.0, which has <c>storage/2</c>; false for version 0.2.0.</param>
-internal sealed class ReleasedStore(bool isCausal)
+internal sealed class V030Store(bool isCausal)
 {
     private const ulong BelowLeaf = ulong.MaxValue / HashTree.Leaves;
 
@@ -22,18 +22,18 @@ internal sealed class ReleasedStore(bool isCausal)
     public HashTree Tree => _tree ??= new(leaf => [.. InLeaf(leaf).Select(row => (row.Number, row.Version))]);
 
     public IEnumerable<(ulong Number, ulong Version, DocumentEntry Entry)> InLeaf(int leaf) => (_leaves ??= _entries.ToLookup(
-        row => DocumentStore.LeafOf(row.Key.Place),
+        row => DocumentSlots.LeafOf(row.Key.Place),
         row => (row.Value.Entry.Causality is null ? row.Key.Place : (row.Key.Place & ~BelowLeaf) | (row.Key.Id & BelowLeaf), row.Key.Id,
             row.Value.Entry)))[leaf];
 
-    /// <summary>Makes the next run of a peer a released member with this store.</summary>
-    public void InstallAt(SimulatedPeer peer) => peer.StandIn = ReleasedStoreActor.StandInFor(this);
+    /// <summary>Makes the next run of a peer an older member with this store.</summary>
+    public void InstallAt(SimulatedPeer peer) => peer.StandIn = V030StoreActor.StandInFor(this);
 
     /// <returns>Whether the entry is new, and is kept.</returns>
     public bool Add(ProvenEntry proven)
     {
         DocumentEntry entry = proven.Entry;
-        (ulong Place, ulong Id) key = (DocumentStore.NumberOf(new(entry.Key.Stored, entry.Kind, entry.Item)), entry.Id);
+        (ulong Place, ulong Id) key = (DocumentSlots.NumberOf(new(entry.Key.Stored, entry.Kind, entry.Item)), entry.Id);
         if ((!isCausal && entry.Kind > DocumentKind.Part) || entry is { Kind: DocumentKind.Note, Item.Length: > 0 } || !_entries.TryAdd(key, proven))
             return false;
         foreach ((ulong Place, ulong Id) dead in _entries

@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors;
 /// <param name="isOffered">Whether others may have a version.</param>
 /// <param name="publish">Publishes an entry to the other members.</param>
 /// <param name="clock">Defers writes while the table is in the middle of a change.</param>
-internal sealed class LegacyCopies(
+internal sealed class V020Copies(
     MeshContext mesh, DocumentTable table, Writers writers, Func<EntryHead, bool> isOffered, Action<DocumentEntry> publish, IActorClock clock)
 {
     /// <inheritdoc cref="DocumentReplica.Changed" />
@@ -32,7 +32,7 @@ internal sealed class LegacyCopies(
         if (held is [{ Kind: DocumentKind.Cleared } marker])
             DeleteSum(marker);
         else if (held is [{ IsRegister: true }, _, ..] && VersionRules.Visible(held) is [var winner, ..]
-            && VersionRules.LegacyWinner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
+            && VersionRules.V020Winner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
             Copy(winner, top.Life + 1);
     }
 

@@ -2,8 +2,8 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the comparisons with one released member have shown, so that a lasting difference is transferred only once.</summary>
-internal sealed class ReleasedMember
+/// <summary>What the comparisons with one older member have shown, so that a lasting difference is transferred only once.</summary>
+internal sealed class V030Member
 {
     // The default capacity of a store.
     private const int MaxRefused = 262_144;
@@ -26,12 +26,12 @@ internal sealed class ReleasedMember
         _refused.GetValueOrDefault(leaf)?.Select(entry => (entry.Key, entry.Value)) ?? [];
 
     public bool HasRefused(ulong number, ulong version) =>
-        _refused.GetValueOrDefault(DocumentStore.LeafOf(number))?.TryGetValue(number, out ulong known) == true && known == version;
+        _refused.GetValueOrDefault(DocumentSlots.LeafOf(number))?.TryGetValue(number, out ulong known) == true && known == version;
 
     /// <returns>Whether the information is new.</returns>
     public bool Refuse(ulong number, ulong version)
     {
-        int leaf = DocumentStore.LeafOf(number);
+        int leaf = DocumentSlots.LeafOf(number);
         if (HasRefused(number, version) || _count >= MaxRefused)
             return false;
         if (!_refused.TryGetValue(leaf, out Dictionary<ulong, ulong>? versions))

@@ -1,0 +1,33 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Core;
+
+/// <summary>Locates entries in the <see cref="HashTree"/>, and measures them. The first 12 bits of a slot's hash select its leaf.</summary>
+internal static class DocumentSlots
+{
+    private const int LeafShift = 64 - 12;
+
+    /// <summary>The number of a slot in the tree. Parts share their document's leaf, so synchronizing that leaf transfers both.</summary>
+    public static ulong NumberOf(DocumentSlot slot)
+    {
+        ulong number = BinaryPrimitives.ReadUInt64BigEndian(
+            SHA256.HashData(Encoding.UTF8.GetBytes($"{slot.Key}\n{(int)slot.Kind}\n{slot.Item}")));
+        if (slot.Kind != DocumentKind.Part)
+            return number;
+        ulong document = NumberOf(new(slot.Key, DocumentKind.Document, ""));
+        return (document >> LeafShift << LeafShift) | (number & ((1UL << LeafShift) - 1));
+    }
+
+    /// <summary>The size of an entry in bytes, including overhead.</summary>
+    public static long SizeOf(DocumentEntry entry)
+    {
+        int names = Encoding.UTF8.GetByteCount(entry.Key.Stored) + Encoding.UTF8.GetByteCount(entry.Item);
+        return entry.Value.Utf8.Length + names + StoreBounds.PerRecord;
+    }
+
+    /// <summary>The leaf of a number.</summary>
+    public static int LeafOf(ulong number) => (int)(number >> LeafShift);
+}
