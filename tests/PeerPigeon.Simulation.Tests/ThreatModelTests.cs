@@ -161,12 +161,12 @@ public sealed class ThreatModelTests : IDisposable
     private void Inject(SimulatedPeer forger, PeerId from, string text, JToken? sig)
     {
         byte[] random = new byte[16];
-        _world.Chance.NextBytes(random);
+        _world.Random.NextBytes(random);
         FrameId id = FrameId.FromBytes(random);
         RawJson content = RawJson.FromString(text);
         if (forger.Home.IsPrivate)
         {
-            using NetworkCipher cipher = new(_key, forger.Home, _world.Chance, TimeProvider.System);
+            using NetworkCipher cipher = new(_key, forger.Home, _world.Random, TimeProvider.System);
             content = cipher.Seal(content, $"message\n{from}\n\n{id}");
         }
 

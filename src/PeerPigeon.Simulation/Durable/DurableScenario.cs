@@ -26,9 +26,9 @@ internal sealed class DurableScenario
     {
         (_world, _oracle) = (world, new(findings));
         _fleet = new(world, _oracle, Math.Clamp(arguments.Nodes, 6, 32));
-        _workload = new(_fleet, _oracle, world.Chance);
+        _workload = new(_fleet, _oracle, world.Random);
         string first = arguments.Plan ?? _fleet.Pick(Plans);
-        _features = [first, .. Plans.Where(plan => plan != first && world.Chance.Next(plan == "kills" ? 2 : 4) == 0)];
+        _features = [first, .. Plans.Where(plan => plan != first && world.Random.Next(plan == "kills" ? 2 : 4) == 0)];
         Sender.Log($"features: {string.Join(' ', _features)}");
     }
 
@@ -91,7 +91,7 @@ internal sealed class DurableScenario
         for (var i = 0; i < Steps; i++)
         {
             Step();
-            _world.Advance(_fleet.Pick([0, 0.02, 0.2, 0.2, 1, 3, 10]) * _world.Chance.NextDouble() * 2 * Second);
+            _world.Advance(_fleet.Pick([0, 0.02, 0.2, 0.2, 1, 3, 10]) * _world.Random.NextDouble() * 2 * Second);
             foreach (QueueMember sender in _fleet.All[..2].Where(sender => sender.Peer.IsRunning))
                 _workload.List(sender);
         }
@@ -100,20 +100,20 @@ internal sealed class DurableScenario
     private void Step()
     {
         QueueMember sender = _fleet.Pick(_fleet.All[..2]), member = _fleet.Pick([.. _fleet.All, .. _fleet.All[..3]]);
-        foreach (QueueMember stopped in _fleet.All.Where(_ => _world.Chance.Next(5) == 0))
+        foreach (QueueMember stopped in _fleet.All.Where(_ => _world.Random.Next(5) == 0))
             QueueFleet.Start(stopped);
-        switch (_world.Chance.Next(40))
+        switch (_world.Random.Next(40))
         {
             case < 2: member.Log("leaves"); member.Peer.Leave(); break;
             case >= 2 and < 5 when Has("restores"): _fleet.BackUp(member); break;
-            case >= 5 and < 9 when Has("restores"): _fleet.LoseDisk(member, restore: _world.Chance.Next(4) > 0); break;
+            case >= 5 and < 9 when Has("restores"): _fleet.LoseDisk(member, restore: _world.Random.Next(4) > 0); break;
             case >= 9 and < 13 when Has("full"): QueueFleet.ToggleFullDisk(member); break;
             case >= 13 and < 16 when Has("partitions"): _fleet.TogglePartition(); break;
             case >= 16 and < 19 when Has("clocks"): _fleet.ShiftClock(member); break;
             case 19: _world.Advance(90 * Second); break;
             default: Act(sender); break;
         }
-        if (Has("kills") && _world.Chance.Next(3) == 0)
+        if (Has("kills") && _world.Random.Next(3) == 0)
             _fleet.CrashAtStep(member);
     }
 
@@ -124,12 +124,12 @@ internal sealed class DurableScenario
             QueueFleet.Start(sender);
             _workload.Repeat(sender);
         }
-        switch (_world.Chance.Next(12))
+        switch (_world.Random.Next(12))
         {
             case 0: _workload.Cancel(sender); break;
             case 1: _workload.Repeat(sender); break;
             case 2: _workload.RetryDeadLetter(sender); break;
-            case 3 or 4: _workload.WaitForCopies(sender, _world.Chance.Next(1, 4)); break;
+            case 3 or 4: _workload.WaitForCopies(sender, _world.Random.Next(1, 4)); break;
             default: _workload.EnqueueRandom(sender); _workload.EnqueueRandom(sender); break;
         }
     }

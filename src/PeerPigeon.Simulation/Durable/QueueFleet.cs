@@ -30,7 +30,7 @@ internal sealed class QueueFleet : WorldObserver
 
     public QueueMember[] Running => [.. All.Where(member => member.Peer.IsRunning)];
 
-    private Random Random => _world.Chance;
+    private Random Random => _world.Random;
 
     public T Pick<T>(IReadOnlyList<T> among) => among[Random.Next(among.Count)];
 

@@ -19,7 +19,7 @@ internal sealed class QueueMember
             NetworkName = ScenarioContext.Name("shops"), AllowGlobalFallback = false, Name = name, NodeType = type, StatePath = "state",
             Tags = { ["role"] = receives ? "worker" : "other" },
         });
-        Peer.Disk.Latency = TimeSpan.FromMilliseconds(world.Chance.Next(2, 40));
+        Peer.Disk.Latency = TimeSpan.FromMilliseconds(world.Random.Next(2, 40));
         Peer.Restarted += Start;
         Peer.Join();
     }
@@ -124,7 +124,7 @@ internal sealed class QueueMember
         _oracle.Delivered(message, this, run, delivery.MessageId);
         try
         {
-            int milliseconds = World.Chance.Next(message.Addressee is null ? 3000 : 300);
+            int milliseconds = World.Random.Next(message.Addressee is null ? 3000 : 300);
             await Task.Delay(TimeSpan.FromMilliseconds(milliseconds), World.Runtime.TimeProvider, cancel);
         }
         finally

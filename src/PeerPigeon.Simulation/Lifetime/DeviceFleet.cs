@@ -32,7 +32,7 @@ internal sealed class DeviceFleet : IDisposable
 
     public SimulatedWorld World { get; }
 
-    public Random Random => World.Chance;
+    public Random Random => World.Random;
 
     /// <summary>The key that devices use from their next start; null in an open network.</summary>
     public NetworkKey? Key { get; set; }

@@ -164,7 +164,7 @@ internal sealed class LifetimeScenario
     // A quiet period, in which all regular devices are connected.
     private void Rest(bool isLast)
     {
-        _upgrade.BeforeRest();
+        _upgrade.BeforeQuietPeriod();
         _fleet.Meet([.. _fleet.Regulars, .. _upgrade.Released]);
         _fleet.Regulars.ForEach(_checks.Check);
         foreach (Device device in isLast ? _fleet.Absent.ToArray() : [])
@@ -174,6 +174,6 @@ internal sealed class LifetimeScenario
         _quiet.CheckTraffic();
         _fleet.Regulars.ForEach(_checks.Check);
         _fleet.Regulars.ForEach(device => _quiet.CheckStore(device, _model.HasTombstones ? _bulk.Written + _private.Written : 0));
-        _upgrade.AfterRest();
+        _upgrade.AfterQuietPeriod();
     }
 }

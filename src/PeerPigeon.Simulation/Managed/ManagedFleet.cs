@@ -20,10 +20,10 @@ internal sealed class ManagedFleet
         (_world, _checkers, RecoveryKey) = (world, checkers, world.NewKey());
 
         // The world has to know a peer's home before it starts, so each member is also given the key of the adopted network.
-        _key = NetworkKey.Create(world.Chance).ToText();
+        _key = NetworkKey.Create(world.Random).ToText();
         Office = Add("office", NodeType.Member, invitation: null);
         Office.IsAdmin = true;
-        ManagedSetup.Create(Office.Peer.Options, Office.Peer.Roster, (Office.Peer.Key, RecoveryKey, Office.Peer.Host.Verifier), world.Chance,
+        ManagedSetup.Create(Office.Peer.Options, Office.Peer.Roster, (Office.Peer.Key, RecoveryKey, Office.Peer.Host.Verifier), world.Random,
             world.Now);
         Office.Peer.Join();
     }
@@ -34,7 +34,7 @@ internal sealed class ManagedFleet
 
     public IReadOnlyList<ManagedMember> All => _checkers.Members;
 
-    private Random Random => _world.Chance;
+    private Random Random => _world.Random;
 
     public static void Start(ManagedMember member)
     {

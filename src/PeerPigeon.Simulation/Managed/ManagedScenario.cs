@@ -31,7 +31,7 @@ internal sealed class ManagedScenario
 
     private ManagedMember[] Honest => [.. _fleet.All.Where(member => !member.IsRogue)];
 
-    private Random Random => _world.Chance;
+    private Random Random => _world.Random;
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) => Run(arguments, trace, scenario =>
     {

@@ -68,7 +68,7 @@ internal sealed class ScenarioContext : IDisposable
     // In large worlds the checkers sample less often. They still see every frame.
     private TimeSpan SampleInterval => World.Everybody.Count < LargeRunPeers ? Slice : 5 * Slice;
 
-    public Random Random => World.Chance;
+    public Random Random => World.Random;
 
     public int Nodes => _arguments.Nodes;
 

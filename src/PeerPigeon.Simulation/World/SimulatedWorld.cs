@@ -93,7 +93,7 @@ public sealed partial class SimulatedWorld : IDisposable
     public IReadOnlyList<Participant> Everybody => _participants;
 
     /// <summary>The seeded random number generator for scenarios.</summary>
-    public Random Chance => _random;
+    public Random Random => _random;
 
     /// <summary>The number of work items run so far, including those of all shards.</summary>
     public long Steps => Runtime.Steps + (_shards?.Steps ?? 0);

@@ -32,11 +32,11 @@ public sealed class LinkProbesTests
     [Theory, InlineData(false, 6), InlineData(true, 2)]
     public void Lenient_probe_waits_six_timeouts_unless_the_neighbour_leaves_the_hub(bool leavesHub, int timeouts)
     {
-        _probes.Probe(isPatient: true);
+        _probes.Probe(allowsSlowLine: true);
         _bench.Clock.Advance((timeouts - 1) * Timeout);
         Assert.Empty(_bench.Ends);
 
-        _probes.Probe(leavesHub, isPatient: !leavesHub);
+        _probes.Probe(leavesHub, allowsSlowLine: !leavesHub);
         _bench.Clock.Advance(Timeout);
 
         Assert.Single(_bench.Ends);

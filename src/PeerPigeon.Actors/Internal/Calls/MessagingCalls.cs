@@ -201,13 +201,13 @@ internal sealed class MessagingCalls
     }
 
     /// <summary>The last step before the mesh disconnects. It also drains, and gives queued messages and running handlers a short time.</summary>
-    public Task FlushAsync() => NeedsFlush ? RunAsync(new Flush(isPatient: false), CancellationToken.None) : Task.CompletedTask;
+    public Task FlushAsync() => NeedsFlush ? RunAsync(new Flush(extendsOnProgress: false), CancellationToken.None) : Task.CompletedTask;
 
     /// <summary>Takes the place of <see cref="FlushAsync"/> when a host stops. It continues for as long as a slow line makes progress.</summary>
     public async Task FlushFinallyAsync(CancellationToken giveUp)
     {
         if (NeedsFlush && _calls.Actor.IsCompletedSuccessfully)
-            await RunAsync(new Flush(isPatient: true), giveUp);
+            await RunAsync(new Flush(extendsOnProgress: true), giveUp);
         _hasFlushedFinally = true;
     }
 

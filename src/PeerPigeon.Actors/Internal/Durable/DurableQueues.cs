@@ -114,14 +114,14 @@ internal sealed class DurableQueues
             return;
         }
 
-        _context.Members.OnHeard(received.Channel.Peer);
+        _context.Members.OnActivity(received.Channel.Peer);
         OnPacket(received.Channel.Peer, packet, received.Age, received.Channel);
     }
 
     public void OnSending(PeerId member)
     {
         _context.Members.OnSending(member);
-        _dispatcher.OnHeard(member);
+        _dispatcher.OnActivity(member);
     }
 
     public void OnSessionLost(PeerId member)
@@ -256,7 +256,7 @@ internal sealed class DurableQueues
 
     private void OnPacket(PeerId member, QueuePacket packet, TimeSpan age, QueueSessions.Channel? channel)
     {
-        _dispatcher.OnHeard(member);
+        _dispatcher.OnActivity(member);
         switch (packet)
         {
             case QueuePacket.Offer m: _intake.OnOffer(member, m, age, channel); break;

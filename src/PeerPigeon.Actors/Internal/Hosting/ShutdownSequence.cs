@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null) : IHostedLifecycleService
 {
     // After the host's timeout, neighbours should still get a leave notice, or they wait for their failure detectors.
-    private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinalGracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<MeshHost> _meshes = [];
     private readonly TaskCompletionSource _actorsStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -82,8 +82,8 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         Task finished = Task.WhenAll(
             LeaveAsync(), _stoppingSystem ?? Task.CompletedTask, _actorsStopped.Task.IsCompleted ? _system!.WhenTerminated : Task.CompletedTask);
         await UntilAsync(finished, cancellationToken);
-        using var lastChance = new CancellationTokenSource(LastChance, TimeProvider.System);
-        await UntilAsync(finished, lastChance.Token);
+        using var gracePeriod = new CancellationTokenSource(FinalGracePeriod, TimeProvider.System);
+        await UntilAsync(finished, gracePeriod.Token);
     }
 
     Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

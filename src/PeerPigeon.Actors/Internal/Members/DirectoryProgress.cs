@@ -66,7 +66,7 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
     public void OnReceived()
     {
         _isReceived = true;
-        members.DoubtUnconfirmed();
+        members.SuspectUnconfirmed();
         Review();
     }
 

@@ -60,7 +60,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     }
 
     /// <summary>Suspects the members that a neighbour with a complete directory has not confirmed.</summary>
-    public void DoubtUnconfirmed()
+    public void SuspectUnconfirmed()
     {
         bool isPartial = View.IsPartial;
         foreach (MemberEntry member in View.Entries.Where(member => member is { IsConfirmed: false, IsLinked: false }).ToArray())

@@ -31,7 +31,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly MeshReport _report;
     private readonly Deliveries _deliveries;
     private readonly RecordSubscriptions _subscriptions;
-    private readonly List<IActorRef> _disconnectAskers = [];
+    private readonly List<IActorRef> _disconnectCallers = [];
     private bool _leaving;
     private bool _isAloneAtHub;
     private bool _isRestarting;
@@ -387,7 +387,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private void OnDisconnect()
     {
-        _disconnectAskers.Add(Sender);
+        _disconnectCallers.Add(Sender);
         if (_leaving)
             return;
         _leaving = true;
@@ -406,9 +406,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (Status.IsInFallbackMode)
             _report.Change(MeshStatusChange.Network, $"back home in '{gone.NetworkName}': disconnected", gone);
         _report.Change(MeshStatusChange.Disconnected, "disconnected", gone with { Connected = false });
-        foreach (IActorRef asker in _disconnectAskers)
+        foreach (IActorRef asker in _disconnectCallers)
             asker.Tell(new Done());
-        _disconnectAskers.Clear();
+        _disconnectCallers.Clear();
     }
 
     private static MeshStatus AtHome(MeshStatus status) =>

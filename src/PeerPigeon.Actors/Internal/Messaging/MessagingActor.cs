@@ -159,7 +159,8 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
 
     private void WatchFlush(int round, long progress) => _clock.Once("flush", FlushTimeout, () =>
     {
-        if (_flushes.Count > 0 && _flushes.TrueForAll(flush => flush.IsPatient) && round < MaxFlushRounds && Progress() is var now && now != progress)
+        if (_flushes.Count > 0 && _flushes.TrueForAll(flush => flush.ExtendsOnProgress) && round < MaxFlushRounds
+            && Progress() is var now && now != progress)
             WatchFlush(round + 1, now);
         else
             CompleteFlushes();

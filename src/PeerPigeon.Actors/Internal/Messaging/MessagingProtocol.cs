@@ -68,10 +68,10 @@ internal static class MessagingProtocol
     public sealed class Drain : ShutdownStep;
 
     /// <summary>Completes when all reachable members have acknowledged their messages, or after two seconds.</summary>
-    /// <param name="isPatient">Whether the two seconds start again as long as data is being acknowledged.</param>
-    public sealed class Flush(bool isPatient) : ShutdownStep
+    /// <param name="extendsOnProgress">Whether the two seconds start again as long as data is being acknowledged.</param>
+    public sealed class Flush(bool extendsOnProgress) : ShutdownStep
     {
-        public bool IsPatient => isPatient;
+        public bool ExtendsOnProgress => extendsOnProgress;
     }
 
     public abstract class ShutdownStep : ICall

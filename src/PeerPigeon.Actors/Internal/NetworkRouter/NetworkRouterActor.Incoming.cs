@@ -63,7 +63,7 @@ public sealed partial class NetworkRouterActor
             Drop(DropReason.InvalidContent, route.Inbound);
         else
             OnBroadcast(route, signature);
-        _searches.OnHeard(frame.From);
+        _searches.OnActivity(frame.From);
     }
 
     // Floods of documents exist for older members, and would reach members that may not read them.

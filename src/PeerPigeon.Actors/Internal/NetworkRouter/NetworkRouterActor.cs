@@ -241,7 +241,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     {
         _nextHops.OnDemandLinks = links.Links;
         if (links.Links.ContainsKey(links.Changed))
-            _searches.OnHeard(links.Changed);
+            _searches.OnActivity(links.Changed);
         else if (!_neighbours.Contains(links.Changed))
             _checks.Forget(links.Changed);
     }
@@ -302,7 +302,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnAnnounced(LearnRoute route)
     {
         _routes.Learn(route);
-        _searches.OnHeard(route.Origin);
+        _searches.OnActivity(route.Origin);
         _direct.OnAnnounced(route.Origin);
         if (_neighbours.HasUnsealedLink(route.Origin))
             Context.Parent.Tell(new NeighbourKeyLearned());

@@ -442,6 +442,6 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private void Probe(PeerId peer)
     {
         if (_topology.IsLinked(peer))
-            _peers.Find(peer)?.Probe(isPatient: !_topology.State.Links.ContainsKey(peer));
+            _peers.Find(peer)?.Probe(allowsSlowLine: !_topology.State.Links.ContainsKey(peer));
     }
 }

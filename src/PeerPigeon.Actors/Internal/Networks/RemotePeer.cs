@@ -27,10 +27,10 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
 
     /// <summary>Checks whether the neighbour still responds, if it supports probes.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
-    /// <param name="isPatient">See <see cref="RemotePeerProtocol.Probe.IsPatient"/>.</param>
-    public void Probe(bool hasLeftHub = false, bool isPatient = false)
+    /// <param name="allowsSlowLine">See <see cref="RemotePeerProtocol.Probe.AllowsSlowLine"/>.</param>
+    public void Probe(bool hasLeftHub = false, bool allowsSlowLine = false)
     {
         if (Capabilities.Contains(Protocol.Capabilities.Probe))
-            actor.Tell(new RemotePeerProtocol.Probe { HasLeftHub = hasLeftHub, IsPatient = isPatient });
+            actor.Tell(new RemotePeerProtocol.Probe { HasLeftHub = hasLeftHub, AllowsSlowLine = allowsSlowLine });
     }
 }

@@ -101,7 +101,7 @@ internal sealed class OnDemandLinks(
             if (before.Profile?.Run is { } run && link.Member.Profile?.Run is { } newRun && run != newRun && link.Use == LinkUse.Sessions)
                 Close(link, Restarted);
             else if (link.Member.Incarnation != before.Incarnation || (link.Member.IsSuspected && !before.IsSuspected))
-                link.Actor.Tell(new Probe { IsPatient = link.Member.Incarnation == before.Incarnation });
+                link.Actor.Tell(new Probe { AllowsSlowLine = link.Member.Incarnation == before.Incarnation });
         }
     }
 

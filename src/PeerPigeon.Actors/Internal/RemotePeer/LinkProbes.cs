@@ -15,12 +15,12 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private const long ProofBytes = 8 * 1024;
 
     // Longer than a router's queue on a slow line, and shorter than the transport's own timeout under traffic.
-    private const int PatientTimeouts = 6;
+    private const int SlowLineTimeouts = 6;
 
     private long _nonce;
     private int _timeoutsLeft;
     private bool _isProbing;
-    private bool _isPatient;
+    private bool _allowsSlowLine;
     private bool _hasReceived;      // since the last probe
     private int _pathChanges;
     private long _progress;
@@ -28,13 +28,13 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     /// <summary>Starts a probe, unless one is in progress.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
-    /// <param name="isPatient">Whether the neighbour gets several timeouts to respond.</param>
-    public void Probe(bool hasLeftHub = false, bool isPatient = false)
+    /// <param name="allowsSlowLine">Whether the neighbour gets several timeouts to respond.</param>
+    public void Probe(bool hasLeftHub = false, bool allowsSlowLine = false)
     {
         // Its process has probably ended, and messages are lost for as long as the link waits for another path.
         // A relayed link, though, goes silent for the same reason as the session, and returns with it.
         _isPresumedDead |= hasLeftHub && remote.Link is not (null or IRoamingLink { IsRelayed: true });
-        _isPatient = isPatient && (_isPatient || !_isProbing);
+        _allowsSlowLine = allowsSlowLine && (_allowsSlowLine || !_isProbing);
         if (remote.Link is not null && !_isProbing)
             Start();
     }
@@ -60,7 +60,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     private void Start()
     {
-        (_isProbing, _hasReceived, _timeoutsLeft) = (true, false, PatientTimeouts);
+        (_isProbing, _hasReceived, _timeoutsLeft) = (true, false, SlowLineTimeouts);
         output.SendControl(new LinkControl.Ping(++_nonce));
         Wait();
     }
@@ -78,7 +78,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private void OnExpired()
     {
         // The ping may wait behind data, and a neighbour that acknowledges data is alive.
-        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes || (_isPatient && --_timeoutsLeft > 0)))
+        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes || (_allowsSlowLine && --_timeoutsLeft > 0)))
         {
             Wait();
             return;
@@ -86,7 +86,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
         _isProbing = false;
         if (_hasReceived)
-            Probe(isPatient: _isPatient);          // alive but busy, so the pong is late
+            Probe(allowsSlowLine: _allowsSlowLine);          // alive but busy, so the pong is late
         else
             end(new("no answer to a probe"));
     }

@@ -129,7 +129,7 @@ public static class RemotePeerProtocol
         internal bool HasLeftHub { get; init; }
 
         /// <summary>Whether to allow for the queues of a slow line, because congestion may have caused the suspicion.</summary>
-        internal bool IsPatient { get; init; }
+        internal bool AllowsSlowLine { get; init; }
     }
 
     /// <summary>Reply to <see cref="SendBinary"/>: whether the link accepted the bytes.</summary>

@@ -111,7 +111,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case HandOver m: _output.SendControl(new LinkControl.Handover(m.Peers)); break;
             case TellLinks m: OnTellLinks(m); break;
             case Say m: _output.SendControl(m.Control); break;
-            case Probe m: _probes.Probe(m.HasLeftHub, m.IsPatient); break;
+            case Probe m: _probes.Probe(m.HasLeftHub, m.AllowsSlowLine); break;
             case RosterProtocol.Changed: break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;

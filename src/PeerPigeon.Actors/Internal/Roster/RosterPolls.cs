@@ -12,13 +12,13 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
     private readonly Dictionary<PeerIdentity, int> _seen = [];
     private readonly Queue<PeerId> _unasked = [];
     private readonly HashSet<PeerIdentity> _awaited = [];
-    private readonly List<IActorRef> _askers = [];
+    private readonly List<IActorRef> _callers = [];
     private RosterMessage.Poll? _poll;
 
     public void Start(IActorRef asker)
     {
-        _askers.Add(asker);
-        if (_askers.Count > 1)
+        _callers.Add(asker);
+        if (_callers.Count > 1)
             return;
         _poll = network.Read(journal => new RosterMessage.Poll(journal.Graph.Heads, journal.Graph.Nodes.Count));
         IEnumerable<PeerId> present = view.MembersOf(view.Status.OriginalNetworkName)?.Members.Select(member => member.Id) ?? [];
@@ -46,8 +46,8 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
         clock.Cancel(this);
         RosterProtocol.Polled result =
             new(_seen.Where(seen => seen.Value >= network.Roster.Revision).Select(seen => seen.Key).Append(network.Self).ToHashSet());
-        _askers.ForEach(asker => asker.Tell(result, ActorRefs.NoSender));
-        _askers.Clear();
+        _callers.ForEach(asker => asker.Tell(result, ActorRefs.NoSender));
+        _callers.Clear();
         _awaited.Clear();
         _unasked.Clear();
     }

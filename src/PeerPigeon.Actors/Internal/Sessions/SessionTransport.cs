@@ -87,7 +87,7 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
             return;
         }
 
-        link?.Actor.Tell(new RemotePeerProtocol.Probe { IsPatient = true });
+        link?.Actor.Tell(new RemotePeerProtocol.Probe { AllowsSlowLine = true });
         router.Tell(datagram);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
     }
 
     /// <summary>When its time has come, restarts the member as this version, with the entries that it has.</summary>
-    public void BeforeRest()
+    public void BeforeQuietPeriod()
     {
         if (Released is not [var device] || _restsLeft-- > 0)
             return;
@@ -50,7 +50,7 @@ internal sealed class Upgrade(DeviceFleet fleet, DocumentModel model, Workload w
     }
 
     /// <summary>Disconnects the member until the next quiet period.</summary>
-    public void AfterRest()
+    public void AfterQuietPeriod()
     {
         if (Released.Count > 0)
             fleet.Meet(fleet.Regulars);

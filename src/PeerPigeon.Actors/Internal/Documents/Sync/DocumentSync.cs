@@ -206,7 +206,7 @@ internal sealed class DocumentSync : ISyncHost
             OnLost();
         }
 
-        _unreliable.OnHeard(from, message.Step is DocumentStep.Compared or DocumentStep.Changes ? message.IsPartial : null);
+        _unreliable.OnActivity(from, message.Step is DocumentStep.Compared or DocumentStep.Changes ? message.IsPartial : null);
         if (message.Step == DocumentStep.Fetch)
             Confirmations.OnFetched();
         switch (message.Step)

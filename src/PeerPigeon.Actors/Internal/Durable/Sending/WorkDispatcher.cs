@@ -29,7 +29,7 @@ internal sealed class WorkDispatcher
 
     private TimeSpan Now => _context.Clock.Monotonic;
 
-    public void OnHeard(PeerId member) => _workers.GetValueOrDefault(member)?.OnHeard(Now);
+    public void OnActivity(PeerId member) => _workers.GetValueOrDefault(member)?.OnActivity(Now);
 
     public void OnSessionLost(PeerId member)
     {
@@ -251,7 +251,7 @@ internal sealed class WorkDispatcher
         }
 
         Array.ForEach(worker.FindLost(Now, _context.Members.SendingAt(worker.Id)), lost => Decline(lost));
-        if (Now - worker.HeardAt >= Worker.CheckInterval / 2)
+        if (Now - worker.LastActivity >= Worker.CheckInterval / 2)
             _context.Send(worker.Id, new QueuePacket.Query([]));
         Watch(worker);
     });

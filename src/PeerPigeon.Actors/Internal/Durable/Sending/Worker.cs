@@ -27,7 +27,7 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     public TimeSpan AssignedAt { get; private set; }
 
-    public TimeSpan HeardAt { get; private set; }
+    public TimeSpan LastActivity { get; private set; }
 
     public TimeSpan AvoidedUntil { get; private set; }
 
@@ -41,12 +41,12 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     public WorkerSlots SlotsFor(string pattern) => _slots.GetValueOrDefault(pattern) ?? (_slots[pattern] = new(this));
 
-    public void OnHeard(TimeSpan now) => (HeardAt, _silences) = (now, 0);
+    public void OnActivity(TimeSpan now) => (LastActivity, _silences) = (now, 0);
 
     /// <summary>Returns whether its assignments are overdue, and then avoids it for a while.</summary>
     public bool HasFallenSilent(TimeSpan now)
     {
-        if (now - HeardAt < AnswerTimeout)
+        if (now - LastActivity < AnswerTimeout)
             return false;
         AvoidedUntil = now + SilenceTimeout + Avoidance(++_silences);
         return true;
@@ -62,7 +62,7 @@ internal sealed class Worker(PeerId id, string publicKey)
 
     public void Add(Assignment assignment, TimeSpan now)
     {
-        (AssignedAt, HeardAt) = (now, _assignments.Count == 0 ? now : HeardAt);
+        (AssignedAt, LastActivity) = (now, _assignments.Count == 0 ? now : LastActivity);
         _assignments.Add(assignment);
         Count(assignment, 1);
     }

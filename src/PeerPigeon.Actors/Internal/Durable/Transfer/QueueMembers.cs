@@ -11,9 +11,9 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     private const int MaxRanked = 4096;
 
     // A member that has sent a packet is there, although its announcement may be late, or unknown to a leaf.
-    private static readonly TimeSpan HeardLifetime = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ActivityLifetime = TimeSpan.FromMinutes(2);
 
-    private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _heard = new(4096), _sending = new(4096);
+    private readonly TwoGenerationDictionary<PeerIdentity, TimeSpan> _lastActivity = new(4096), _sending = new(4096);
     private readonly Dictionary<PeerIdentity, Keeper[]> _ranked = [];
     private Dictionary<PeerIdentity, Member>? _members;      // null until it is needed, because most peers never use durable messages
 
@@ -42,7 +42,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     private Dictionary<PeerIdentity, Member> Members => _members ??= FindMembers();
 
     public bool IsPresent(PeerId peer) => peer == context.Self || Members.ContainsKey(peer)
-        || (_heard.TryGetValue(peer, out TimeSpan until) && context.Clock.Monotonic < until);
+        || (_lastActivity.TryGetValue(peer, out TimeSpan until) && context.Clock.Monotonic < until);
 
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
@@ -67,10 +67,10 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
 
     public void OnSending(PeerId peer) => _sending.Set(peer, context.Clock.Monotonic);
 
-    public void OnHeard(PeerId peer)
+    public void OnActivity(PeerId peer)
     {
         bool wasPresent = IsPresent(peer);
-        _heard.Set(peer, context.Clock.Monotonic + HeardLifetime);
+        _lastActivity.Set(peer, context.Clock.Monotonic + ActivityLifetime);
         if (!wasPresent)
             PresenceChanged?.Invoke(peer);
     }
@@ -86,7 +86,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
         _ranked.Clear();
         foreach (PeerId peer in lost)
         {
-            _heard.Set(peer, TimeSpan.MinValue);
+            _lastActivity.Set(peer, TimeSpan.MinValue);
             context.Tell(new QueueSessions.Reset(context.Network, peer));
         }
 

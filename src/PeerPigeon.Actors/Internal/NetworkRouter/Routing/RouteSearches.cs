@@ -14,7 +14,7 @@ internal sealed class RouteSearches(
     MemberInquiries members, IActorClock clock)
 {
     // Doublings of direct-message.retry-after. Probes stay frequent enough that a direct message to a member that is back gets a turn.
-    private const int MaxSearchDoublings = 4, MaxProbeDoublings = 2, RememberedSearches = 3, SearchesBeforeDoubt = 3;
+    private const int MaxSearchDoublings = 4, MaxProbeDoublings = 2, RememberedSearches = 3, SearchesBeforeSuspicion = 3;
 
     private readonly RouterSettings _settings = mesh.Settings.Router;
     private readonly TwoGenerationDictionary<PeerIdentity, Backoff> _backoffs = new(1024);
@@ -36,7 +36,7 @@ internal sealed class RouteSearches(
         _backoffs.Set(member, backoff ??= new());
         if (backoff.Unanswered++ == 0)
             backoff.NextProbeAt = backoff.UnreachableAt = now + _settings.SearchTimeout;
-        if (backoff.Unanswered == SearchesBeforeDoubt && routes.IsKeyed(member))
+        if (backoff.Unanswered == SearchesBeforeSuspicion && routes.IsKeyed(member))
             members.Doubt(member);
         backoff.SearchedAt = now;
         backoff.Searches = [frame.Id, .. backoff.Searches.Take(RememberedSearches - 1)];
@@ -77,7 +77,7 @@ internal sealed class RouteSearches(
     }
 
     /// <summary>A frame of the member has arrived.</summary>
-    public void OnHeard(PeerId member)
+    public void OnActivity(PeerId member)
     {
         if (!_backoffs.TryGetValue(member, out Backoff? backoff))
             return;

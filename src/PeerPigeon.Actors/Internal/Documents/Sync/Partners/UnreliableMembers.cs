@@ -15,7 +15,7 @@ internal sealed class UnreliableMembers(StorageMemory memory, Action onChanged)
 
     /// <param name="member">A member that has sent something.</param>
     /// <param name="isPartial">Whether it refuses entries; null if the message does not say.</param>
-    public void OnHeard(PeerId member, bool? isPartial)
+    public void OnActivity(PeerId member, bool? isPartial)
     {
         if (isPartial == true)
             Set(member, isSilent: false);
