@@ -10,5 +10,5 @@ internal sealed class RogueAccess(ManagedNetwork network) : RosterAccess(network
 
     public override MeshException? Deny(PeerId member, Permission permission, string subject) => null;
 
-    public override MeshException? DenyPattern(Permission permission, string pattern) => null;
+    public override MeshException? DenyPattern(Permission permission, string pattern, ReceiveOptions options) => null;
 }

@@ -69,6 +69,26 @@ public sealed class PolicyTests : ManagedSpec
         static Task<EnqueuedMessage> Enqueue(TestPeer from, To to, string topic) => from.Mesh.EnqueueAsync(to, topic, 1, TimeSpan.FromHours(1));
     }
 
+    [Fact]
+    public void Handler_of_durable_messages_needs_only_the_rule_for_subscribing()
+    {
+        TestPeer shop = Admit("shop-31");
+        Allow("'subscribe': ['work']");
+        Pass(60);
+
+        List<int> handled = Serve(shop);
+        EnqueuedMessage sent = World.Run(() => Office.Mesh.EnqueueAsync(shop.Id, "work", 1, TimeSpan.FromHours(1)));
+        World.Run(() => Office.Mesh.WaitForReceiptAsync(sent.MessageId));
+
+        AssertForbidden("\"serve\"", () => Office.Mesh.AskAsync<string>(To.Name("shop-31"), "work", 2));
+        Assert.Equal([1], handled);
+        AssertForbidden("\"serve\"", () => Register("other", new()));
+        AssertForbidden("\"serve\"", () => Register("*", new() { AcceptDurable = false }));
+
+        Task<IAsyncDisposable> Register(string topic, ReceiveOptions options) =>
+            Task.FromResult(shop.Mesh.Handle<int, int>(topic, (value, _) => Task.FromResult(value), options));
+    }
+
     [Theory]
     [InlineData("broadcast")]
     [InlineData("direct")]

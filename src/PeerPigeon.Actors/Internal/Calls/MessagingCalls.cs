@@ -315,7 +315,8 @@ internal sealed class MessagingCalls
     // A policy that this peer has not compared yet may be out of date. Failing on it could end the host before it has received the new one.
     private void RequireRule(Permission permission, string pattern, ReceiveOptions options)
     {
-        if (_view.Managed is { } managed && managed.Access.DenyPattern(permission, pattern) is { } denied && managed.HasCompared && !options.InGlobal)
+        if (_view.Managed is { } managed && managed.Access.DenyPattern(permission, pattern, options) is { } denied
+            && managed.HasCompared && !options.InGlobal)
             throw denied;
     }
 

@@ -21,6 +21,10 @@ internal class RosterAccess(ManagedNetwork network)
             + $"; an admin can add \"{rule}\": [\"{what}\"] to the policy";
     }
 
+    /// <summary>Whether a member's endpoint could receive anything. Durable messages need the rule for subscribing, also at a handler.</summary>
+    public static bool CanReceive(RosterEntry member, Permission permission, string pattern, ReceiveOptions options) =>
+        member.AllowsSomeOf(permission, pattern) || (options.AcceptDurable && member.AllowsSomeOf(Permission.Subscribe, pattern));
+
     /// <summary>Checks without reporting, for choosing among members.</summary>
     public virtual bool Allows(PeerId member, Permission permission, string subject) => network.Roster.Allows(member, permission, subject);
 
@@ -47,8 +51,10 @@ internal class RosterAccess(ManagedNetwork network)
     }
 
     /// <summary>The error for a subscription or handler that could receive nothing; null if it could, or this peer is no member yet.</summary>
-    public virtual MeshException? DenyPattern(Permission permission, string pattern) =>
-        network.Roster.Find(network.Self) is { } self && !self.AllowsSomeOf(permission, pattern) ? Denied(Explain(self, permission, pattern)) : null;
+    public virtual MeshException? DenyPattern(Permission permission, string pattern, ReceiveOptions options) =>
+        network.Roster.Find(network.Self) is { } self && !CanReceive(self, permission, pattern, options)
+            ? Denied(Explain(self, permission, pattern))
+            : null;
 
     /// <returns>This peer's grant.</returns>
     /// <exception cref="MeshException">This peer is no admin.</exception>

@@ -70,8 +70,8 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, MeshVi
         {
             (Permission needed, string pattern) =
                 endpoint is Subscription ? (Permission.Subscribe, endpoint.Pattern) : (Permission.Serve, ServiceNames.SubjectOf(endpoint.Pattern));
-            if (before?.AllowsSomeOf(needed, pattern) != false)
-                network.Access.DenyPattern(needed, pattern);
+            if (before is null || RosterAccess.CanReceive(before, needed, pattern, endpoint.Options))
+                network.Access.DenyPattern(needed, pattern, endpoint.Options);
         }
     }
 }
