@@ -97,6 +97,14 @@ public sealed class Feed : IAsyncLifetime
         return Path.Combine(_root, name);
     }
 
+    /// <summary>Creates a directory that has the packages in its folder <c>feed</c>, but does not list that folder as a source.</summary>
+    public string CreateDirectoryWithoutSources(string name)
+    {
+        Write(Path.Combine(name, "nuget.config"), "<configuration><packageSources><clear /></packageSources></configuration>");
+        Directory.CreateSymbolicLink(Path.Combine(_root, name, "feed"), Packages);
+        return Path.Combine(_root, name);
+    }
+
     /// <summary>Installs a tool of the feed.</summary>
     public Task InstallToolAsync(string package, string path) =>
         DotnetAsync(_root, "tool", "install", package, "--version", VersionOf(package), "--tool-path", path);
@@ -114,11 +122,7 @@ public sealed class Feed : IAsyncLifetime
     public static async Task<string> RunAsync(ProcessStartInfo start)
     {
         (start.UseShellExecute, start.RedirectStandardOutput, start.RedirectStandardError) = (false, true, true);
-        // Do not inherit the MSBuild variables of the build that runs these tests.
-        start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        foreach (string inherited in start.Environment.Keys.Where(
-            key => key.StartsWith("MSBuild", StringComparison.Ordinal) && key != "MSBUILDDISABLENODEREUSE").ToArray())
-            start.Environment.Remove(inherited);
+        DetachFromBuild(start);
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync(), error = process.StandardError.ReadToEndAsync();
         try
@@ -134,6 +138,14 @@ public sealed class Feed : IAsyncLifetime
         string command = $"{start.FileName} {start.Arguments}{string.Join(' ', start.ArgumentList)}";
         return process.ExitCode == 0 ? await output : throw new InvalidOperationException(
             $"{command} ended with {process.ExitCode}:\n{await output}\n{await error}");
+    }
+
+    /// <summary>Keeps a program from inheriting the MSBuild variables of the build that runs these tests, and from leaving build nodes.</summary>
+    public static void DetachFromBuild(ProcessStartInfo start)
+    {
+        foreach (string inherited in start.Environment.Keys.Where(key => key.StartsWith("MSBuild", StringComparison.Ordinal)).ToArray())
+            start.Environment.Remove(inherited);
+        start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
     }
 
     private void Write(string file, string text)

@@ -23,7 +23,7 @@ internal sealed class NatLab(LabMachines machines) : IAsyncDisposable
 
     public IPAddress AddressOf(string name) => machines.AddressOf(name);
 
-    public void Start(string name, ProcessStartInfo start)
+    public Process Start(string name, ProcessStartInfo start)
     {
         machines.RunInMachine(name, start);
         (start.RedirectStandardOutput, start.RedirectStandardError) = (true, true);
@@ -32,6 +32,7 @@ internal sealed class NatLab(LabMachines machines) : IAsyncDisposable
         process.ErrorDataReceived += Record;
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
+        return process;
 
         void Record(object sender, DataReceivedEventArgs line) => _log.Enqueue($"{DateTime.UtcNow:mm:ss} {name}: {line.Data}");
     }
@@ -80,7 +81,7 @@ internal sealed class NatLab(LabMachines machines) : IAsyncDisposable
     {
         using Process process = _processes[name];
         _processes.Remove(name);
-        process.Kill();
+        process.Kill(entireProcessTree: true);
         await process.WaitForExitAsync();
     }
 
