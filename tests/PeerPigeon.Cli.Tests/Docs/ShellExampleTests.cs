@@ -42,6 +42,24 @@ public sealed partial class ShellExampleTests
     }
 
     [Theory]
+    [InlineData("pigeon-hub.service")]
+    [InlineData("pigeon-peer.service")]
+    public void Command_of_a_systemd_unit_parses_and_reads_the_credentials_that_the_unit_loads(string name)
+    {
+        string[] unit = [.. DocPage.Commands(new("ini", 1, [.. Repository.LinesOf($"docs/samples/systemd/{name}")]))];
+        string command = ValuesOf("ExecStart=").Single();
+
+        Assert.Matches(Invocation(), command);
+        Assert.Empty(ErrorsOf(command.Replace("%S", "/var/lib", StringComparison.Ordinal)));
+        Assert.Equal(
+            ValuesOf("LoadCredential=").Select(credential => $"%d/{credential.Split(':')[0]}"),
+            command.Split(' ').Where(word => word.StartsWith("%d/", StringComparison.Ordinal)));
+
+        IEnumerable<string> ValuesOf(string key) =>
+            unit.Where(line => line.StartsWith(key, StringComparison.Ordinal)).Select(line => line[key.Length..]);
+    }
+
+    [Theory]
     [InlineData("pigeon hub --token-file missing.token --lisen x")]
     [InlineData("date | pigeon stor put a -")]
     [InlineData("NO_COLOR=1 dotnet artifacts/pigeon/pigeon.dll init > log")]
