@@ -76,7 +76,7 @@ internal sealed class RecordFile : IDisposable
         return records;
     }
 
-    /// <summary>Deletes what has expired, of whatever network.</summary>
+    /// <summary>Deletes the expired records of all networks.</summary>
     public void Sweep(DateTimeOffset now)
     {
         using SqliteCommand command = _connection.Command("DELETE FROM records WHERE expires <= $now", "$now");

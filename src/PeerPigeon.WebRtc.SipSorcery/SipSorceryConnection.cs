@@ -109,7 +109,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
         }
     }
 
-    // SIPSorcery's receive window is its own; what is not read yet is not held back there.
+    // SIPSorcery's receive window is its own; unread messages do not reduce it.
     public void Release(int bytes)
     {
     }

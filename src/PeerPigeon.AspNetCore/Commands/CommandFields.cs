@@ -36,7 +36,7 @@ internal sealed class CommandFields
 
     /// <summary>Reads an object.</summary>
     /// <param name="utf8">The JSON text.</param>
-    /// <param name="what">What to call it in errors: line, body.</param>
+    /// <param name="what">Its name in error messages: line, body.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
     public static CommandFields Read(ReadOnlyMemory<byte> utf8, string what)
     {

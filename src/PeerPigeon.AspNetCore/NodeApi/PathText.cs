@@ -14,7 +14,7 @@ internal static class PathText
     /// <summary>The text after a prefix. It is read from the raw path, because routing leaves an encoded '/' encoded.</summary>
     /// <param name="http">The request.</param>
     /// <param name="prefix">Where it begins, for example <c>/api/dht/</c>.</param>
-    /// <param name="what">What to call it in errors: key, name. It is the route's parameter, too.</param>
+    /// <param name="what">Its name in error messages: key, name. It is the route's parameter, too.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the encoding is invalid.</exception>
     public static string After(HttpContext http, string prefix, string what)
     {

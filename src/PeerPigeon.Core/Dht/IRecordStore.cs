@@ -27,7 +27,7 @@ public interface IRecordStore
     /// <summary>Returns a snapshot of the records, in ring order.</summary>
     IReadOnlyList<ProvenRecord> Records();
 
-    /// <summary>Removes what has expired.</summary>
+    /// <summary>Removes the expired records.</summary>
     /// <returns>The number of records removed.</returns>
     int Sweep(DateTimeOffset now);
 

@@ -76,7 +76,7 @@ public sealed class LearnedRoutes
     /// <param name="sequence">The announcement's sequence number in that incarnation.</param>
     /// <param name="frame">The frame that carried it, if known. Neighbours that deliver the same frame later become alternatives.</param>
     /// <param name="now">The time.</param>
-    /// <returns>Whether it was fresher than what was known.</returns>
+    /// <returns>Whether it was fresher than the known announcement.</returns>
     public bool Verify(PeerId origin, PeerId neighbour, long incarnation, long sequence, FrameId? frame, DateTimeOffset now)
     {
         (long, long) freshness = (incarnation, sequence);

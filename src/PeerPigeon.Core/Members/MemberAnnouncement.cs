@@ -41,7 +41,7 @@ public sealed record MemberFact(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberVerdict
 {
-    /// <summary>Nothing newer than what is known.</summary>
+    /// <summary>The announcement is not newer than the known one.</summary>
     Older,
 
     /// <summary>The id belongs to a verified member, but the announcement is not verified.</summary>

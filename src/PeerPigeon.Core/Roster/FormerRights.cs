@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Answers what a member could once do. Void statements count, because some member may have taken them for valid.</summary>
+/// <summary>Determines the rights that a member once had. Void statements count, because some member may have taken them for valid.</summary>
 internal static class FormerRights
 {
     /// <summary>The revision from which the policy and a member's roles have been what they are now.</summary>

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A statement in a <see cref="StatementGraph"/>, with what follows from its ancestors.</summary>
+/// <summary>A statement in a <see cref="StatementGraph"/>, with the facts that are derived from its ancestors.</summary>
 internal sealed class StatementNode
 {
     private BitArray? _past;

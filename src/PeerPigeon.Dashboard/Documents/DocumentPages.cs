@@ -22,7 +22,7 @@ internal sealed class DocumentPages(IMeshStorage storage)
 
     public bool HasNext => _page.Next is not null;
 
-    /// <summary>Shows the first page of what passes another filter.</summary>
+    /// <summary>Shows the first page of the results for a new filter.</summary>
     public Task FilterAsync(DocumentQuery filter)
     {
         _before.Clear();

@@ -20,7 +20,7 @@ public interface IHubSocket
     /// <summary>Queues a WebSocket ping; any byte that arrives afterwards is reported as activity.</summary>
     void Ping();
 
-    /// <summary>Flushes what was accepted, sends a close frame and ends, within a bounded time. Further calls do nothing.</summary>
+    /// <summary>Flushes the queued messages, sends a close frame and ends, within a bounded time. Further calls do nothing.</summary>
     /// <param name="code">RFC 6455 close code.</param>
     /// <param name="reason">At most 123 bytes of UTF-8.</param>
     void Close(int code, string reason);

@@ -182,7 +182,7 @@ internal ref partial struct JsonFieldReader
         if (known is not null && slice.Length - 2 <= max && known.Find(_utf8, slice, hint: 0) is >= 0 and int found)
             return known[found];
 
-        // A UTF-16 unit takes at most six bytes (\uXXXX), so what is much too long is not decoded at all.
+        // A UTF-16 unit takes at most six bytes (\uXXXX), so a text that is much too long is not decoded at all.
         string? text = slice.Length - 2 > 6L * max ? null : JsonText.ToText(slice.BodyOf(_utf8), slice.Escaped);
         if (text is not null && text.Length <= max)
             return text;

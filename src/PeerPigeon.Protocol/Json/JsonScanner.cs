@@ -103,7 +103,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
                     return Fail(RejectReason.NotJson);
             }
 
-            // Close what ends here; then step to the next value of the innermost array or object.
+            // Close the arrays and objects that end here, then move to the next value of the innermost array or object.
             while (levels > 0)
             {
                 SkipWhite();

@@ -7,7 +7,7 @@ public abstract partial record LinkControl
     /// <param name="Id">Random, chosen by the sender.</param>
     internal abstract record Transfer(string Id) : LinkControl
     {
-        /// <summary>Bytes that a sender may be ahead of what the receiver has read.</summary>
+        /// <summary>The number of bytes that a sender may be ahead of the reader.</summary>
         public const int WindowBytes = 4 << 20;
 
         private protected void Begin(ref JsonOutput output, string kind)

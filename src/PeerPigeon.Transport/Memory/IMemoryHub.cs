@@ -46,6 +46,6 @@ public interface IMemoryHubSocket
     /// <summary>Sends a ping; a healthy client responds after one round trip.</summary>
     void Ping();
 
-    /// <summary>Closes after what was queued.</summary>
+    /// <summary>Closes after the queued messages have been delivered.</summary>
     void Close(int code, string reason);
 }

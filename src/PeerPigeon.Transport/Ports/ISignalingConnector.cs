@@ -35,7 +35,7 @@ public interface ISignalingConnection
     /// <summary>Queues one text message; never blocks. The bytes must not be modified afterwards.</summary>
     SendOutcome TrySend(ReadOnlyMemory<byte> utf8);
 
-    /// <summary>Flushes what was accepted, within a bounded time, and closes with code 1000. Further calls do nothing.</summary>
+    /// <summary>Flushes the queued messages, within a bounded time, and closes with code 1000. Further calls do nothing.</summary>
     /// <param name="reason">The close reason that the hub sees; 1.1.3 uses <c>Client disconnect</c>.</param>
     void Close(string reason);
 }

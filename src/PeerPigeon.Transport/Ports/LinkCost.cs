@@ -4,7 +4,7 @@ namespace PeerPigeon.Transport;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkCost
 {
-    /// <summary>Added to every payload, so that a flood of tiny frames is bounded by what it really occupies.</summary>
+    /// <summary>Added to every payload, so that a flood of tiny frames is bounded by its real memory use.</summary>
     public const int PerFrame = 64;
 
     /// <summary>The cost of a payload of <paramref name="length"/> bytes.</summary>

@@ -131,7 +131,7 @@ public sealed class PeerConnection : IDisposable
             _engine.Post(Driver, _ => Driver.Abort("closed"));
     }
 
-    /// <summary>Takes what the other side passed to <see cref="Roaming.Announce"/>.</summary>
+    /// <summary>Handles the data that the other side passed to <see cref="Roaming.Announce"/>.</summary>
     internal void ReplaceCandidates(IEnumerable<string> candidates) => _engine.Post(Driver, now => Driver.ReplaceCandidates(now, candidates));
 
     internal DataSend TrySend(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)

@@ -190,7 +190,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         return _records.Poll(datagram);
     }
 
-    /// <summary>Ends the session; what was accepted for sending is acknowledged first, within <see cref="RtcOptions.CloseTimeout"/>.</summary>
+    /// <summary>Ends the session; queued messages are acknowledged first, within <see cref="RtcOptions.CloseTimeout"/>.</summary>
     public void Close(long now)
     {
         if (_isOver || _closeDeadline != WebRtc.Deadline.None)

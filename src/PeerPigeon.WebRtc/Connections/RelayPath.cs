@@ -4,7 +4,7 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>A connection's channel on the packet relay. Moves what arrives to the endpoint's thread.</summary>
+/// <summary>A connection's channel on the packet relay. Moves incoming packets to the endpoint's thread.</summary>
 internal sealed class RelayPath : IRelayReceiver, IDisposable
 {
     // A connection that receives this many datagrams in a period is busy. The relay is then kept ready, which adds little to its traffic.

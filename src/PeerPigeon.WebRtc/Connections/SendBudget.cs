@@ -23,7 +23,7 @@ internal sealed class SendBudget(long limit, long low)
     {
         get
         {
-            // In this order it is never below zero: what is settled was charged before.
+            // Reading in this order never gives a negative result, because bytes are charged before they are settled.
             long settled = Volatile.Read(ref _settled);
             return Volatile.Read(ref _charged) - settled;
         }

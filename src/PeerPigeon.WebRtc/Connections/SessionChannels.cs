@@ -119,7 +119,7 @@ internal sealed class SessionChannels : IDataChannelObserver
 
     void IDataChannelObserver.OnBufferedLow()
     {
-        // The connection watches the level itself: it also counts what has not reached the association yet.
+        // The connection watches the level itself: it also counts the bytes that have not reached the association yet.
     }
 
     void IDataChannelObserver.OnDisconnected(string? failure) => _ended(failure ?? "closed by the other side");

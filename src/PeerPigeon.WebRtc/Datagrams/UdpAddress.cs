@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>An IP address and a UDP port, as a value: what a datagram came from or goes to. IPv4 is kept as IPv4-mapped IPv6.</summary>
+/// <summary>An IP address and a UDP port, as a value type. IPv4 is kept as IPv4-mapped IPv6.</summary>
 /// <param name="Ip">The address as a 128-bit number, most significant byte first on the wire.</param>
 /// <param name="Port">1 to 65,535; 0 in the default value, which means no address.</param>
 /// <param name="Scope">The interface of a link-local IPv6 address, else 0.</param>

@@ -14,7 +14,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
 
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes);
 
-    /// <summary>Sends what a connection may send now.</summary>
+    /// <summary>Sends the datagrams that a connection may send now.</summary>
     /// <returns>False if it used up its byte quota for this loop iteration.</returns>
     public bool TryDrain(long now, ConnectionDriver connection)
     {

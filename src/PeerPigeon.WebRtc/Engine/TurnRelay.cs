@@ -195,7 +195,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         return true;
     }
 
-    /// <summary>Sends what the client has written.</summary>
+    /// <summary>Sends the client's pending messages.</summary>
     public void Send(ReadOnlySpan<byte> message, IIceServerHost host)
     {
         if (_transport is { } link)

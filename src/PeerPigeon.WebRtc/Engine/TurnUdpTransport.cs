@@ -8,7 +8,7 @@ namespace PeerPigeon.WebRtc;
 internal sealed class TurnUdpTransport(IPAddress local) : ITurnTransport
 {
     /// <summary>
-    /// Datagrams that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the system drops what comes.
+    /// Datagrams that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the system drops further datagrams.
     /// </summary>
     private const int MaxUnprocessed = 256;
 

@@ -61,7 +61,7 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
         }) << 24) | ((uint)(ushort)localPreference << 8) | 255u;
 
     /// <summary>Reads a line: <c>candidate:…</c>, with <c>a=</c> before it or without the word.</summary>
-    /// <returns>Null for what breaks the grammar. Unknown extensions are skipped.</returns>
+    /// <returns>Null for a malformed line. Unknown extensions are skipped.</returns>
     public static IceCandidate? TryParse(ReadOnlySpan<char> line)
     {
         line = line.Trim();

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Reads a session description line by line. What is not known is skipped; what is known must be well formed.</summary>
+/// <summary>Reads a session description line by line. Unknown attributes are skipped, and known ones must be well formed.</summary>
 internal sealed class SdpReader
 {
     private readonly ImmutableArray<SdpMedia>.Builder _media = ImmutableArray.CreateBuilder<SdpMedia>();

@@ -7,7 +7,7 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Parses and dispatches DHT frames in the format of legacy peers.</summary>
-/// <param name="mesh">Counts what is dropped.</param>
+/// <param name="mesh">Counts the dropped frames.</param>
 /// <param name="remote">The neighbour.</param>
 /// <param name="receipts">Receives the responses to receipt queries.</param>
 /// <param name="network">Receives all other DHT messages, and reports of malformed frames.</param>

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// A lightweight replacement for <c>Ask</c>, for callers that rarely block. The replying thread resumes the caller after finishing its other work.
 /// </summary>
-/// <remarks>Akka.NET's <c>Ask</c> wakes the thread pool twice for an answer, and before the links have written what the call was about.</remarks>
+/// <remarks>Akka.NET's <c>Ask</c> wakes the thread pool twice for an answer, and before the links have written the call's message.</remarks>
 internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
 {
     // RunContinuationsAsynchronously is not needed: only this work item completes the task, never an actor or a cancelling thread.

@@ -100,7 +100,7 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     public void WriteOwn(DhtRecord record, RecordProof proof, Action<Written> then) =>
         Ask(Of(SliceOf(record.Key.Position)), new Write(record, Holder: null) { Proof = proof }, then);
 
-    /// <summary>Compares what another member holds with what is held here.</summary>
+    /// <summary>Compares another member's records with the local ones.</summary>
     public void Compare(DhtKey key, RecordEntry entry, PeerId holder, Action<Compared> then)
     {
         if (Find(key.Position) is { } shard)

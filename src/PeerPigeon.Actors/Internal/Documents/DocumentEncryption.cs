@@ -31,7 +31,7 @@ internal sealed class DocumentEncryption
         KeysId = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
     }
 
-    /// <summary>Changes when this peer's key or the network's keys do, and with them what it can read.</summary>
+    /// <summary>Changes when this peer's key or the network's keys do, because they determine which entries are readable.</summary>
     public ulong KeysId { get; }
 
     /// <summary>Whether keys arrive without a change of <see cref="KeysId"/>, so that an unreadable entry has to be tried again.</summary>

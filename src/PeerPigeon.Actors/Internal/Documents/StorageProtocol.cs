@@ -59,7 +59,9 @@ internal static class StorageProtocol
     /// <summary>The entries that pruning would remove, and the writes that remove them. Each write is answered with <see cref="Done"/>.</summary>
     public sealed record PrunePlan(ImmutableArray<StorageShare> Shares, ImmutableArray<IWrite> Writes, bool IsOperator);
 
-    /// <summary>Find what is encrypted with an earlier network key in a branch of the hash tree; answered with <see cref="Stale"/>.</summary>
+    /// <summary>
+    /// Find the entries that are encrypted with an earlier network key in a branch of the hash tree; answered with <see cref="Stale"/>.
+    /// </summary>
     public sealed record FindStale(int Branch) : ICommand;
 
     /// <summary>Write a version again with the same value; answered with <see cref="Done"/>.</summary>

@@ -81,7 +81,7 @@ internal sealed class LanListeners
         }
     }
 
-    /// <summary>Records a session. It replaces what was known of the same member, name or port.</summary>
+    /// <summary>Records a session. It replaces any entry with the same member, name or port.</summary>
     public void OnOpened(LanHello hello, IPAddress remote, ulong ownName)
     {
         IEnumerable<IPAddress> others = _all.Find(one => one.Instance.Name == hello.Instance.Name)?.Addresses ?? [];

@@ -166,7 +166,7 @@ internal sealed class MemberNotices(
         leaves.OnGone([peer]);
     }
 
-    // One that was handed over instead of flooded has not reached the other members, so it must not shorten their leases.
+    // A roll call that was handed over instead of flooded has not reached the other members, so it must not shorten their leases.
     private void OnRollCall(Notice received, MemberNotice.RollCall call)
     {
         if ((received.Left is null || progress.IsServed) && Verify(received) == true && _suspicions.TryTake(received.Frame.From, clock.Now))

@@ -28,7 +28,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     // The greeting comes first, and the client's name is set after this object has been created.
     private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
 
-    /// <summary>Queues what a handler or subscription has reported from its own thread.</summary>
+    /// <summary>Queues the result that a handler or subscription reported from its own thread.</summary>
     public void OnHandled(SessionMessage outcome)
     {
         Request? request = null;

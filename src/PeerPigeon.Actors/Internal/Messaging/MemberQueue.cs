@@ -82,7 +82,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public bool Matches(To to) => to.Matches(id, Profile);
 
-    /// <summary>The payload without what the member's version cannot read.</summary>
+    /// <summary>The payload without the fields that the member's version cannot read.</summary>
     public TopicPayload Readable(TopicPayload payload) => HasMessaging2 ? payload : payload.With(MessageHeaders.None);
 
     public void Publish(Publication publication, long after, bool isReplay)
@@ -114,7 +114,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public ClientSession OpenSession() => Session ??= network.Sessions.Open(id, this);
 
-    /// <summary>Lets the session take what is waiting, and opens one if necessary.</summary>
+    /// <summary>Lets the session take the queued messages, and opens one if necessary.</summary>
     public void Transmit()
     {
         if (IsPresent)

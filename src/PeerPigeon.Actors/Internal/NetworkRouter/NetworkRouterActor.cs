@@ -187,7 +187,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             _broadcasts.Send((PublishBroadcast)command, replyTo);
     }
 
-    // A home with too few peers: what is published here goes out in the global network instead
+    // Home has too few peers, so messages published here are sent in the global network instead
     // (docs/architecture.md, "A switch, state by state").
     private void OnEscalate(Escalate escalate)
     {

@@ -115,7 +115,7 @@ internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours ne
             report(slowest.Peer);
         }
 
-        // At least one message, and otherwise half of what drains, so that the backlog still shrinks.
+        // At least one message, and otherwise half of the drained bytes, so that the backlog still shrinks.
         if (isStalled && doesOneKeepUp)
             _allowance = Math.Max(1, (long)((slowest.Backlog.DrainRate ?? 0) * Tick.TotalSeconds / 2));
         SpendAllowance();

@@ -48,7 +48,7 @@ internal static class FramePurpose
     private static bool IsData(DataFrameKind kind) => kind is DataFrameKind.Dht or DataFrameKind.BinaryHeader
         or DataFrameKind.StreamInit or DataFrameKind.StreamChunk or DataFrameKind.StreamEnd or DataFrameKind.StreamAbort;
 
-    // Every member needs what is flooded for upkeep, so its onward copies are upkeep too.
+    // Every member needs the frames that are flooded for upkeep, so their onward copies are upkeep too.
     private static TrafficPurpose OfGossip(string subtype, bool isForOthers, ReadOnlySpan<byte> content) => subtype switch
     {
         Subtypes.Beacon or Subtypes.Member or Subtypes.Search or Subtypes.PeerAnnouncement or Subtypes.KeyExchange or Subtypes.KeyExchangeResponse

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Where a member of a managed network keeps what it knows. Writes block until they are durable.</summary>
+/// <summary>The persistent state of a member of a managed network. Writes block until they are durable.</summary>
 internal interface IRosterStore
 {
     /// <returns>Null if the peer is in no managed network.</returns>

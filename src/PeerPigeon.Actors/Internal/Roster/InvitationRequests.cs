@@ -109,7 +109,7 @@ internal sealed class InvitationRequests(
         clock.Once(this, TimeSpan.FromTicks(Math.Clamp((clock.Monotonic - _issuerSeenAt).Ticks / 8, MinPause.Ticks, MaxPause.Ticks)), Repeat);
     }
 
-    // A member was given a further invitation, for example by a deployment, and stays what it is.
+    // A member was given a further invitation, for example by a deployment, and keeps its membership unchanged.
     private void Fail(string reason)
     {
         if (network.Roster.IsMember(network.Self))

@@ -88,7 +88,7 @@ internal sealed class ManagedNetwork : IMessageKeys
             ? recovery.Id
             : null;
 
-    /// <summary>Adds what another peer has sent.</summary>
+    /// <summary>Adds the statements and keys that another peer has sent.</summary>
     /// <returns>False if something is forged, malformed or lacks its parents. What came before it is kept.</returns>
     public bool Accept(RosterMessage.Batch batch)
     {
@@ -148,7 +148,7 @@ internal sealed class ManagedNetwork : IMessageKeys
     /// <inheritdoc cref="RosterJournal.Settle" />
     public void Settle(IEnumerable<PeerId> members, int revision) => Change(mayCreateKey: false, () => _journal.Settle(members, revision));
 
-    /// <summary>Tries again to write what the disk has refused.</summary>
+    /// <summary>Retries a failed write to the disk.</summary>
     public void Save() => Change(mayCreateKey: false, static () => { });
 
     /// <summary>Derives a secret that only this peer can compute, also after it was restored from a backup.</summary>

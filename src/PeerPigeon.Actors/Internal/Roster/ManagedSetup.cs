@@ -14,7 +14,7 @@ internal static class ManagedSetup
 
     private const string PemLabel = "PRIVATE KEY";
 
-    /// <summary>Opens the managed network of a peer, and returns the options with what its profile adds.</summary>
+    /// <summary>Opens the managed network of a peer, and returns the options with the additions from its profile.</summary>
     /// <returns>A null network, and the same options, if the peer is in none.</returns>
     /// <exception cref="ValidationException">An option contradicts the profile.</exception>
     public static (ManagedNetwork? Network, MeshOptions Options) Open(

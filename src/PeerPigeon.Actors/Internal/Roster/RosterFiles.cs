@@ -73,7 +73,7 @@ internal sealed class RosterFiles(string directory) : IRosterStore
                 StateFiles.Write(_log, Magic, replace: true);
             _length = Math.Max(_length, Magic.Length);
             using FileStream stream = new(_log, FileMode.Open, FileAccess.Write, FileShare.Read, bufferSize: 0);
-            stream.SetLength(_length);      // drops what a failed write has left
+            stream.SetLength(_length);      // drops the remains of a failed write
             stream.Position = _length;
             stream.Write(output.WrittenSpan);
             stream.Flush(flushToDisk: true);

@@ -22,7 +22,7 @@ internal sealed class SessionTable(SessionTransport transport)
 
     public ISessionAcceptor? Acceptor { get; set; }
 
-    /// <summary>Whether every session has sent what it owes, or waiting for that is pointless.</summary>
+    /// <summary>Whether every session has sent its pending data, or cannot send it.</summary>
     public bool IsFlushed => All.All(session => session.IsFlushed);
 
     public IEnumerable<ServerSession> Servers => All.OfType<ServerSession>();

@@ -64,7 +64,7 @@ public sealed record MeshSettings(
     };
 
     /// <summary>Reads and checks the settings.</summary>
-    /// <param name="root">The system's configuration; what it lacks comes from <see cref="Reference"/>.</param>
+    /// <param name="root">The system's configuration; missing values come from <see cref="Reference"/>.</param>
     /// <param name="options">Provides the link limits, and may override the node type.</param>
     /// <exception cref="ConfigurationException">A value is out of range or two contradict each other; the message names both.</exception>
     public static MeshSettings Parse(Config root, MeshOptions options)

@@ -18,7 +18,7 @@ internal sealed class SettingsReader
 
     private SettingsReader(Config root) => _settings = HoconSettings.Of(root.WithFallback(MeshSettings.Reference), Section);
 
-    /// <summary>The settings of a configuration; what it lacks comes from <see cref="MeshSettings.Reference"/>.</summary>
+    /// <summary>The settings of a configuration; missing values come from <see cref="MeshSettings.Reference"/>.</summary>
     public static SettingsReader Of(Config root) => Known.GetValue(root, static config => new(config));
 
     /// <summary>Runs a parser. If it fails while a section is set to a single value, the error names that section.</summary>

@@ -97,7 +97,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         Send(Result);
     }
 
-    /// <summary>Acknowledges what a slow reader has taken since the last time.</summary>
+    /// <summary>Acknowledges the bytes that a slow reader has read since the last acknowledgement.</summary>
     /// <returns>How long the application has kept it waiting.</returns>
     public TimeSpan Tick(DateTimeOffset at)
     {

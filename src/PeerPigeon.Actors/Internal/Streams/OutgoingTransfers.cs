@@ -16,7 +16,7 @@ namespace PeerPigeon.Actors;
 internal sealed class OutgoingTransfers(
     StreamSettings settings, RemoteEnd remote, LinkOutput output, IActorRef self, IActorClock clock, Action released)
 {
-    // Senders keep what is not read yet, also after their calls have completed.
+    // Senders keep unread bytes, also after their calls have completed.
     private const long MaxUnreadBytes = 64 << 20;
     private const int MaxTransfers = 1024;
 
@@ -91,7 +91,7 @@ internal sealed class OutgoingTransfers(
         _ready.Clear();
     }
 
-    /// <summary>Sends what waits, as far as the link has room.</summary>
+    /// <summary>Sends queued chunks while the link has room.</summary>
     public void Pump()
     {
         if (_ready.Count == 0 || _open.Values.Where(open => open.Status.IsFlushed).Sum(open => open.UnreadBytes) > MaxUnreadBytes)

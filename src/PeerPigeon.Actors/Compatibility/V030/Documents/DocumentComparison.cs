@@ -34,7 +34,7 @@ internal sealed class DocumentComparison(
 
     public void Begin(PeerId other, bool isCausal) => AskBranches(_round = new(other, isCausal) { Without = isCausal ? host.Blocked : [] });
 
-    /// <summary>Forgets what was refused from some members.</summary>
+    /// <summary>Forgets the versions that were refused from some members.</summary>
     public void Forget(Func<PeerId, bool> isOutdated)
     {
         foreach (PeerId member in _members.Keys.Where(isOutdated).ToArray())

@@ -5,7 +5,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Floods local writes while there are older members, which do not follow changes. Comparisons carry what exceeds its rate.</summary>
+/// <summary>
+/// Floods local writes while older members are present, because they have no change feeds. Writes above the rate limit are left to comparisons.
+/// </summary>
 /// <param name="context">Knows the members, and reaches the router.</param>
 /// <param name="onPublished">Called after each flood, with whether entries were left out.</param>
 internal sealed class DocumentPublisher(StorageContext context, Action<bool> onPublished)

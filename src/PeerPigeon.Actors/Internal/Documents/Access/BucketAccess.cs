@@ -23,7 +23,7 @@ internal sealed class BucketAccess(ManagedNetwork network, Bucket bucket, LateWr
     public bool MayWrite(PeerId member) => network.Access.Allows(member, Permission.Write, Name);
 
     /// <summary>Whether to store an entry that a reader has sent.</summary>
-    /// <remarks>One that has overtaken its key is fetched again when the key arrives.</remarks>
+    /// <remarks>An entry that arrives before its key is fetched again when the key arrives.</remarks>
     public bool Accepts(PeerId sender, ProvenEntry entry, bool hasKey)
     {
         if (!hasKey)

@@ -12,7 +12,7 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentTable table, Entr
 {
     /// <param name="rows">Each an <see cref="IndexedRow"/> or a <see cref="StoredEntry"/>.</param>
     /// <param name="onPending">Called for each version that no other member is known to have.</param>
-    /// <param name="commits">Write the indexes that are missing, and erase what is not needed.</param>
+    /// <param name="commits">Writes the missing indexes, and erases obsolete rows.</param>
     /// <returns>How many entries were dropped because their signatures are invalid.</returns>
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public int Restore(IReadOnlyList<object> rows, Action<EntryHead> onPending, DocumentCommits commits)

@@ -52,7 +52,7 @@ internal sealed class RetiredOwners
         if (head is { IsHeld: false, IsPrivate: true })
             _table.Describe(head);
         (ulong prefix, long returned) = (OwnerPrefix.Of(owner), _returned.GetValueOrDefault(owner, -1));
-        // An owner of an older version cannot answer a note, so what it writes afterwards has to count by itself.
+        // An owner with an older version cannot answer a note, so its later writes count as its answer.
         return _obeyed.Any(note => note.Key.Time > returned && note.Key.Time >= head.Time
             && note.Value.Covers(prefix, head, () => LastWrites.GetValueOrDefault(owner)));
     }

@@ -46,7 +46,7 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
 
     /// <param name="member">The member.</param>
     /// <param name="answer">The member's first answer, which shows how complete its copy is.</param>
-    /// <param name="isFull">Whether this peer has no room for what a partial source lacks.</param>
+    /// <param name="isFull">Whether this peer has no room for the entries that a partial source lacks.</param>
     public void OnCompared(PeerId member, DocumentMessage answer, bool isFull)
     {
         bool isPartial = (answer.IsPartial && !isFull) || (answer.IsQueuesOnly && !context.Bucket.KeepsOnlyQueues);

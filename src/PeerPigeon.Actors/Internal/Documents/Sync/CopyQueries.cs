@@ -30,7 +30,7 @@ internal sealed class CopyQueries
         };
     }
 
-    /// <summary>Invalidates what this peer has confirmed, because it has dropped a version that nothing replaces.</summary>
+    /// <summary>Invalidates this peer's confirmations, because it has dropped a version that nothing replaces.</summary>
     public void OnLost() => _epoch = (_epoch + 1) % (1 << 30);
 
     /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>

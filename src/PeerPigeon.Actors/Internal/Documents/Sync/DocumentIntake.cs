@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// <param name="context">Checks signatures, counts, and gets a warning at most once an hour when the store is full.</param>
 /// <param name="table">The documents.</param>
 /// <param name="pending">Is notified of the versions that other members have.</param>
-/// <param name="refused">Remembers what was refused.</param>
+/// <param name="refused">Remembers the refused versions.</param>
 /// <param name="custody">Knows which private documents belong here.</param>
 /// <param name="isUnwanted">Whether this peer would drop an entry anyway.</param>
 /// <param name="isDiskBehind">Whether only deletions are accepted until the disk has caught up.</param>

@@ -150,7 +150,7 @@ internal sealed class DocumentSync : ISyncHost
         Confirmations.Begin(reply, members, within);
     }
 
-    /// <summary>Fetches what a member has and this peer lacks, after a delay that paces a caller who keeps asking.</summary>
+    /// <summary>Fetches the missing entries from a member, after a delay that limits the rate of repeated calls.</summary>
     public void CompareLater(PeerId member)
     {
         if (!_context.Clock.IsRunning((nameof(CompareLater), member)))
@@ -324,7 +324,7 @@ internal sealed class DocumentSync : ISyncHost
         _surplus.Review();
     }
 
-    // A comparison with any keeper also finds what all partners withhold.
+    // A comparison with another keeper also finds entries that all partners withhold.
     private void Probe()
     {
         _unreliable.Forget((member, _) => _partners.Find(member) is null);

@@ -17,10 +17,10 @@ internal interface ISyncHost
     /// <summary>Stores the entries of a message.</summary>
     IntakeResult Take(PeerId from, DocumentMessage message, EntrySource source);
 
-    /// <summary>This peer has fetched all that it accepts of what a member had when it sent its first answer.</summary>
+    /// <summary>This peer has fetched every acceptable version that a member had when it sent its first answer.</summary>
     void OnCompared(PeerId member, DocumentMessage firstAnswer);
 
-    /// <summary>A partner has fetched all that it accepts of what this peer has announced.</summary>
+    /// <summary>A partner has fetched every acceptable version that this peer has announced.</summary>
     void OnIdle(Partner partner);
 
     /// <param name="member">A member that does not answer.</param>

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 /// <param name="context">Knows the members.</param>
 /// <param name="table">The documents.</param>
-/// <param name="pending">Knows what was written in this run.</param>
+/// <param name="pending">Tracks the versions that were written in this run.</param>
 /// <param name="queries">Asks the members.</param>
 /// <param name="custody">Knows who gets private documents.</param>
 /// <param name="compareWithV030">Called for an older member that lacks the writes.</param>

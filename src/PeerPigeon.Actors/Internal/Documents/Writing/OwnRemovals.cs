@@ -98,7 +98,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
         .Any(place => place != deleted.Place && table.Entries.At(place)[0] is var other
             && (other.Kind != DocumentKind.Cleared || other.Name != deleted.Name || other.Item != deleted.Item));
 
-    // A tombstone deletes what has no origin to end: versions of 0.2.0 by their history, or all versions up to a floor by their time.
+    // A tombstone deletes the versions that a removal cannot: versions of 0.2.0 by their history, or all versions up to a floor by their time.
     private EntryHead Tombstone(string name, DhtKey key, EntryHead[] place, long floor, bool mustOutrank)
     {
         IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);

@@ -53,7 +53,9 @@ internal sealed class EndpointRegistry
         return _journals[network] = new(GetRun(random) + _journalCount++);
     }
 
-    /// <summary>Dates the endpoints that were added before the start, so that they accept no replay of what an earlier process received.</summary>
+    /// <summary>
+    /// Dates the endpoints that were added before the start, so that they accept no replay of messages that an earlier process received.
+    /// </summary>
     public void Start(MessagingContext context)
     {
         lock (_gate)

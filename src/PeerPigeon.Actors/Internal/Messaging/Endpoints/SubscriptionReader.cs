@@ -81,7 +81,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
             return false;
         }
 
-        // The subscription is withdrawn first, so that what it hands back is not sent to it again.
+        // The subscription is withdrawn first, so that the messages that it returns are not sent to it again.
         private void Close()
         {
             _view.Endpoints.Remove(_subscription);

@@ -22,7 +22,9 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     /// <summary>Floods a wake notice.</summary>
     public void Wake() => Forward(new LinkControl.Wake(frames.NewId()), via: null);
 
-    /// <summary>Handles a wake notice. One that closely follows another adds nothing, which also bounds what a hostile member can cause.</summary>
+    /// <summary>
+    /// Handles a wake notice. One that closely follows another is ignored, which also bounds the traffic that a hostile member can cause.
+    /// </summary>
     public void OnWake(LinkControl.Wake wake, Neighbour via)
     {
         if (via.Role != LinkRole.Peer || _wakes.Contains(wake.Id) || time.Now - _wokeAt < mesh.Settings.Topology.BeaconInterval / 4)

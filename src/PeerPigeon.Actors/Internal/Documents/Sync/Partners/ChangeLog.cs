@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The most recently added versions, in order. Each partner follows it at its own pace, and skips what was replaced meanwhile.</summary>
+/// <summary>
+/// The most recently added versions, in order. Each partner follows it at its own pace, and skips versions that were replaced meanwhile.
+/// </summary>
 internal sealed class ChangeLog(EntryTable table)
 {
     // A partner that is further behind compares instead.

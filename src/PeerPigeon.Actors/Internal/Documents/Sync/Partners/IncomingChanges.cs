@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Gets the versions of one partner: compares once, follows its changes from then on, and fetches what is new.</summary>
+/// <summary>Gets the versions of one partner: compares once, follows its changes from then on, and fetches the new versions.</summary>
 /// <remarks>One request is outstanding at a time. After a timeout it probes first, so that a slow line does not carry an answer twice.</remarks>
 /// <param name="partner">The partner.</param>
 /// <param name="sync">The bucket's components.</param>
@@ -118,7 +118,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
         EndRequest();
     }
 
-    /// <summary>Acknowledges what is done, and sends the next request.</summary>
+    /// <summary>Acknowledges the completed batches, and sends the next request.</summary>
     public void Advance()
     {
         if (_isEnded)
@@ -249,7 +249,7 @@ internal interface IPartnerHost
     /// <summary>Stores the entries of a message.</summary>
     IntakeResult Take(Partner partner, DocumentMessage message);
 
-    /// <summary>This peer has fetched all that it accepts of what the partner had when it sent its first answer.</summary>
+    /// <summary>This peer has fetched every acceptable version that the partner had when it sent its first answer.</summary>
     void OnCompared(Partner partner, DocumentMessage firstAnswer);
 
     /// <summary>The partner has not answered for this many times in a row.</summary>

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Announces the change log to one partner, one batch at a time.</summary>
-/// <remarks>The partner acknowledges a batch when it has fetched what it wants of it, so it sets the pace.</remarks>
+/// <remarks>The partner acknowledges a batch when it has fetched the versions that it wants, so it sets the pace.</remarks>
 /// <param name="partner">The partner.</param>
 /// <param name="session">Chosen by the partner, for one comparison and the changes after its start.</param>
 /// <param name="sync">The bucket's components.</param>
@@ -69,7 +69,7 @@ internal sealed class OutgoingChanges(Partner partner, int session, SyncComponen
         Hurry();
     }
 
-    /// <summary>Sends what is waiting, and repeats what may have been lost with a link.</summary>
+    /// <summary>Sends the queued changes, and repeats those that may have been lost with a link.</summary>
     public void Hurry()
     {
         (_sent, _dueAt) = (null, null);

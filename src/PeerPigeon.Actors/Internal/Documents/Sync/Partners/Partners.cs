@@ -74,7 +74,7 @@ internal sealed class Partners : IPartnerHost
             incoming.Compare();
     }
 
-    /// <summary>Compares with all partners again, because this peer would now accept what it has passed over.</summary>
+    /// <summary>Compares with all partners again, because this peer would now accept versions that it skipped before.</summary>
     public void CompareAll()
     {
         foreach (Partner partner in _partners.Values.ToArray())

@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The versions to fetch from one partner: first recent changes, then the parts of large documents, then what a comparison found.</summary>
+/// <summary>
+/// The versions to fetch from one partner: first recent changes, then the parts of large documents, then the results of comparisons.
+/// </summary>
 internal sealed class WantedVersions(PeerId partner, SyncComponents sync)
 {
     private const int MaxParts = 16_384;
@@ -16,7 +18,7 @@ internal sealed class WantedVersions(PeerId partner, SyncComponents sync)
     /// <summary>How many remain, apart from recent changes.</summary>
     public int Backlog => _listed.Count + _parts.Count;
 
-    /// <summary>The size of what remains, roughly.</summary>
+    /// <summary>The approximate size of the remaining versions.</summary>
     public long Bytes => _announced.Concat(_listed).Sum(version => (long)version.Size) + ((long)_parts.Count * PartBytes);
 
     private int PartBytes => (int)sync.Context.Mesh.Settings.Documents.ValueBytes;
@@ -37,7 +39,7 @@ internal sealed class WantedVersions(PeerId partner, SyncComponents sync)
             _parts.TryAdd(part, document);
     }
 
-    /// <summary>Removes what has arrived meanwhile, or would be refused.</summary>
+    /// <summary>Removes the versions that have arrived meanwhile, or would be refused.</summary>
     public void Prune()
     {
         _announced.RemoveAll(IsUnwanted);
@@ -62,7 +64,7 @@ internal sealed class WantedVersions(PeerId partner, SyncComponents sync)
         return next.ToImmutable();
     }
 
-    /// <summary>Removes versions for which the partner has sent what it has.</summary>
+    /// <summary>Removes the versions for which the partner has answered.</summary>
     public void OnAnswered(IEnumerable<VersionNotice> versions)
     {
         HashSet<(ulong Place, ulong Id)> answered = [.. versions.Select(version => (version.Place, version.Id))];
