@@ -12,7 +12,7 @@ public sealed class DurableRecoveryTests : IDisposable
 
     public DurableRecoveryTests()
     {
-        _world = new(seed: 1, _trace);
+        _world = new(Seeds.Of(1), _trace);
         _oracle = new(new(_world));
         (_sender, _addressee) = (Add("sender"), Add("addressee", receives: true));
     }

@@ -32,48 +32,22 @@ public sealed class GossipScenarioTests
         Assert.InRange(Measure(result, "mixedDelivery"), 0.5, 0.999);
     }
 
-    // Far beyond the links' rate and the histories' size: links slow the sender down, and no peer is penalized for frames that it could not serve.
-    // With a history this small, some schedules make a member skip broadcasts, which it then reports as missed.
     [Fact]
-    public void Large_burst_is_delivered_to_every_member_once()
-    {
-        const int Messages = 5_000, Lanes = 128;
-        using var trace = new SimulationTrace();
-        using var context = new ScenarioContext(
-            new(Nodes: 6, Seed: 2, MaxPeers: 3), trace,
-            HoconConfig.Parse("peerpigeon { scoring { frames-per-second = 500, frame-burst = 500 }, gossip.history-frames = 200 }"));
-        for (var i = 0; i < context.Nodes; i++)
-            context.AddPeer("gaming", TimeSpan.FromSeconds(2));
-        context.Advance(TimeSpan.FromSeconds(2) + ScenarioContext.RecoveryTime);
-        SimulatedPeer[] members = [.. context.World.Peers];
-        List<string> said = [];
+    public void Burst_that_fits_the_history_is_delivered_to_every_member_once() => Assert.Equal(0, SendBurst(seed: 1, historyFrames: 8192));
 
-        for (var lane = 0; lane < Lanes; lane++)
-        {
-            int first = lane;
-            context.World.Begin(() => SayAsync(first));
-        }
-
-        Assert.True(
-            context.AdvanceUntil(
-                () => said.Count == Messages && members[1..].All(member => said.TrueForAll(id => member.Received(id) == 1)),
-                TimeSpan.FromMinutes(2)));
-        Assert.Empty(context.Findings.All);
-        Assert.True(members[1..].Sum(member => member.Counters.Gossip.Slowed) > Messages);
-        Assert.All(members, member => Assert.Equal(0, member.Counters.Refused));
-
-        async Task SayAsync(int lane)
-        {
-            for (int i = lane; i < Messages; i += Lanes)
-                said.Add((await members[0].Mesh.SendMessageAsync($"{i}")).MessageId);
-        }
-    }
+    // A member that falls further behind than the history reaches cannot request what it missed.
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    [InlineData(3UL)]
+    public void Burst_beyond_the_history_is_delivered_once_or_reported_as_missed(ulong seed) =>
+        Assert.InRange(SendBurst(seed, historyFrames: 200), 0, 0.05);
 
     [Fact]
     public void Broadcast_during_a_partition_reaches_both_halves_after_healing_but_not_later_joiners()
     {
         using var trace = new SimulationTrace();
-        using var context = new ScenarioContext(new(Nodes: 20, Seed: 5, MaxPeers: 3), trace) { BroadcastProbability = 0 };
+        using var context = new ScenarioContext(new(Nodes: 20, Seeds.Of(5), MaxPeers: 3), trace) { BroadcastProbability = 0 };
         for (var i = 0; i < context.Nodes; i++)
             context.AddPeer("gaming", TimeSpan.FromSeconds(5));
         context.Advance(TimeSpan.FromSeconds(5) + ScenarioContext.RecoveryTime);
@@ -97,6 +71,49 @@ public sealed class GossipScenarioTests
         Assert.All(said, utterance => Assert.Equal(
             members.Where(member => member != utterance.Sender).Select(member => member.Id).Order(), utterance.Reached.Order()));
         Assert.Empty(context.Findings.All);
+    }
+
+    /// <summary>
+    /// Sends far more than the links' rate. Asserts that the links slow the sender down, that no peer is penalized, and that each member receives
+    /// each broadcast once or is notified that it missed it.
+    /// </summary>
+    /// <returns>The share of deliveries that were missed.</returns>
+    private static double SendBurst(ulong seed, int historyFrames)
+    {
+        const int Messages = 5_000, Lanes = 128;
+        using var trace = new SimulationTrace();
+        using var context = new ScenarioContext(
+            new(Nodes: 6, Seeds.Of(seed), MaxPeers: 3), trace,
+            HoconConfig.Parse($"peerpigeon {{ scoring {{ frames-per-second = 500, frame-burst = 500 }}, gossip.history-frames = {historyFrames} }}"));
+        for (var i = 0; i < context.Nodes; i++)
+            context.AddPeer("gaming", TimeSpan.FromSeconds(2));
+        context.Advance(TimeSpan.FromSeconds(2) + ScenarioContext.RecoveryTime);
+        SimulatedPeer[] members = [.. context.World.Peers], receivers = members[1..];
+        List<string> sent = [];
+
+        for (var lane = 0; lane < Lanes; lane++)
+        {
+            int first = lane;
+            context.World.Begin(() => SendAsync(first));
+        }
+
+        Assert.True(context.AdvanceUntil(() => sent.Count == Messages, TimeSpan.FromMinutes(1)));
+        context.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.All(receivers, member => Assert.DoesNotContain(sent, id => member.Received(id) > 1));
+        Assert.All(receivers, member => Assert.InRange(Missed(member), 0, member.Counters.Gossip.Missed));
+        Assert.Empty(context.Findings.All);
+        Assert.True(receivers.Sum(member => member.Counters.Gossip.Slowed) > Messages);
+        Assert.All(members, member => Assert.Equal(0, member.Counters.Refused));
+        return receivers.Average(Missed) / Messages;
+
+        int Missed(SimulatedPeer member) => sent.Count(id => member.Received(id) == 0);
+
+        async Task SendAsync(int lane)
+        {
+            for (int i = lane; i < Messages; i += Lanes)
+                sent.Add((await members[0].Mesh.SendMessageAsync($"{i}")).MessageId);
+        }
     }
 
     private static double Measure(ScenarioResult result, string name) => result.Measures.Single(measure => measure.Name == name).Value;

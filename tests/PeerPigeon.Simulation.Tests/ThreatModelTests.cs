@@ -20,7 +20,7 @@ public sealed class ThreatModelTests : IDisposable
 
     public ThreatModelTests()
     {
-        _world = new(seed: 1, _trace);
+        _world = new(Seeds.Of(1), _trace);
         _world.Observers.Add(_wire);
     }
 
@@ -115,7 +115,7 @@ public sealed class ThreatModelTests : IDisposable
         string? secret, string sightings, bool isIdentified)
     {
         using SimulationTrace trace = new();
-        using SimulatedWorld world = new(seed: 1, trace, config: HoconConfig.Parse($"peerpigeon.fallback.sightings = {sightings}"));
+        using SimulatedWorld world = new(Seeds.Of(1), trace, config: HoconConfig.Parse($"peerpigeon.fallback.sightings = {sightings}"));
         world.Observers.Add(_wire);
         SimulatedHub hub = world.AddLegacyHub("legacy");
         world.AddLegacyPeer(NetworkName.Global, TimeSpan.Zero, hub);

@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors.Tests.Documents;
 /// <summary>Readiness waits for the buckets of a peer.</summary>
 public sealed class BucketReadinessTests : IDisposable
 {
-    private readonly TestWorld _world = new(seed: 5);
+    private readonly TestWorld _world = new(Seeds.Of(5));
 
     public void Dispose() => _world.Dispose();
 

@@ -7,7 +7,7 @@ internal sealed class LanWorld(ulong seed = 1, string settings = "") : IDisposab
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);
 
-    public TestWorld World { get; } = new(seed, settings);
+    public TestWorld World { get; } = new(Seeds.Of(seed), settings);
 
     public TestPeer Till(Action<MeshOptions>? configure = null, string lan = "lan", bool usesHub = true) => World.AddPeerInLan(
         lan,

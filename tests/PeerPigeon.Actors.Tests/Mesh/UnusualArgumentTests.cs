@@ -14,7 +14,7 @@ public sealed class UnusualArgumentTests : IDisposable
         NetworkName.MaxLength, DhtKey.MaxNameLength, 65_536, ProtocolLimits.Default.MaxFrameBytes - GossipFrame.MaxWayBytes,
         ProtocolLimits.Default.MaxFrameBytes];
 
-    private readonly TestWorld _world = new(seed: 11);
+    private readonly TestWorld _world = new(Seeds.Of(11));
     private readonly TestPeer _one;
     private readonly TestPeer _other;
     private readonly List<string> _heard = [];
@@ -51,6 +51,7 @@ public sealed class UnusualArgumentTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Any_text_is_accepted_or_refused_as_a_message_or_key_or_name()
     {
         string[] texts =

@@ -11,7 +11,7 @@ public sealed class WorldFaultTests
     [InlineData("/networks/team/router")]
     public void Members_reconnect_after_an_actor_fault_at_one_while_the_other_keeps_its_hub_connection(string failing)
     {
-        using var world = new TestWorld(seed: 3);
+        using var world = new TestWorld(Seeds.Of(3));
         TestPeer one = AddStrict(world), other = AddStrict(world);
         world.WaitUntil(() => one.Mesh.GetPeers().Count == 1 && other.Mesh.GetPeers().Count == 1);
         var lost = 0;
@@ -53,7 +53,7 @@ public sealed class WorldFaultTests
     [Fact]
     public void Messages_queued_in_global_return_home_when_fallback_is_forbidden()
     {
-        using var world = new TestWorld(seed: 5);
+        using var world = new TestWorld(Seeds.Of(5));
         TestPeer stranger = world.AddPeer("global"), alone = world.AddPeer("team");
         world.WaitUntil(() => alone.Mesh.IsUsingGlobalFallback);
         stranger.Leave();

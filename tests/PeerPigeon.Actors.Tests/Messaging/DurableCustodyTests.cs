@@ -37,11 +37,10 @@ public sealed class DurableCustodyTests : DurableSpec
         Pass(5);
         World.Links.LimitBandwidth(Office.Id, 16_000, 16_000);
         EnqueuedMessage[] sent = [.. addressees.Select(peer => Enqueue(new string('x', 100_000), to: peer.Id))];
-        long before = World.Links.Counters.BytesDelivered;
         Assert.InRange(SecondsOf(() => Array.ForEach(sent, AwaitReceipt)), 18, 60);
 
-        // Routing and encoding take up to four times the size, and custodians would take four times that.
-        Assert.InRange(World.Links.Counters.BytesDelivered - before, 300_000, 1_200_000);
+        // Unlike the bytes on all links, the sender's do not depend on the routes. Encoding adds a third, and custodians would quadruple them.
+        Assert.InRange(Office.Mesh.GetStatus().Traffic.Own.Sent, 300_000, 600_000);
     }
 
     [Fact]

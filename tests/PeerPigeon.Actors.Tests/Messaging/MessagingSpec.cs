@@ -3,9 +3,9 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A network of named members in virtual time.</summary>
-public abstract class MessagingSpec(string settings = "") : IDisposable
+public abstract class MessagingSpec(string settings = "", ulong seed = 52) : IDisposable
 {
-    protected TestWorld World { get; } = new(seed: 52, $"akka.loglevel = ERROR\n{settings}");
+    protected TestWorld World { get; } = new(Seeds.Of(seed), $"akka.loglevel = ERROR\n{settings}");
 
     public void Dispose()
     {

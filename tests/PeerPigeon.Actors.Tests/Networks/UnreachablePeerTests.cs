@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>What a mesh reports about peers that it knows but cannot link with.</summary>
 public sealed class UnreachablePeerTests : IDisposable
 {
-    private readonly TestWorld _world = new(seed: 1);
+    private readonly TestWorld _world = new(Seeds.Of(1));
     private readonly List<MeshStatusChanged> _changes = [];
 
     private IEnumerable<MeshStatusChanged> Reports => _changes.Where(change => change.ErrorCode == MeshErrors.PeerUnreachable);

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>An office and enough shops that most of them are not its neighbours.</summary>
 public abstract class FleetSpec : MessagingSpec
 {
-    protected FleetSpec(int shops = 9, string settings = "") : base(settings)
+    protected FleetSpec(int shops = 9, string settings = "", ulong seed = 52) : base(settings, seed)
     {
         Office = Add("office");
         Shops = [.. Enumerable.Range(1, shops).Select(number => Add($"shop-{number}"))];

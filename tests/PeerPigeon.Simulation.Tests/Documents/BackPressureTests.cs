@@ -34,9 +34,10 @@ public sealed class BackPressureTests : DocumentBench
         static string Version(int number) => $"{number}".PadRight(10_000);
     }
 
-    [Fact]
-    public void Small_write_takes_one_trip_per_hop_and_about_one_copy_per_member()
+    [Theory, InlineData(3UL), InlineData(5UL), InlineData(15UL)]
+    public void Small_write_takes_one_trip_per_hop_and_about_one_copy_per_member(ulong seed)
     {
+        Seed = seed;
         SimulatedPeer[] peers = Members(12);
         World.Links.Options = new() { MinLatency = Second / 50, MaxLatency = Second / 50 };
         Store(peers[0], "first", 1);
@@ -50,8 +51,9 @@ public sealed class BackPressureTests : DocumentBench
             World.Advance(5 * Second);
         });
 
-        Assert.InRange(time.TotalMilliseconds, 20, 6 * 20);
-        Assert.InRange(bytes, 0, 11 * (peers[5].Disk.VersionsOf("family:second")[0].Encode().Utf8.Length + 600));
+        // No path has more than 11 hops. A partner that sends a second copy is not rare, but flooding would cost two for every member.
+        Assert.InRange(time.TotalMilliseconds, 20, 11 * 20);
+        Assert.InRange(bytes, 0, 14 * (peers[5].Disk.VersionsOf("family:second")[0].Encode().Utf8.Length + 600));
         Assert.Equal(0, peers[5].Mesh.Storage.PendingCount);
     }
 

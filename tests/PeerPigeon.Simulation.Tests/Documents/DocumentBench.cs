@@ -16,7 +16,10 @@ public abstract class DocumentBench : IDisposable
 
     protected DocumentBench(string settings = "") => _settings = settings;
 
-    internal SimulatedWorld World => _world ??= new(3, _trace, config: ConfigurationFactory.ParseString(_settings));
+    /// <summary>The seed of the world. Set it before the first peer is added.</summary>
+    protected ulong Seed { get; set; } = 3;
+
+    internal SimulatedWorld World => _world ??= new(Seeds.Of(Seed), _trace, config: ConfigurationFactory.ParseString(_settings));
 
     public void Dispose()
     {

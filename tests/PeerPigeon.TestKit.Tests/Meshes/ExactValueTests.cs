@@ -11,7 +11,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class ExactValueTests : IDisposable
 {
     private const long Odd = 9_007_199_254_740_993, Even = Odd - 1;      // the same double
-    private readonly TestWorld _world = new(seed: 47);
+    private readonly TestWorld _world = new(Seeds.Of(47));
 
     public void Dispose() => _world.Dispose();
 

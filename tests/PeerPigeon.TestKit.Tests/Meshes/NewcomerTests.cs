@@ -7,7 +7,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class NewcomerTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);
-    private readonly TestWorld _world = new(seed: 31);
+    private readonly TestWorld _world = new(Seeds.Of(31));
     private string? _key;
     private int _words;
 

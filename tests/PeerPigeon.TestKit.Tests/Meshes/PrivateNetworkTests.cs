@@ -10,7 +10,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class PrivateNetworkTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-    private readonly TestWorld _world = new(seed: 7);
+    private readonly TestWorld _world = new(Seeds.Of(7));
     private readonly NetworkKey _key = NetworkKey.Create(new Random(1));
 
     public void Dispose() => _world.Dispose();

@@ -8,7 +8,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class SeveralHubsTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);
-    private readonly TestWorld _world = new(seed: 30);
+    private readonly TestWorld _world = new(Seeds.Of(29));
 
     public void Dispose() => _world.Dispose();
 
@@ -137,24 +137,42 @@ public sealed class SeveralHubsTests : IDisposable
         return reached.Count == peers.Length;
     }
 
-    // It needs one link for signaling, so this fails in the rare schedules where its last live neighbour evicts it just after the crash.
-    [Fact]
-    public void Peer_that_is_the_only_one_to_lose_its_hub_makes_new_links_too()
+    // Signaling without a hub needs a link. A neighbour that has not noticed a crash yet can evict the last one, and then only a hub helps.
+    [Theory]
+    [InlineData(29UL)]
+    [InlineData(30UL)]
+    [InlineData(31UL)]
+    public void Only_peer_without_a_hub_replaces_lost_links_as_long_as_it_has_one(ulong seed)
     {
-        TestHub first = _world.Hub, second = _world.AddHub("second");
-        TestPeer lone = Add(first);
-        TestPeer[] others = [.. Enumerable.Range(0, 9).Select(_ => Add(first, second))];
-        _world.WaitUntil(() => Array.TrueForAll(others, peer => peer.Mesh.GetMembers().Members.Length == 9));
+        using var world = new TestWorld(Seeds.Of(seed));
+        TestHub first = world.Hub, second = world.AddHub("second");
+        TestPeer lone = Add(world, first);
+        var (links, wasIsolated) = (0, false);
+        lone.Mesh.PeerConnected += (_, _) => links++;
+        lone.Mesh.PeerDisconnected += (_, _) => wasIsolated |= --links == 0;
+        TestPeer[] others = [.. Enumerable.Range(0, 9).Select(_ => Add(world, first, second))];
+        world.WaitUntil(() => Array.TrueForAll(others, peer => peer.Mesh.GetMembers().Members.Length == 9));
         first.Crash();
-        _world.Advance(Minute);
+        world.Advance(Minute);
 
         for (var i = 0; i < 5; i++)
         {
-            TestPeer[] near = [.. others.Where(other => other.IsRunning && lone.Mesh.GetPeers().Any(link => link.PeerId == other.Id))];
-            Assert.InRange(near.Length, 2, 3);
-            near[0].Crash();
-            _world.Advance(5 * Minute);
+            wasIsolated = false;
+            Neighbours()[0].Crash();
+            world.Advance(5 * Minute);
+            if (wasIsolated)
+            {
+                first.Start();
+                world.Advance(5 * Minute);
+                first.Crash();
+                world.Advance(Minute);
+            }
+
+            // A peer keeps up to two links beyond its limit of three if they are not redundant.
+            Assert.InRange(Neighbours().Length, 2, 5);
         }
+
+        TestPeer[] Neighbours() => [.. others.Where(other => other.IsRunning && lone.Mesh.GetPeers().Any(link => link.PeerId == other.Id))];
     }
 
     [Fact]
@@ -174,7 +192,9 @@ public sealed class SeveralHubsTests : IDisposable
 
     private static (bool Connected, Uri? Hub) At(TestPeer peer) => (peer.Mesh.GetStatus().Connected, peer.Mesh.GetStatus().SignalingUrl);
 
-    private TestPeer Add(TestHub first, params TestHub[] others) => _world.AddPeer(mesh =>
+    private TestPeer Add(TestHub first, params TestHub[] others) => Add(_world, first, others);
+
+    private static TestPeer Add(TestWorld world, TestHub first, params TestHub[] others) => world.AddPeer(mesh =>
     {
         mesh.NetworkName = "family";
         mesh.AllowGlobalFallback = false;

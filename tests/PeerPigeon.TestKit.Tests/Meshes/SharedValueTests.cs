@@ -8,7 +8,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class SharedValueTests : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
-    private readonly TestWorld _world = new(seed: 3);
+    private readonly TestWorld _world = new(Seeds.Of(3));
 
     public void Dispose() => _world.Dispose();
 

@@ -9,7 +9,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class StorageTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Week = TimeSpan.FromDays(7);
-    private readonly TestWorld _world = new(seed: 28);
+    private readonly TestWorld _world = new(Seeds.Of(28));
 
     public void Dispose() => _world.Dispose();
 
@@ -104,7 +104,7 @@ public sealed class StorageTests : IDisposable
         Document granted = _world.Run(() => anna.Mesh.Storage.GrantAsync("diary", ben.Id));
         Store(anna, "diary", "day 2", space: null);
         _world.Advance(5 * Second);
-        Assert.Equal([anna.Id, ben.Id], granted.Readers.Order());
+        Assert.Equal(new[] { anna.Id, ben.Id }.Order(), granted.Readers.Order());
         Assert.Equal("day 2", Read(ben, diary.Name));
         Assert.Equal(MeshErrors.NotFound, Refused(() => _world.Run(() => ben.Mesh.Storage.GrantAsync("diary", ben.Id))));
 

@@ -10,7 +10,7 @@ public sealed class TestWorldTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly TestWorld _world = new(seed: 5);
+    private readonly TestWorld _world = new(Seeds.Of(5));
 
     public void Dispose() => _world.Dispose();
 
@@ -226,7 +226,7 @@ public sealed class TestWorldTests : IDisposable
         string message = Assert.Throws<TimeoutException>(() => _world.WaitUntil(() => false, Second)).Message;
 
         Assert.Contains($"{anna.Id.ToString()[..8]} of gaming: thin in gaming, 0 links, hub connected", message, StringComparison.OrdinalIgnoreCase);
-        Assert.Contains("seed 5", message, StringComparison.Ordinal);
+        Assert.Contains($"seed {Seeds.Of(5)}", message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class TransferTests : IDisposable
     private const int Rate = 500_000;
     private static readonly StreamOptions Confirmed = new() { Confirm = true };
 
-    private readonly TestWorld _world = new(seed: 48, "peerpigeon.stream.links = 1");
+    private readonly TestWorld _world = new(Seeds.Of(48), "peerpigeon.stream.links = 1");
     private readonly byte[] _content = new byte[6_000_000];
     private readonly List<MeshStream> _streams = [];
 
