@@ -83,19 +83,6 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Fact]
-    public void Ask_all_on_a_slow_line_waits_for_the_whole_directory_or_fails()
-    {
-        AddShops(40);
-        TestPeer office = Add("office");
-        World.Links.LimitBandwidth(office.Id, 8_000, 8_000);
-
-        MeshException error = Fails(MeshErrors.NotConnected, () => Count(office, TimeSpan.FromSeconds(5)));
-
-        Assert.Contains("raise the timeout", error.Message, StringComparison.Ordinal);
-        Assert.Equal(40, Count(office, TimeSpan.FromMinutes(2)));
-    }
-
-    [Fact]
     public void AskAll_fails_while_the_peer_is_partitioned_and_is_empty_when_it_is_the_only_member()
     {
         TestPeer[] shops = AddShops(2);

@@ -19,6 +19,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 {
     private const string LanActorName = "lan";
 
+    private static readonly TimeSpan NewLinkPeriod = TimeSpan.FromSeconds(30);
+
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly IActorRef _meshActor;
@@ -439,9 +441,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     }
 
     // A leaf has few links, and reopening them all would add to the load of a congested server.
+    // A new link first carries the member list. On a slow line that delays every answer, and its replacement would only start over.
     private void Probe(PeerId peer)
     {
-        if (_topology.IsLinked(peer))
-            _peers.Find(peer)?.Probe(allowsSlowLine: !_topology.State.Links.ContainsKey(peer));
+        if (!_topology.IsLinked(peer))
+            return;
+        bool isEstablished = _topology.State.Links.TryGetValue(peer, out OpenLink? link)
+            && Context.System.Scheduler.Now - link.OpenedAt >= NewLinkPeriod;
+        _peers.Find(peer)?.Probe(allowsSlowLine: !isEstablished);
     }
 }
