@@ -105,9 +105,10 @@ public sealed class CatchUpTests : DocumentBench
         Assert.Equal(20, Names(newcomer).Length);
     }
 
-    [Fact]
-    public void Unsynchronized_newcomers_do_not_count_as_a_source_for_other_newcomers()
+    [Theory, InlineData(3UL), InlineData(5UL), InlineData(16UL), InlineData(48UL)]
+    public void Unsynchronized_newcomers_do_not_count_as_a_source_for_other_newcomers(ulong seed)
     {
+        Seed = seed;
         SimulatedPeer server = Add(mesh => mesh.NodeType = NodeType.Server);
         World.Advance(Minute);
         for (var i = 0; i < 20; i++)

@@ -19,6 +19,9 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     /// <summary>Whether this run has compared with enough members, as <see cref="CatchUpSources"/> decides.</summary>
     public bool HasCompared { get; private set; }
 
+    /// <summary>When entries last arrived, or catching up began.</summary>
+    public DateTimeOffset ProgressAt { get; private set; } = clock.Now;
+
     /// <summary>Starts the timeout, after the documents are loaded or the peer has joined its network.</summary>
     public void Begin()
     {
@@ -32,6 +35,7 @@ internal sealed class CatchUp(StorageMemory memory, BucketState bucket, TimeSpan
     /// <summary>Restarts the timeout, because entries arrived and more may follow.</summary>
     public void OnProgress()
     {
+        ProgressAt = clock.Now;
         if (State == CatchUpState.Pending)
             clock.Once(this, timeout, () => Reach(CatchUpState.TimedOut));
     }

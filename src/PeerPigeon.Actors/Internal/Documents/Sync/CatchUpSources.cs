@@ -17,7 +17,6 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
     private const int MinCandidates = 3, MaxCandidates = 16;
 
     private readonly Dictionary<PeerIdentity, Source> _sources = [];
-    private readonly DateTimeOffset _startedAt = context.Clock.Now;
     private PeerId[]? _referred;
     private bool _isEstablished;
 
@@ -31,8 +30,10 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
     }
 
     /// <summary>Whether this peer has caught up, and not only with members that know as little as it did.</summary>
+    /// <remarks>Entries that have just arrived prove nothing, because they may be the first of a returning member's many.</remarks>
     public bool IsSettled => (catchUp.HasCompared || (catchUp.State == CatchUpState.Alone && Memory.Holders.Count <= 1))
-        && (_isEstablished = _isEstablished || (context.Clock.Now - _startedAt >= context.Mesh.Settings.Documents.CatchUpTimeout && HasData));
+        && (_isEstablished = _isEstablished
+            || (context.Clock.Now - catchUp.ProgressAt >= context.Mesh.Settings.Documents.CatchUpTimeout && HasData));
 
     private StorageMemory Memory => context.Memory;
 
