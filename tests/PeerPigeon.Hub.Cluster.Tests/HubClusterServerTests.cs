@@ -6,6 +6,7 @@ using static PeerPigeon.Hub.Cluster.Tests.TestServers;
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>What <c>pigeon hub --cluster</c> runs: servers of one hub, with TLS between them.</summary>
+[Trait("Category", "Long")]
 public sealed class HubClusterServerTests
 {
     [Fact]

@@ -8,6 +8,7 @@ public sealed class RelayTests
     private static readonly UInt128 Left = 10, Right = 11;
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_channel_joins_clients_of_two_processes_and_follows_an_end_that_moves()
     {
         await using RealNode first = await RealNode.StartAsync();

@@ -3,6 +3,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class DurableScenarioTests
 {
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("kills", 1, "handled")]
     [InlineData("restores", 2, "handled")]
     [InlineData("full", 3, "refused")]

@@ -5,6 +5,7 @@ public sealed class ManagedScenarioTests
     public static TheoryData<ulong> Seeds => [.. Enumerable.Range(1, 8).Select(seed => (ulong)seed)];
 
     [Theory]
+    [Trait("Category", "Long")]
     [MemberData(nameof(Seeds))]
     public void Removals_and_the_policy_hold_against_stolen_members(ulong seed)
     {

@@ -4,13 +4,13 @@ using System.Text;
 
 namespace PeerPigeon.Simulation.Tests;
 
+[Trait("Category", "Long")]
 public sealed class ReplayTests
 {
     // The replays run at a low priority, so they get little CPU time while the process tests of other projects run.
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(20);
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Two_processes_produce_identical_traces_for_two_hundred_peers()
     {
         byte[][] outputs = await Task.WhenAll(PlayAsync("mesh", nodes: 200, seed: 1), PlayAsync("mesh", nodes: 200, seed: 1));
@@ -20,7 +20,6 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Two_processes_produce_identical_traces_with_every_fault()
     {
         byte[][] outputs = await Task.WhenAll(PlayAsync("soak", nodes: 20, seed: 7), PlayAsync("soak", nodes: 20, seed: 7));
@@ -30,7 +29,6 @@ public sealed class ReplayTests
     }
 
     [Fact]
-    [Trait("Category", "Long")]
     public async Task Two_processes_produce_identical_traces_for_hours_of_records()
     {
         byte[][] outputs = await Task.WhenAll(PlayAsync("cut-off", nodes: 6, seed: 3), PlayAsync("cut-off", nodes: 6, seed: 3));

@@ -6,6 +6,7 @@ using static PeerPigeon.Storage.Tests.StorageDirectory;
 namespace PeerPigeon.Storage.Tests;
 
 /// <summary>Kills a real process at random moments, and checks that all acknowledged commits survive.</summary>
+[Trait("Category", "Long")]
 public class KillTests
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(4);

@@ -7,6 +7,9 @@ namespace PeerPigeon.Transport.Tests;
 /// <summary>Invalid direct handshakes. Each is refused and counted by reason, and the legitimate peer still gets its link.</summary>
 public sealed class DirectHandshakeTests
 {
+    // These links are never started, so nothing answers their close frames and disposal waits for the whole timeout.
+    private static readonly DirectLinkOptions QuickClose = DirectPair.Options with { CloseTimeout = TimeSpan.FromMilliseconds(100) };
+
     [Theory]
     [InlineData("wrong token", DirectRefusal.WrongToken)]
     [InlineData("wrong from", DirectRefusal.WrongPeer)]
@@ -27,7 +30,7 @@ public sealed class DirectHandshakeTests
     public async Task Invalid_hello_is_refused_with_its_reason_and_the_legitimate_caller_still_links(string fault, DirectRefusal reason)
     {
         ManualTime time = new();
-        await using var pair = new DirectPair(timeOfB: time);
+        await using var pair = new DirectPair(QuickClose, timeOfB: time);
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
         int timers = time.Pending;
         using (ClientWebSocket socket = await DirectPair.CallAsync(offer.Urls[0]))
@@ -55,7 +58,7 @@ public sealed class DirectHandshakeTests
     [Fact]
     public async Task Token_is_single_use_and_a_withdrawn_handshake_is_unknown()
     {
-        await using var pair = new DirectPair();
+        await using var pair = new DirectPair(QuickClose);
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
         using ClientWebSocket first = await DirectPair.CallAsync(offer.Urls[0]), second = await DirectPair.CallAsync(offer.Urls[0]);
         byte[] hello = Hello(pair, offer, "none");
@@ -71,7 +74,7 @@ public sealed class DirectHandshakeTests
     public async Task A_token_expires_with_its_attempt()
     {
         ManualTime time = new();
-        await using var pair = new DirectPair(timeOfB: time);
+        await using var pair = new DirectPair(QuickClose, timeOfB: time);
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
         time.Advance(pair.TransportB.Options.HandshakeTimeout);
         await Assert.ThrowsAsync<IOException>(() => side.Link);
@@ -82,7 +85,7 @@ public sealed class DirectHandshakeTests
     [Fact]
     public async Task Half_open_limit_of_one_handshake_does_not_affect_others()
     {
-        await using var pair = new DirectPair();
+        await using var pair = new DirectPair(QuickClose);
         (DirectOffer offer, _, _) = await pair.WaitForCallerAsync();
         using ClientWebSocket one = await DirectPair.CallAsync(offer.Urls[0]), two = await DirectPair.CallAsync(offer.Urls[0]);
         using ClientWebSocket three = await DirectPair.CallAsync(offer.Urls[0]), four = await DirectPair.CallAsync(offer.Urls[0]);
@@ -96,7 +99,7 @@ public sealed class DirectHandshakeTests
     [Fact]
     public async Task Caller_refuses_a_listener_with_the_wrong_identity()
     {
-        await using var pair = new DirectPair();
+        await using var pair = new DirectPair(QuickClose);
         using var forger = EcdsaPeerKey.Create();
         (DirectSide a, _) = await pair.ShakeAsync(ofB: pair.OfB with { Key = forger });
         IOException failure = await Assert.ThrowsAsync<IOException>(() => a.Link);
@@ -131,7 +134,7 @@ public sealed class DirectHandshakeTests
     [Fact]
     public async Task Attempt_abandoned_while_connecting_raises_no_events_and_leaks_nothing()
     {
-        await using var pair = new DirectPair();
+        await using var pair = new DirectPair(QuickClose);
         (DirectOffer offer, DirectSide side, ILinkAttempt attempt) = await pair.WaitForCallerAsync();
         using ClientWebSocket caller = await DirectPair.CallAsync(offer.Urls[0]);
         attempt.Dispose();

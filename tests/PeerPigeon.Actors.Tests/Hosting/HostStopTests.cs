@@ -50,6 +50,7 @@ public sealed class HostStopTests : IAsyncLifetime
         StopsAsync(what, wait, isLinked: false);
 
     [Theory, MemberData(nameof(Linked))]
+    [Trait("Category", "Long")]
     public Task Host_with_a_neighbour_stops_while_a_service_awaits_a_mesh_call(string what, Func<IPeerPigeonMesh, IPeerPigeonMesh?, Task> wait) =>
         StopsAsync(what, wait, isLinked: true);
 

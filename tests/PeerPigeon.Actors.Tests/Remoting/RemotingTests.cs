@@ -83,6 +83,7 @@ public sealed class RemotingTests : RemotingFixture
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Peer_without_the_key_cannot_associate()
     {
         Node member = await StartAsync(), stranger = await StartAsync(mesh => mesh.NetworkKey = NetworkKey.Create(new Random(2)).ToText());

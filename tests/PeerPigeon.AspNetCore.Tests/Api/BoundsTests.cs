@@ -37,6 +37,7 @@ public sealed class BoundsTests : IAsyncLifetime
     public async Task DisposeAsync() => await _peers.DisposeAsync();
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("POST", "/api/messages", "{\"content\":VALUE}")]
     [InlineData("POST", "/api/messages", "{\"to\":\"OTHER\",\"content\":VALUE}")]
     [InlineData("POST", "/api/messages", "{\"to\":VALUE,\"content\":\"x\"}")]
@@ -94,6 +95,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Any_key_and_any_option_gets_a_response()
     {
         string[] texts =

@@ -59,6 +59,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Responsive_peer_is_live_and_one_with_a_blocked_handler_is_not()
     {
         await using TwoPeers peers = await TwoPeers.StartAsync(services: static services => services.AddHealthChecks().AddPeerPigeon("first"));

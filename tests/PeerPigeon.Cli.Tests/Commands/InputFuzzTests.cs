@@ -16,6 +16,7 @@ namespace PeerPigeon.Cli.Tests.Commands;
 /// works.
 /// </summary>
 [Trait("Category", Fuzz.Category)]
+[Trait("Category", "Long")]
 public sealed class InputFuzzTests : IAsyncLifetime
 {
     private const int Seed = 20_260_402;

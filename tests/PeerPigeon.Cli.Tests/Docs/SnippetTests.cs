@@ -10,6 +10,7 @@ namespace PeerPigeon.Cli.Tests.Docs;
 /// A complete program, which has using directives and creates its host, gets only the implicit usings of a web project. Any other block also gets
 /// SnippetContext.csx and the types that the other blocks of its page declare.
 /// </remarks>
+[Trait("Category", "Long")]
 public sealed class SnippetTests
 {
     private static readonly string[] ImplicitUsings =

@@ -7,6 +7,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 
 /// <summary>Standard streams that a shell closed, or whose reader has gone.</summary>
 [Collection(ProcessCollection.Name)]
+[Trait("Category", "Long")]
 public class ClosedStreamTests
 {
     [UnixTheory("sh closes the streams")]

@@ -3,6 +3,7 @@ using Newtonsoft.Json.Linq;
 namespace PeerPigeon.Cli.Tests.Processes;
 
 [Collection(ProcessCollection.Name)]
+[Trait("Category", "Long")]
 public class DoctorTests
 {
     [Fact]
@@ -52,7 +53,6 @@ public class DoctorTests
     }
 
     [CoturnFact]
-    [Trait("Category", "Long")]
     public async Task Doctor_distinguishes_a_working_ICE_server_from_a_wrong_password_and_a_closed_port()
     {
         using Coturn server = new();

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace PeerPigeon.Cli.Tests.Processes;
 
 [Collection(ProcessCollection.Name)]
+[Trait("Category", "Long")]
 public class HubHealthTests
 {
     [Fact]

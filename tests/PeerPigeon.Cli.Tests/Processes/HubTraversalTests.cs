@@ -7,6 +7,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 
 /// <summary>The options of <c>pigeon hub</c> for STUN, TURN and the relay.</summary>
 [Collection(ProcessCollection.Name)]
+[Trait("Category", "Long")]
 public sealed class HubTraversalTests : IDisposable
 {
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("pigeon-traversal-");
@@ -34,7 +35,6 @@ public sealed class HubTraversalTests : IDisposable
     }
 
     [CoturnFact(linuxNeed: "SSL_CERT_FILE")]
-    [Trait("Category", "Long")]
     public async Task Coturn_accepts_the_credentials_of_the_hub_over_TLS_from_a_peer_that_trusts_its_certificate()
     {
         using X509Certificate2 certificate = SelfSigned.Create();

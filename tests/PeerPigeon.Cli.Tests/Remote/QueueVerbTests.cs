@@ -44,6 +44,7 @@ public sealed class QueueVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task List_follows_pages_and_says_when_a_limit_cuts_it()
     {
         EnqueuedMessage[] sent = await Task.WhenAll(Enumerable.Range(0, QueueFields.DefaultLimit + 1).Select(

@@ -12,6 +12,7 @@ public sealed class DiscoveryTests
     private static readonly IPAddress[] Processes = [IPAddress.Parse("127.0.0.21"), IPAddress.Parse("127.0.0.22"), IPAddress.Parse("127.0.0.23")];
 
     [LoopbackAddressesFact]
+    [Trait("Category", "Long")]
     public async Task Processes_find_each_other_by_DNS()
     {
         FakeDns dns = new(Processes);
@@ -20,6 +21,7 @@ public sealed class DiscoveryTests
     }
 
     [LoopbackAddressesFact]
+    [Trait("Category", "Long")]
     public async Task Processes_find_each_other_by_the_API_of_Kubernetes()
     {
         await using FakeKubernetes api = await FakeKubernetes.StartAsync(isSecure: true);

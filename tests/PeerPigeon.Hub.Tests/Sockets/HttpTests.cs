@@ -139,15 +139,14 @@ public sealed class HttpTests : IAsyncLifetime
 
         await _hub.Gate.StopAsync();
 
-        HttpResponseMessage ready = await Http.GetAsync(At("/health/ready")), live = await Http.GetAsync(At("/health/live"));
+        // Three of them wait for a timeout, so they are sent together.
+        HttpResponseMessage[] answers =
+            await Task.WhenAll(((string[])["/health/ready", "/health/live", "/networks", "/metrics"]).Select(path => Http.GetAsync(At(path))));
+        HttpResponseMessage ready = answers[0], live = answers[1];
         Assert.Equal((HttpStatusCode.ServiceUnavailable, """{"status":"stopping"}"""), (ready.StatusCode, await ready.Content.ReadAsStringAsync()));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, """{"status":"wedged"}"""), (live.StatusCode, await live.Content.ReadAsStringAsync()));
-        foreach (string path in (string[])["/networks", "/metrics"])
-        {
-            using HttpResponseMessage answer = await Http.GetAsync(At(path));
-            Assert.Equal(
-                (HttpStatusCode.ServiceUnavailable, "application/problem+json"), (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType));
-        }
+        Assert.All(answers[2..], answer => Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "application/problem+json"), (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType)));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ namespace PeerPigeon.Simulation.Tests.Documents;
 public sealed class ModelTests
 {
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData("crowds", 1, "crowds")]
     [InlineData("restarts", 1, "restartSeries")]
     [InlineData("restores", 1, "reverts")]

@@ -58,6 +58,7 @@ public sealed class SeedTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Ready_actors_are_chosen_about_equally_often()
     {
         var firsts = new int[8];

@@ -17,6 +17,7 @@ public sealed class ChurnTests
     private const long MaxMoreResidentBytes = 32_000_000;
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_thousand_connections_opened_and_closed_leak_no_resources()
     {
         await using var one = new RtcEndpoint(new() { Bind = IPAddress.Loopback });
