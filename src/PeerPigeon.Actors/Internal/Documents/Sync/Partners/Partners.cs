@@ -53,7 +53,14 @@ internal sealed class Partners : IPartnerHost
             if (Find(change.Entry.Peer) is not { } partner)
                 continue;
             if (change is LinkChange.Closed)
+            {
                 Remove(partner);
+
+                // Catching up, a lookup or a confirmation is waiting for this comparison.
+                if (partner.IsComparingOnce)
+                    CompareOnce(partner.Id);
+            }
+
             if (change is not LinkChange.Opened)
                 continue;
             partner.Outgoing?.Hurry();
