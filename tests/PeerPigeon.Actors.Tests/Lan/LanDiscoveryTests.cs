@@ -84,7 +84,8 @@ public sealed class LanDiscoveryTests
         }
     }
 
-    [Theory, InlineData(2, 20, 15), InlineData(2, 36_000, 75), InlineData(12, 600, 90)]
+    // Tills relink no earlier than about 20 s after they lose their link, so a repair just after that loss is the slowest short failure.
+    [Theory, InlineData(2, 18, 25), InlineData(2, 20, 25), InlineData(2, 30, 15), InlineData(2, 36_000, 75), InlineData(12, 600, 90)]
     public void Tills_meet_again_after_the_LAN_was_split(int count, int gapSeconds, int withinSeconds)
     {
         using LanWorld lan = new();
