@@ -7,6 +7,21 @@ namespace PeerPigeon.Simulation.Tests.Documents;
 public sealed class DocumentNameTests : DocumentBench
 {
     [Fact]
+    public void Write_with_a_stale_version_is_told_to_read_again_instead_of_to_overwrite()
+    {
+        SimulatedPeer peer = Members(2)[0];
+        Document stale = Store(peer, "diary", "first");
+        Store(peer, "diary", "second");
+
+        MeshException error = Assert.Throws<MeshException>(
+            () => Run(() => peer.Mesh.Storage.StoreAsync("diary", "third", new() { IfVersion = stale.Version })));
+
+        Assert.Equal(MeshErrors.Conflict, error.Code);
+        Assert.Contains("read it again", error.Message, StringComparison.Ordinal);
+        Assert.Equal("second", Read(peer, "diary"));
+    }
+
+    [Fact]
     public void Write_without_a_space_never_overwrites_an_unread_shared_document()
     {
         SimulatedPeer[] peers = Members(2);

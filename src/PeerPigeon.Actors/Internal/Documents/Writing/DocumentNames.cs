@@ -71,8 +71,9 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
         DhtKey? found = Find(name, owner: null);
         EntryHead? held = found is null ? null : Held(found);
         bool exists = held is { IsDeleted: false };
-        // A value meant to be private must not end up in a shared document. A caller that passes the version has evidently read that document.
-        if (asked is null && exists && !found!.IsOwned && _key is not null && options.IfVersion != held!.Version)
+        // A value meant to be private must not end up in a shared document. A caller that passes a version has evidently read that document,
+        // and the version check reports a stale one.
+        if (asked is null && exists && !found!.IsOwned && _key is not null && string.IsNullOrEmpty(options.IfVersion))
             throw new MeshException(
                 MeshErrors.Conflict,
                 $"there is a shared document '{name}', which every member can read; specify the space: shared to overwrite it, or private to create a separate document");
