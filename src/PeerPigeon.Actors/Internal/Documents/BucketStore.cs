@@ -358,7 +358,7 @@ internal sealed class BucketStore
     // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
     private void CheckRows()
     {
-        if (DocumentUsage.CountUnreadable(_table) is > 0 and var unreadable)
+        if (!_context.Transport.Network.AwaitsKeys && DocumentUsage.CountUnreadable(_table) is > 0 and var unreadable)
             MeshLog.DocumentsUnreadable.To(_context.Log, unreadable, Bucket);
         if (_isStopped || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
             return;

@@ -13,11 +13,12 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedStash
 {
-    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromHours(6);
+    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromHours(6), KeysTimeout = TimeSpan.FromSeconds(10);
 
     private readonly StorageContext _context;
     private readonly RequestRateLimiter _rateLimiter;
     private readonly RosterWatch? _watch;
+    private readonly bool _startedAsNewcomer;
     private int? _keysAtStart;       // null once the roster has been compared
     private bool _isLoaded;
     private bool _isListed;
@@ -31,6 +32,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             mesh, view, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);
+        _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
         _home = new(_context, view.Status.OriginalNetworkName);
     }
 
@@ -87,6 +89,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MeshProtocol.UseStorage { Command: AwaitCatchUp } m when !_isLoaded && IsOpen(m.Bucket): OnCall(m); break;
             case MeshProtocol.UseStorage when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case MeshProtocol.UseStorage when !_isLoaded: Stash.Stash(); break;
+            case MeshProtocol.UseStorage when _context.Memory.AwaitsKeys && _context.Mesh.Ports.Managed!.Admission.Error is null: AwaitKeys(); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
             case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
             case MoveHome m: OnMoveHome(m.Network); break;
@@ -162,7 +165,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
             if (!home.Queues.IsLoaded)
                 return Await(home.Queues.LoadAsync(), home.Queues.Restore);
-            _isLoaded = true;
+            (_isLoaded, _context.Memory.AwaitsKeys) = (true, _startedAsNewcomer && _keysAtStart is not null && HasUnreadable());
             home.Start();
             Stash.UnstashAll();
             if (_watch is not null)
@@ -223,10 +226,22 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         ManagedNetwork managed = _context.Mesh.Ports.Managed!;
         bool hasNewKeys = managed.HasCompared && managed.KeyCount > _keysAtStart;
         _keysAtStart = managed.HasCompared ? null : _keysAtStart;
-        if (hasNewKeys && _home.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0))
+        if (_context.Memory.AwaitsKeys ? managed.HasCompared : hasNewKeys && HasUnreadable())
             Reload(_home.Network, "the keys of the documents have arrived");
         else
             _home.OnRosterChanged(managed.Roster);
+    }
+
+    private bool HasUnreadable() => _home.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0);
+
+    // The keys follow the admission with the first link. Until then a read would find nothing, and their arrival would interrupt a write.
+    private void AwaitKeys()
+    {
+        Stash.Stash();
+        if (_context.Clock.IsRunning(nameof(AwaitKeys)))
+            return;
+        _context.Clock.Once(nameof(AwaitKeys), KeysTimeout, () => IfLoaded(() => RefuseStashed(
+            new(MeshErrors.NotConnected, $"waiting for a member of '{_home.Network}' to send the keys of the documents"))));
     }
 
     private void Reload(NetworkName home, string reason)

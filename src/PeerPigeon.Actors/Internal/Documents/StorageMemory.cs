@@ -51,6 +51,9 @@ internal sealed class StorageMemory
     /// <summary>Whether the hub reports no other member.</summary>
     public bool IsAlone { get; set; }
 
+    /// <summary>Whether a managed member has no keys for its stored documents yet. They are loaded again when the keys have arrived.</summary>
+    public bool AwaitsKeys { get; set; }
+
     /// <returns>Whether a link has opened, or a holder is new.</returns>
     public bool Set(LinkTable links)
     {

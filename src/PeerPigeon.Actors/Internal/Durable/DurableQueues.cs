@@ -136,7 +136,7 @@ internal sealed class DurableQueues
         if (!_isStarted)
             return;
         _held.DropOf(IsRemoved);
-        _inbox.DropRemoved(IsRemoved);
+        _inbox.OnRosterChanged(IsRemoved);
         _outbox.OnRosterChanged(IsRemoved);
         _dispatcher.OnWorkersChanged();
 

@@ -90,6 +90,15 @@ internal sealed class QueueContext
     /// <summary>Whether both ends of an item are members, or the network has no roster.</summary>
     public bool IsAmongMembers(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.From) && roster.IsMember(key.To));
 
+    /// <summary>Whether a sender's stored messages must wait, because a managed network is not ready for them.</summary>
+    /// <remarks>
+    /// The members of an adopted network are admitted one by one, and a restored roster is incomplete, so only a removal is final. The arrival
+    /// of this peer's keys would interrupt a delivery, and repeat it.
+    /// </remarks>
+    public bool HoldsBack(PeerId sender) =>
+        Managed?.Roster is { } roster
+        && (_storage.Transport.Network.AwaitsKeys || (!roster.IsMember(sender) && roster.RemovalOf(sender) is null));
+
     /// <summary>Logs a failed message. The rate is limited, because a whole backlog can expire at once.</summary>
     public void Warn(DurableId id, string reason)
     {

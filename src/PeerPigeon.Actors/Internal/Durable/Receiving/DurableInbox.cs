@@ -224,13 +224,15 @@ internal sealed class DurableInbox
         Discard(first);
     }
 
-    public void DropRemoved(Func<PeerId, bool> isRemoved)
+    public void OnRosterChanged(Func<PeerId, bool> isRemoved)
     {
         foreach (IncomingMessage message in _messages.Values.Where(message => isRemoved(message.Key.From)).ToArray())
         {
             _context.Warn(message.Key.Id, $"its sender {message.Key.From} has been removed from the network");
             Remove(message);
         }
+
+        ForEachSender(sender => sender.Wake());
     }
 
     public void End() => ForEachSender(sender => sender.Abandon());

@@ -96,7 +96,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         Wake();
     }
 
-    private void Wake()
+    public void Wake()
     {
         if (_isScheduled || _current is not null)
             return;
@@ -124,6 +124,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     {
         if (Math.Abs(context.ClockStep - _clockStep) > MaxClockStep)
             OnClockStep();
+        if (context.HoldsBack(sender))
+            return;
         while (!IsUnconfirmed && _current is null && _order.Next is { } message)
         {
             if (message is { IsPaused: true, NotBefore.At: 0, Attempts: < AttemptsInOrder })
