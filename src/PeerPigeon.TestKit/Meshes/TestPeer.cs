@@ -51,6 +51,21 @@ public sealed class TestPeer
     /// <summary>Whether the peer's simulated process is running.</summary>
     public bool IsRunning { get; private set; }
 
+    /// <summary>How far the peer's wall clock is ahead; negative if it is behind. A change takes effect at once, and does not affect timers.</summary>
+    public TimeSpan ClockOffset { get; set; }
+
+    /// <summary>Whether the simulated disk refuses documents, durable messages and roster changes.</summary>
+    /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
+    public bool IsDiskFull
+    {
+        get => RequiredState.IsFull;
+        set => RequiredState.IsFull = value;
+    }
+
+    /// <summary>The approximate size of the documents, durable messages and roster on the simulated disk.</summary>
+    /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
+    public long DiskBytes => RequiredState.Bytes;
+
     /// <summary>Its identity key; null if it has an explicit id.</summary>
     internal IPeerKey? Key => _key;
 
@@ -63,11 +78,14 @@ public sealed class TestPeer
     /// <summary>The simulated state directory; null without <see cref="MeshOptions.StatePath"/>.</summary>
     internal TestState? State { get; }
 
-    /// <summary>How far the peer's wall clock is ahead. A peer that has started with an offset follows changes at once.</summary>
-    internal TimeSpan? ClockOffset { get; set; }
+    /// <summary>The number of undisposed results of <see cref="TestWorld.Disconnect"/>.</summary>
+    internal int Outages { get; set; }
 
-    /// <summary>The released version that the peer imitates, from its next start.</summary>
+    /// <summary>The earlier version that the peer imitates, from its next start.</summary>
     internal StandIn? StandIn { get; set; }
+
+    private TestState RequiredState =>
+        State ?? throw new InvalidOperationException($"the peer {Id} has no disk; set MeshOptions.StatePath to any text to give it one");
 
     /// <summary>Simulates a crash: the peer sends no goodbye, and its unsent messages are lost.</summary>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
@@ -120,6 +138,19 @@ public sealed class TestPeer
     {
         if (!IsRunning)
             Begin();
+    }
+
+    /// <summary>Takes a backup of the documents, durable messages and roster on the simulated disk.</summary>
+    /// <returns>An action that crashes the peer if it is running, and restores the backup. Call <see cref="Start"/> afterwards.</returns>
+    /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
+    public Action BackUp()
+    {
+        Action restore = RequiredState.BackUp();
+        return () =>
+        {
+            Crash();
+            restore();
+        };
     }
 
     /// <inheritdoc />

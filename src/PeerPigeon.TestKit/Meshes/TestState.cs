@@ -17,6 +17,17 @@ internal sealed class TestState(VirtualDisk disk)
 
     public required VirtualRosterStore Roster { get; init; }
 
+    public bool IsFull
+    {
+        get => disk.IsFull;
+        set => disk.IsFull = Roster.IsFull = value;
+    }
+
+    public long Bytes => disk.DocumentBytes + disk.QueueBytes + Roster.Log.Sum(record => (long)record.Length);
+
+    /// <returns>An action that restores the present content. Encryption keys rotate, so a backup counts as having none.</returns>
+    public Action BackUp() => disk.BackUp() + Roster.BackUp() + (() => _cipher = null);
+
     /// <summary>Replaces the volatile storage of a new run with what earlier runs have left.</summary>
     public MeshPorts Attach(MeshPorts ports) =>
         ports with { Documents = disk.Open(), Records = _records, Cipher = _cipher ??= ports.Cipher, LanMemory = _lan };

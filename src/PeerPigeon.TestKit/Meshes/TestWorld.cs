@@ -176,6 +176,16 @@ public sealed class TestWorld : IDisposable
         return Links.Partition([.. some.Select(peer => peer.Id)], [.. _peers.Except(some).Select(peer => peer.Id)]);
     }
 
+    /// <summary>Simulates an outage of a peer's line: it reaches neither a hub nor another peer, also after a restart.</summary>
+    /// <returns>A handle that ends the outage when disposed.</returns>
+    public IDisposable Disconnect(TestPeer peer)
+    {
+        ArgumentNullException.ThrowIfNull(peer);
+        peer.Outages++;
+        _hubs.ForEach(hub => hub.Connections.Cut(peer.Id));
+        return new Outage(peer, Links.Partition([peer.Id]));
+    }
+
     /// <summary>Advances virtual time.</summary>
     public void Advance(TimeSpan by) => Runtime.Advance(by);
 
@@ -217,7 +227,7 @@ public sealed class TestWorld : IDisposable
         MeshSettings settings = MeshSettings.Parse(_config, options);
         var ports = new MeshPorts
         {
-            Signaling = new TestHubConnector(this),
+            Signaling = new TestHubConnector(this, peer),
             Links = [links],
             Key = key,
             Cipher = key is null ? null : new([], save: null, _random.Fork()),
@@ -226,7 +236,7 @@ public sealed class TestWorld : IDisposable
             NewRandom = _random.Fork,
             StandIn = peer.StandIn,
             Lan = settings.Lan is null ? null : Segment(peer.Lan).PortOf(peer.Id),
-            WallClock = peer.ClockOffset is null ? null : () => Time.GetUtcNow() + peer.ClockOffset.GetValueOrDefault(),
+            WallClock = () => Time.GetUtcNow() + peer.ClockOffset,
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
             options, settings, peer.Id, peer.UsesHub ? peer.Hub.Address : null, peer.State?.Attach(ports) ?? ports, formerIds: [],
@@ -234,11 +244,25 @@ public sealed class TestWorld : IDisposable
         return (mesh, actor);
     }
 
-    /// <summary>Connects a peer to the test hub that has the requested address.</summary>
     /// <summary>The LAN of this name.</summary>
     internal MemoryLan Segment(string name) => _segments.TryGetValue(name, out MemoryLan? lan) ? lan : _segments[name] = new(Links);
 
-    private sealed class TestHubConnector(TestWorld world) : ISignalingConnector
+    private sealed class Outage(TestPeer peer, IDisposable partition) : IDisposable
+    {
+        private bool _hasEnded;
+
+        public void Dispose()
+        {
+            if (_hasEnded)
+                return;
+            _hasEnded = true;
+            peer.Outages--;
+            partition.Dispose();
+        }
+    }
+
+    /// <summary>Connects a peer to the test hub that has the requested address.</summary>
+    private sealed class TestHubConnector(TestWorld world, TestPeer peer) : ISignalingConnector
     {
         public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Find(hub) is { } found
             ? found.Connections.ConnectAsync(hub, self, stop)
@@ -248,9 +272,10 @@ public sealed class TestWorld : IDisposable
             ? found.Connections.ListNetworksAsync(hub, stop)
             : Task.FromException<ImmutableArray<NetworkListing>>(Missing(hub));
 
-        private TestHub? Find(Uri address) => world._hubs.Find(hub => hub.Address == address);
+        private TestHub? Find(Uri address) => peer.Outages > 0 ? null : world._hubs.Find(hub => hub.Address == address);
 
-        private SignalingException Missing(Uri hub) =>
-            new($"nothing listens at {WebSocketSignalingConnector.Describe(hub)}; the hubs of this test are {string.Join(", ", world._hubs.Select(known => known.Address))}");
+        private SignalingException Missing(Uri hub) => peer.Outages > 0
+            ? new($"{WebSocketSignalingConnector.Describe(hub)} is unreachable, because the test has disconnected this peer")
+            : new($"nothing listens at {WebSocketSignalingConnector.Describe(hub)}; the hubs of this test are {string.Join(", ", world._hubs.Select(known => known.Address))}");
     }
 }

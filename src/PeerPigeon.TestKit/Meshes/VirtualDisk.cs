@@ -29,6 +29,9 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     /// <summary>Their size.</summary>
     public long QueueBytes => _queue.Values.Sum(row => (long)row.Head!.Length + (row.Body?.Length ?? 0));
 
+    /// <summary>The size of the documents' values and index rows.</summary>
+    public long DocumentBytes => _written.Values.Sum(row => row.Index.Length + DocumentStore.SizeOf(row.Entry!.Entry));
+
     /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
     /// <param name="key">Its stored key.</param>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
