@@ -18,6 +18,7 @@ public sealed class SeenFrames
     // The latest timestamp of each origin. Rotates together with the ids.
     private readonly TwoGenerations<Dictionary<PeerIdentity, long>, KeyValuePair<PeerIdentity, long>> _timestamps = new();
     private readonly TwoGenerationDictionary<PeerIdentity, long> _evictedUntil;
+    private readonly TwoGenerationDictionary<PeerIdentity, long> _incarnations;
     private DateTimeOffset _rotatedAt;
 
     /// <summary>Creates an empty set.</summary>
@@ -30,7 +31,7 @@ public sealed class SeenFrames
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(origins, 1);
         _ids = new(capacity);
-        _evictedUntil = new(origins);
+        (_evictedUntil, _incarnations) = (new(origins), new(origins));
         _window = window;
         _rotatedAt = now;
     }
@@ -64,6 +65,23 @@ public sealed class SeenFrames
     /// <param name="origin">The origin that the frame names.</param>
     /// <param name="timestamp">The frame's time by the origin's clock, in milliseconds.</param>
     public bool IsForgotten(PeerId origin, long timestamp) => _evictedUntil.TryGetValue(origin, out long until) && timestamp <= until;
+
+    /// <summary>Handles an origin's verified announcement. If it has restarted with its clock set back, its new frames are no replays.</summary>
+    /// <remarks>Incarnations only grow, so a replayed announcement cannot lower the timestamp again.</remarks>
+    internal void OnAnnounced(PeerId origin, long incarnation, long timestamp)
+    {
+        bool isKnown = _incarnations.TryGetValue(origin, out long earlier);
+        _incarnations.Set(origin, Math.Max(earlier, incarnation));
+        if (!isKnown || incarnation <= earlier)
+            return;
+        if (IsForgotten(origin, timestamp))
+            _evictedUntil.Set(origin, timestamp - 1);
+        foreach (Dictionary<PeerIdentity, long> generation in (ReadOnlySpan<Dictionary<PeerIdentity, long>>)[_timestamps.Old, _timestamps.Young])
+        {
+            if (generation.GetValueOrDefault(origin) > timestamp)
+                generation[origin] = timestamp;
+        }
+    }
 
     private void RotateIfDue(DateTimeOffset now)
     {

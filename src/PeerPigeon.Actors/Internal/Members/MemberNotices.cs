@@ -99,8 +99,7 @@ internal sealed class MemberNotices(
             }
 
             // A service must be reachable with a wrong clock. In case this is a replay, the member holds no records and restores no old key.
-            bool isNewKey = alive.EncryptionKey is { } key && mesh.Ports.PeerKeys.Encryption.IsNewer(frame.From, key, frame.Timestamp);
-            alive = alive with { Capabilities = alive.Capabilities.Remove(Capabilities.Dht), EncryptionKey = isNewKey ? alive.EncryptionKey : null };
+            alive = alive with { Capabilities = alive.Capabilities.Remove(Capabilities.Dht), EncryptionKey = NewKeyOf(frame, alive) };
         }
 
         if (Verify(received) is { } isProven && (isProven || received.Left is null))
@@ -112,9 +111,12 @@ internal sealed class MemberNotices(
     {
         mesh.Counters.Drop(DropReason.MemberStale);
         GossipFrame frame = received.Frame;
-        if (alive.EncryptionKey is { } key && mesh.Ports.PeerKeys.Encryption.IsNewer(frame.From, key, frame.Timestamp) && Verify(received) == true)
-            mesh.Ports.PeerKeys.Encryption.Learn(frame.From, key, frame.Timestamp);
+        if (NewKeyOf(frame, alive) is { } key && Verify(received) == true)
+            mesh.Ports.PeerKeys.Encryption.Learn(frame.From, key, (alive.Incarnation, frame.Timestamp));
     }
+
+    private string? NewKeyOf(GossipFrame frame, MemberNotice.Alive alive) =>
+        alive.EncryptionKey is { } key && mesh.Ports.PeerKeys.Encryption.IsNewer(frame.From, key, (alive.Incarnation, frame.Timestamp)) ? key : null;
 
     private void Accept(MemberAnnouncement announcement, Notice received, TimeSpan left)
     {
@@ -130,12 +132,18 @@ internal sealed class MemberNotices(
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
             members.RemoveGone(announcement.Id);
         if (announcement.IsProven && announcement.Notice.EncryptionKey is { } key)
-            mesh.Ports.PeerKeys.Encryption.Learn(announcement.Id, key, received.Frame.Timestamp);
+            mesh.Ports.PeerKeys.Encryption.Learn(announcement.Id, key, (announcement.Notice.Incarnation, received.Frame.Timestamp));
         if (announcement.IsProven && received.Frame.Signature is { } signature)
             mesh.Ports.PeerKeys.Identity.Learn(announcement.Id, signature.Key);
         if (announcement.IsProven)
+        {
             router.Tell(new NetworkRouterProtocol.LearnRoute(
-                announcement.Id, received.Via, announcement.Notice.Incarnation, announcement.Notice.Sequence, received.Frame.Id));
+                announcement.Id, received.Via, announcement.Notice.Incarnation, announcement.Notice.Sequence, received.Frame.Id)
+            {
+                Timestamp = received.Frame.Timestamp,
+            });
+        }
+
         if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
             router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
 

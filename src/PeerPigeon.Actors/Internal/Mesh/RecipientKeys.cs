@@ -33,15 +33,16 @@ internal sealed class RecipientKeys
         }
     }
 
-    /// <summary>Whether this is another key than the known one and was announced later, by the peer's own clock.</summary>
-    public bool IsNewer(PeerIdentity peer, string key, long announcedAt)
+    /// <summary>Whether this is another key than the known one and was announced later.</summary>
+    /// <remarks>The incarnation counts first, because it also grows when the peer restarts with its clock set back.</remarks>
+    public bool IsNewer(PeerIdentity peer, string key, (long Incarnation, long Timestamp) announcedAt)
     {
         lock (_gate)
-            return FindAny(peer) is not { } known || (known.Key != key && announcedAt > known.At);
+            return FindAny(peer) is not { } known || (known.Key != key && announcedAt.CompareTo(known.At) > 0);
     }
 
     /// <summary>Stores a key that the peer announced.</summary>
-    public void Learn(PeerIdentity peer, string publicKey, long announcedAt = 0)
+    public void Learn(PeerIdentity peer, string publicKey, (long Incarnation, long Timestamp) announcedAt = default)
     {
         Announced key = new(publicKey, announcedAt);
         lock (_gate)
@@ -56,5 +57,5 @@ internal sealed class RecipientKeys
         _used.Young.GetValueOrDefault(peer) ?? _announced.Young.GetValueOrDefault(peer)
         ?? _used.Old.GetValueOrDefault(peer) ?? _announced.Old.GetValueOrDefault(peer);
 
-    private sealed record Announced(string Key, long At);
+    private sealed record Announced(string Key, (long Incarnation, long Timestamp) At);
 }

@@ -41,7 +41,11 @@ public static partial class NetworkRouterProtocol
     /// <param name="Incarnation">The origin's incarnation. Higher is newer.</param>
     /// <param name="Sequence">The announcement's number within the incarnation. Higher is newer.</param>
     /// <param name="Frame">The frame that carried it. Neighbours that deliver the same frame later become alternative next hops.</param>
-    public sealed record LearnRoute(PeerId Origin, PeerId Via, long Incarnation, long Sequence, FrameId? Frame = null) : ICommand;
+    public sealed record LearnRoute(PeerId Origin, PeerId Via, long Incarnation, long Sequence, FrameId? Frame = null) : ICommand
+    {
+        /// <summary>The timestamp of that frame.</summary>
+        internal long? Timestamp { get; init; }
+    }
 
     /// <summary>Confirms a route to the origin of a frame, broadcast or addressed to this peer, whose signature has been verified.</summary>
     /// <param name="Frame">The frame.</param>

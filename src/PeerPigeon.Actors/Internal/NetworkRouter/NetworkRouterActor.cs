@@ -303,6 +303,8 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     {
         _routes.Learn(route);
         _searches.OnActivity(route.Origin);
+        if (route.Timestamp is { } timestamp)
+            _memory.Frames.OnAnnounced(route.Origin, route.Incarnation, timestamp);
         _direct.OnAnnounced(route.Origin);
         if (_neighbours.HasUnsealedLink(route.Origin))
             Context.Parent.Tell(new NeighbourKeyLearned());
