@@ -21,6 +21,20 @@ public sealed class WorkQueueTests : DurableSpec
     }
 
     [Fact]
+    public void Outcome_of_work_leaves_both_disks_after_a_week_however_late_it_would_have_expired()
+    {
+        Serve(Edge);
+        EnqueuedMessage sent = Enqueue(1, seconds: 365 * 86_400, to: To.Any);
+        AwaitReceipt(sent);
+        Pass(6 * 86_400);
+        Assert.Equal(QueueState.Handled, Describe(sent).State);
+
+        Pass(2 * 86_400);
+
+        Assert.Equal((0, 0), (Office.State!.Disk.QueueRows, Edge.State!.Disk.QueueRows));
+    }
+
+    [Fact]
     public void Tag_selects_the_workers_and_a_subscription_group_can_work()
     {
         TestPeer printer = Add("printer");

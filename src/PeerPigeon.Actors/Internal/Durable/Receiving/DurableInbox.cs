@@ -184,6 +184,9 @@ internal sealed class DurableInbox
     public void Record(ItemKey key, QueueState state, long deadline) =>
         _context.Ledger.Set(key.From, key.To, key.Id, state, Math.Max(deadline + _context.ClockStep, ExpiryOf(key)) + DurableId.Retention);
 
+    /// <summary>Remembers the outcome of work for a week. Only its sender can repeat it, and could as well assign it to another worker.</summary>
+    public void RecordWork(ItemKey key, QueueState state) => _context.Ledger.Set(key.From, key.To, key.Id, state, _context.Now + DurableId.Retention);
+
     public void SendReceipt(ItemKey key, DurableId messageId, string senderKey, Outcome outcome, long deadline)
     {
         var content = new ArrayBufferWriter<byte>();

@@ -105,7 +105,7 @@ internal sealed class WorkRunner(QueueContext context, DurableInbox inbox, Recei
     {
         if (Outcome.Of(delivery, reply) is { } outcome)
         {
-            inbox.Record(job.Key, outcome.State, job.Deadline);
+            inbox.RecordWork(job.Key, outcome.State);
             inbox.SendReceipt(job.Key, job.Content.MessageId, job.SenderKey, outcome with { Attempts = job.Attempt }, job.Deadline);
         }
         else if (reply.Status is ReplyStatus.Busy or ReplyStatus.NoHandler)

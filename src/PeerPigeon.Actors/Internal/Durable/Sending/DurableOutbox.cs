@@ -213,8 +213,10 @@ internal sealed class DurableOutbox
         bool hadBody = message.HasBody;
         if (message.Item is { } item)
             _forwarder.Remove(item, releases: outcome.State != QueueState.Expired);
+        // Work has no custodians that could ask about it until it expires.
+        long keepUntil = message.IsWork ? _context.Now + DurableId.Retention : message.Id.RetainedUntil;
         foreach (DurableId id in (DurableId[])(message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId]))
-            _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, message.Id.RetainedUntil);
+            _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, keepUntil);
         Table.Update(message, () =>
         {
             message.Outcome = outcome.Attempts > 0 ? outcome : outcome with { Attempts = message.Outcome.Attempts };

@@ -32,7 +32,7 @@ internal sealed class OutboxReports
         return state != QueueState.Waiting ? (null, state) : throw new MeshException(
             MeshErrors.NotFound,
             $"this peer knows no durable message {Labels.Quote(messageId)} in '{_context.Network}'; "
-            + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry");
+            + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");
     }
 
     /// <exception cref="MeshException">It is unknown, or no longer in the history.</exception>
