@@ -47,7 +47,7 @@ internal static class ComponentLeader
         if (component.Leader != state.Self)
             return component.ExpiresAt(rules);
         if (state.Links.IsEmpty)
-            return now + rules.BeaconExpiry;
+            return now + IdleProbeCap;
         if (component.IsYielding(now))
             return component.YieldsUntil!.Value;
         return Times.Earlier(component.BeaconDue(rules), component.ProbeDue(rules));

@@ -101,7 +101,7 @@ internal static class Handshakes
     {
         int failures = known.Failures + 1;
         TimeSpan idleCap = IdleRetryCap > rules.RetryCap ? IdleRetryCap : rules.RetryCap;
-        TimeSpan cap = LinkSeeking.HasEnough(state, rules) ? idleCap
+        TimeSpan cap = LinkSeeking.HasEnough(state, rules) || reason == LinkReasons.Removed ? idleCap
             : state.Links.IsEmpty ? rules.RetryCap
             : Backoff(rules.RetryCap, failures - PromptRetries, idleCap);
         return known with

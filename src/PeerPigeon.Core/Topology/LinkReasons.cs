@@ -48,4 +48,7 @@ public static class LinkReasons
 
     /// <summary>The peer is a leaf that links only to the members that serve it.</summary>
     internal const string Leaf = "leaf";
+
+    /// <summary>An admin has removed the offering peer from the managed network. Only the recovery key can undo that.</summary>
+    internal const string Removed = "removed from the network";
 }

@@ -20,14 +20,15 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     private static readonly TimeSpan PromptRetryCap = TimeSpan.FromSeconds(8), ServerRetryCap = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan IdleRetryCap = TimeSpan.FromHours(1), RelayedRetry = TimeSpan.FromHours(12);
 
-    // A link often opens through the relay and then moves to a direct path.
-    private static readonly TimeSpan PathCheckInterval = TimeSpan.FromSeconds(20);
+    // A link often opens through the relay and then moves to a direct path. Later changes are rare, so the checks back off.
+    private static readonly TimeSpan FirstPathCheck = TimeSpan.FromSeconds(20), PathCheckCap = TimeSpan.FromMinutes(10);
 
     private readonly SortedDictionary<PeerId, Candidate> _candidates = [];
     private readonly SortedDictionary<PeerId, DateTimeOffset> _attempts = [];
     private readonly SortedSet<PeerId> _links = [];
     private DateTimeOffset _unlinkedAt = startedAt;
     private DateTimeOffset _nextPathCheck;
+    private int _pathChecks;
     private bool _wasLinked;
 
     /// <summary>Whether the leaf acts as an ordinary member, because no server accepts it.</summary>
@@ -91,7 +92,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         _attempts.Remove(peer);
         _links.Add(peer);
         OnPresent(peer, now);
-        (IsStandalone, _wasLinked, _nextPathCheck) = (false, true, now + PathCheckInterval);
+        (IsStandalone, _wasLinked, _nextPathCheck, _pathChecks) = (false, true, now + FirstPathCheck, 0);
     }
 
     /// <summary>Records a closed link. A lost one counts as a failure, because the hub still lists a peer that has lost power.</summary>
@@ -108,13 +109,13 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
             (candidate.Failures, candidate.RetryAt) = (Math.Min(candidate.Failures, 1), Times.Earlier(candidate.RetryAt, now + rules.RetryBase));
     }
 
-    public void OnFailed(PeerId peer, Random random, DateTimeOffset now)
+    public void OnFailed(PeerId peer, string reason, Random random, DateTimeOffset now)
     {
         if (!_attempts.Remove(peer) || !_candidates.TryGetValue(peer, out Candidate? candidate))
             return;
 
         // A hub of an older version does not announce the return of a server to every leaf, so an absent server is retried too.
-        int prompt = _links.Count == 0 && candidate.IsServer == true ? PromptRetries : 0;
+        int prompt = _links.Count == 0 && candidate.IsServer == true && reason != LinkReasons.Removed ? PromptRetries : 0;
         TimeSpan cap = Handshakes.Backoff(PromptRetryCap, candidate.Failures - prompt, prompt > 0 ? ServerRetryCap : IdleRetryCap);
         candidate.RetryAt = now + (Handshakes.Backoff(rules.RetryBase, candidate.Failures++, cap) * (0.5 + (random.NextDouble() / 2)));
     }
@@ -132,7 +133,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
         foreach (PeerId peer in _attempts.Where(attempt => now - attempt.Value >= rules.AttemptTimeout).Select(attempt => attempt.Key).ToArray())
         {
             effects.Add(new TopologyEffect.Abandon(peer, LinkReasons.Timeout));
-            OnFailed(peer, random, now);
+            OnFailed(peer, LinkReasons.Timeout, random, now);
         }
 
         int servers = _links.Count(IsServer);
@@ -163,7 +164,7 @@ internal sealed class Uplinks(TopologyRules rules, DateTimeOffset startedAt)
     // The keepalives of a relayed link cost more than twice those of a direct one, which a spare is not worth.
     private PeerId? TakeRelayedSpare(Func<PeerId, bool> isRelayed, DateTimeOffset now)
     {
-        _nextPathCheck = now + PathCheckInterval;
+        _nextPathCheck = now + Handshakes.Backoff(FirstPathCheck, _pathChecks++, PathCheckCap);
         if (_links.Count < Wanted || _links.Where(isRelayed).ToArray() is not [.., var spare])
             return null;
         _candidates[spare].RetryAt = now + RelayedRetry;

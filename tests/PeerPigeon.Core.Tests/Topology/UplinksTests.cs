@@ -17,7 +17,7 @@ public sealed class UplinksTests
         _uplinks.Add(Member, isServer: false);
         Assert.Equal([new TopologyEffect.Offer(Server, LinkNeed.Uplink)], Decide(0));
 
-        _uplinks.OnFailed(Server, _random, Given.At(1));
+        _uplinks.OnFailed(Server, LinkReasons.Timeout, _random, Given.At(1));
         Assert.Equal([new TopologyEffect.Offer(Member, LinkNeed.Uplink)], Decide(1));
         _uplinks.OnOpened(Member, Given.At(1));
         Assert.Equal([new TopologyEffect.Offer(Server, LinkNeed.Uplink)], Decide(3));

@@ -96,7 +96,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case MeshSignalReceived m: _meshSignals.Receive(m.From, m.Payload); break;
             case SignalingProtocol.SignalUnsent m: _meshSignals.Send(m.Signal); break;
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
-            case HubAvailability m: _meshSignals.OnHub(m); _hubReports.OnHub(m); _lan?.OnHub(m); break;
+            case HubAvailability m: OnHub(m); break;
             case RosterProtocol.Signal m: _meshSignals.Send(m); break;
             case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
             case LanProtocol.Found m: _lan!.OnFound(m); break;
@@ -343,11 +343,23 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _decisions.Decide();
     }
 
+    private void OnHub(HubAvailability hub)
+    {
+        _meshSignals.OnHub(hub);
+        _hubReports.OnHub(hub);
+        _lan?.OnHub(hub);
+        bool hadNoPath = _topology.SignalsOnlyOverLinks;
+        _topology.SignalsOnlyOverLinks = hub.IsGone && _lan is null && _bootstrap is null;
+        if (hadNoPath && !hub.IsGone)
+            _decisions.DecideSoon();
+    }
+
     private void OnMeetNewcomers(MeetNewcomers meet)
     {
         if (_bootstrap is not null)
             Context.Stop(_bootstrap);
         _bootstrap = Context.ActorOf(BootstrapActor.Props(_mesh, _network, meet.Hub));
+        _topology.SignalsOnlyOverLinks = false;
         Sender.Tell(new MeshProtocol.Done());
     }
 

@@ -38,10 +38,13 @@ internal sealed class NetworkTopology
     /// <summary>Whether this peer makes no offers, because its managed network has not admitted it yet.</summary>
     public bool IsWaiting { get; set; }
 
+    /// <summary>Whether only links can carry this peer's offers, because it has lost its hub and has no other signaling path.</summary>
+    public bool SignalsOnlyOverLinks { get; set; }
+
     /// <summary>Whether this peer takes part in the overlay. A leaf does so only while it has no uplink.</summary>
     public bool IsInOverlay => _uplinks is not { IsStandalone: false };
 
-    public TopologyRules Rules => IsPassive || IsWaiting || !IsInOverlay ? _passiveRules : _rules;
+    public TopologyRules Rules => MayOffer && IsInOverlay ? _rules : _passiveRules;
 
     /// <summary>The peers with an open link, in any role.</summary>
     public IEnumerable<PeerId> Links => State.Links.Keys.Concat(_leaves.Links).Concat(_uplinks?.Links ?? Enumerable.Empty<PeerId>());
@@ -61,7 +64,10 @@ internal sealed class NetworkTopology
         Topology.NextDeadline(State, Rules, _clock.Now), Beacons.WakeDue(State, _rules), _leaves.NextDeadline, _uplinks?.NextDeadline(SeeksUplinks),
     }.Min()!.Value;
 
-    private bool SeeksUplinks => !IsPassive && !IsWaiting && _rules.AutoDiscovery;
+    // An offer that cannot be delivered would only delay the next one, and report its peer as unreachable.
+    private bool MayOffer => !IsPassive && !IsWaiting && !(SignalsOnlyOverLinks && !Links.Any());
+
+    private bool SeeksUplinks => MayOffer && _rules.AutoDiscovery;
 
     /// <summary>Whether there is a link with the peer, or a handshake.</summary>
     public bool HasLinkOrHandshake(PeerId peer) =>
@@ -225,7 +231,7 @@ internal sealed class NetworkTopology
         foreach (PeerId uplink in tryInstead.Where(other => reason == LinkReasons.Leaf && !other.SameBytes(_self)))
             _uplinks?.Add(uplink, isServer: null);
         if (_uplinks?.IsAttempt(peer) == true)
-            _uplinks.OnFailed(peer, _random, _clock.Now);
+            _uplinks.OnFailed(peer, reason, _random, _clock.Now);
         else
             State = Topology.Failed(State, peer, reason, tryInstead, Rules, _clock.Now);
         foreach (PeerId other in tryInstead)

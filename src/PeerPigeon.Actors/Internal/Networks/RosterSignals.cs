@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -49,7 +50,7 @@ internal sealed class RosterSignals(MeshContext mesh, ManagedNetwork managed, Ne
         if (_recoveries.TryGetValue(from, out StatementId recovery) && !managed.Has(recovery))
             return [];
         WarnOnce(from, "it has been removed");
-        return [new RosterMessage.Removed(removal.Statement.Encoded).ToJson(), new LinkRefusal(RosterExchange.Removed, []).ToAnswer(offer)];
+        return [new RosterMessage.Removed(removal.Statement.Encoded).ToJson(), new LinkRefusal(LinkReasons.Removed, []).ToAnswer(offer)];
     }
 
     /// <summary>The encrypted refusal of an offer from a peer that still uses the key file of the adopted network; null for any other data.</summary>

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// <param name="send">Sends a message ahead of the link's other traffic.</param>
 internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action<RosterMessage> send)
 {
-    public const string NotAMember = "not a member", Removed = "removed from the network";
+    public const string NotAMember = "not a member";
 
     private const int BatchBytes = 32 * 1024, MaxPushedBatches = 8;
 
@@ -117,7 +117,7 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
         {
             if (MayBeOverruled(journal))
                 return [];
-            Failure = Removed;
+            Failure = LinkReasons.Removed;
             return [new RosterMessage.Removed(removal.Statement.Encoded)];
         }
 
@@ -159,7 +159,7 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
 
         Unconfirmed += messages.Count;
         if (!network.Roster.IsMember(network.Self))
-            Failure = Removed;
+            Failure = LinkReasons.Removed;
         return messages;
     }
 
