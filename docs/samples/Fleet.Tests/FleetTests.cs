@@ -13,6 +13,7 @@ public sealed class FleetTests : IDisposable
     private static readonly string Key = NetworkKey.Create(new Random(1)).ToText();
 
     private readonly TestWorld _world = new(seed: 7);
+    private readonly Ledger _ledger = new();
     private readonly TestPeer _officePeer;
     private readonly Dictionary<string, TestPeer> _edges;
     private Office _office;
@@ -70,10 +71,24 @@ public sealed class FleetTests : IDisposable
         StartEdge("edge-2");
         _world.Advance(TimeSpan.FromMinutes(1));
 
-        using var technician = new Office(_edges["edge-1"].Mesh);
+        using var technician = new Office(_edges["edge-1"].Mesh, _ledger);
         Assert.Equal(["first", "second"], _world.Run(() => technician.AskAsync("edge-2")).Display);
         _office = StartOffice();
         _world.Run(() => _officePeer.Mesh.WaitForReceiptAsync(last.MessageId));
+    }
+
+    [Fact]
+    public void Sale_waits_for_the_office_and_counts_once()
+    {
+        using var till = new Edge(_edges["edge-1"].Mesh, _world.Time);
+        _officePeer.Crash();
+        _world.Run(() => till.SellAsync(new("1041", 9.99m)));
+        EnqueuedMessage repeated = _world.Run(() => till.SellAsync(new("1041", 9.99m)));
+
+        _office = StartOffice();
+        _world.Run(() => _edges["edge-1"].Mesh.WaitForReceiptAsync(repeated.MessageId));
+
+        Assert.Equal((true, 9.99m), (repeated.IsDuplicate, _ledger.Totals["edge-1"]));
     }
 
     [Fact]
@@ -140,7 +155,7 @@ public sealed class FleetTests : IDisposable
     private Office StartOffice()
     {
         _officePeer.Start();
-        var office = new Office(_officePeer.Mesh);
+        var office = new Office(_officePeer.Mesh, _ledger);
         _ = _world.Begin(() => office.RunAsync(CancellationToken.None));
         return office;
     }

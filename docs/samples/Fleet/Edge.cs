@@ -3,15 +3,22 @@ using PeerPigeon.Actors;
 
 namespace Fleet;
 
-/// <summary>A simulated thermostat with a display. It reports readings, answers requests, and accepts commands, settings and firmware.</summary>
+/// <summary>The computer in a shop, with a till, a thermostat and a display. It reports to the office, and accepts commands, settings and firmware.</summary>
 internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : BackgroundService
 {
     private const int DisplayLines = 4;
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
+    private static readonly To AnyOffice = To.Tag("role", "office");
 
     private volatile FleetSettings _settings = new(TargetCelsius: 20);
     private volatile string[] _display = [];
     private volatile string? _firmware;
+
+    /// <summary>Raised for each command, where a real device would drive its display.</summary>
+    public event EventHandler<ShowText>? Shown;
+
+    /// <summary>Completes when the sale is on this edge's disk. It waits there until any office instance has recorded it.</summary>
+    public Task<EnqueuedMessage> SellAsync(Sale sale, CancellationToken cancel = default) => mesh.EnqueueAsync(
+        AnyOffice, $"sales.{mesh.GetStatus().Name}", sale, TimeSpan.FromDays(365), new CallOptions { DeduplicationKey = sale.Receipt }, cancel);
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -25,9 +32,9 @@ internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : Background
 
     private async Task ReportAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(ReportInterval, time);
-        while (await timer.WaitForNextTickAsync(stop))
+        while (true)
         {
+            await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(_settings.ReportSeconds, 1, 86_400)), time, stop);
             try
             {
                 await mesh.PublishAsync($"telemetry.{mesh.GetStatus().Name}", new Reading(_settings.TargetCelsius, time.GetUtcNow()), stop);
@@ -42,7 +49,10 @@ internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : Background
     private async Task RunCommandsAsync(CancellationToken stop)
     {
         await foreach (TopicMessage<ShowText> command in mesh.SubscribeAsync<ShowText>("commands", stop))
+        {
             _display = [.. _display.TakeLast(DisplayLines - 1), command.Value.Text];
+            Shown?.Invoke(this, command.Value);
+        }
     }
 
     private async Task WatchSettingsAsync(CancellationToken stop)

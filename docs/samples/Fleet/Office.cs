@@ -3,8 +3,8 @@ using PeerPigeon.Actors;
 
 namespace Fleet;
 
-/// <summary>Collects the readings of the edges, and controls them by name.</summary>
-internal sealed class Office(IPeerPigeonMesh mesh) : BackgroundService
+/// <summary>Collects the readings and sales of the edges, and controls them by name.</summary>
+internal sealed class Office(IPeerPigeonMesh mesh, Ledger ledger) : BackgroundService
 {
     private static readonly To AllEdges = To.Tag("role", "edge");
 
@@ -17,6 +17,8 @@ internal sealed class Office(IPeerPigeonMesh mesh) : BackgroundService
 
     public async Task RunAsync(CancellationToken stop)
     {
+        await using IAsyncDisposable sales = mesh.Handle<Sale, bool>(
+            "sales.*", (sale, message, _) => Task.FromResult(ledger.Record(message.FromName ?? message.From.ToString(), sale)));
         await foreach (TopicMessage<Reading> reading in mesh.SubscribeAsync<Reading>("telemetry.*", stop))
             _readings[reading.FromName ?? reading.From.ToString()] = reading.Value;
     }

@@ -3,14 +3,19 @@ using PeerPigeon.Actors;
 
 namespace Fleet;
 
-/// <summary>The operator's HTTP interface. It has no authentication, so the office listens only on loopback.</summary>
-internal static class OfficeEndpoints
+/// <summary>The HTTP interfaces for the operator and the tills. They have no authentication, so they listen only on loopback.</summary>
+internal static class Endpoints
 {
+    public static void MapEdge(this WebApplication app, Edge edge) => app
+        .MapPost("/sales", async (Sale sale, CancellationToken cancel) => Results.Accepted(value: (await edge.SellAsync(sale, cancel)).MessageId))
+        .AddEndpointFilter(ReportMeshErrorAsync);
+
     public static void MapOffice(this WebApplication app, Office office)
     {
         RouteGroupBuilder api = app.MapGroup("").AddEndpointFilter(ReportMeshErrorAsync);
         api.MapGet("/edges", () => office.OnlineEdges);
         api.MapGet("/readings", () => office.Readings);
+        api.MapGet("/sales", ([FromServices] Ledger ledger) => ledger.Totals);
         api.MapGet("/status", (CancellationToken cancel) => office.AskAllAsync(cancel));
         api.MapGet("/status/{edge}", (string edge, CancellationToken cancel) => office.AskAsync(edge, cancel));
         api.MapPut("/settings", (FleetSettings settings, CancellationToken cancel) => office.ConfigureAsync(settings, cancel));

@@ -1,0 +1,143 @@
+using Akka.Actor;
+using Akka.Event;
+using Microsoft.Extensions.Configuration;
+using PeerPigeon.Actors;
+using PeerPigeon.TestKit;
+
+namespace Fleet.Month;
+
+/// <summary>Two office instances and their shops in a managed network, with the sample's configuration and policy.</summary>
+internal sealed class Chain : IDisposable
+{
+    private static readonly IConfiguration Configuration = new ConfigurationBuilder().AddJsonFile("appsettings.json").Build().GetSection("PeerPigeon");
+
+    private readonly int _leaves;
+    private readonly List<Machine> _machines = [];
+    private readonly List<string> _errors = [];
+    private TimeSpan _hubStartedAt;
+
+    /// <param name="seed">Determines the whole run.</param>
+    /// <param name="shops">The number of shops.</param>
+    /// <param name="leaves">How many of them are leaves. With none, the offices have the default node type too.</param>
+    /// <param name="trace">Receives the faults and the log of the peers.</param>
+    public Chain(int seed, int shops, int leaves, Action<string>? trace)
+    {
+        _leaves = leaves;
+        World = new((ulong)seed, $"akka {{ loggers = [], stdout-loglevel = OFF, loglevel = {(trace is null ? "ERROR" : "DEBUG")} }}");
+        Agenda = new(World, seed, trace);
+        World.Links.Options = World.Links.Options with { MinLatency = TimeSpan.FromMilliseconds(10), MaxLatency = TimeSpan.FromMilliseconds(60) };
+        World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new LogReader(this))), typeof(LogEvent));
+
+        Offices = [AddOffice("office-1", World.AddFirstAdmin(options => Configure(options, "office-1", "office")))];
+        World.Run(() => Offices[0].Mesh.Roster.SetPolicyAsync(File.ReadAllText("policy.json")));
+        Offices.Add(AddOffice("office-2", Invite(Offices[0], "office-2", "office", "admin", replace: false)));
+        Shops = [.. Enumerable.Range(0, shops).Select(number => AddShop(Offices[number % 2], number, replace: false))];
+    }
+
+    public TestWorld World { get; }
+
+    public Agenda Agenda { get; }
+
+    public Ledger Ledger { get; } = new();
+
+    public List<OfficeMachine> Offices { get; }
+
+    /// <summary>The current machine of each shop.</summary>
+    public List<ShopMachine> Shops { get; }
+
+    public IEnumerable<Machine> Machines => Offices.Concat<Machine>(Shops);
+
+    public bool IsHubSteady => World.Hub.IsUp && Agenda.Now - _hubStartedAt >= Machine.RecoveryTime;
+
+    /// <summary>The offices that every steady shop must be able to reach.</summary>
+    public IReadOnlyList<OfficeMachine> SteadyOffices => IsHubSteady ? Offices.FindAll(office => office.IsSteady) : [];
+
+    /// <summary>Runs an action at a steady office, as soon as there is one.</summary>
+    public void AtOffice(Action<OfficeMachine> action)
+    {
+        if (SteadyOffices is { Count: > 0 } offices)
+            action(Agenda.OneOf(offices));
+        else
+            Agenda.After(Machine.RecoveryTime, () => AtOffice(action));
+    }
+
+    public void StopHubFor(TimeSpan duration)
+    {
+        Agenda.Log("the hub stops");
+        World.Hub.Crash();
+        Agenda.After(duration, () =>
+        {
+            Agenda.Log("the hub starts");
+            World.Hub.Start();
+            _hubStartedAt = Agenda.Now;
+        });
+    }
+
+    /// <summary>Invites a new machine for a shop. Every fifth shop has a line of 256 kbit/s.</summary>
+    public ShopMachine AddShop(OfficeMachine admin, int number, bool replace)
+    {
+        string name = $"shop-{number + 1}";
+        TestPeer peer = Invite(admin, name, "edge", "edge", replace, number < _leaves ? NodeType.Leaf : null);
+        if (number % 5 == 0)
+            World.Links.LimitBandwidth(peer.Id, 32_000, 32_000);
+        return Boot(new ShopMachine(name, peer, World, Agenda));
+    }
+
+    public void CheckProcesses()
+    {
+        Agenda.Check(_errors.Count == 0, () => $"an error was logged: {_errors[0]}");
+        foreach (Machine machine in Machines)
+            machine.CheckApplication();
+    }
+
+    public void Dispose()
+    {
+        foreach (Machine machine in Machines.Where(machine => machine.Peer.IsRunning))
+        {
+            IEnumerable<string> links = machine.Mesh.GetPeers().Select(peer => peer.PeerId.ToShortString());
+            IEnumerable<string?> members = machine.Mesh.FindMembers(To.Any).Select(member => member.Name);
+            Agenda.Log($"{machine} ends with links to {string.Join(' ', links)}, and knows {string.Join(' ', members)}");
+        }
+
+        World.Dispose();
+        _machines.ForEach(machine => machine.Dispose());
+    }
+
+    private OfficeMachine AddOffice(string name, TestPeer peer) => Boot(new OfficeMachine(name, peer, World, Agenda, Ledger));
+
+    private T Boot<T>(T machine)
+        where T : Machine
+    {
+        _machines.Add(machine);
+        World.Run(() => machine.Mesh.Roster.WaitUntilAdmittedAsync());
+        machine.Boot();
+        return machine;
+    }
+
+    private TestPeer Invite(OfficeMachine admin, string name, string tag, string role, bool replace, NodeType? type = null)
+    {
+        string invitation = World.Run(() => admin.Mesh.Roster.InviteAsync(name, [role], replace: replace));
+        return World.AddPeer(options =>
+        {
+            Configure(options, name, tag);
+            (options.Invitation, options.NodeType) = (invitation, type ?? options.NodeType);
+        });
+    }
+
+    private void Configure(MeshOptions options, string name, string tag)
+    {
+        Configuration.Bind(options);
+        (options.Name, options.Tags["role"], options.StatePath, options.SignalingUrl) = (name, tag, $"state/{name}", null);
+        if (tag is "office" && _leaves > 0)
+            options.NodeType = NodeType.Server;
+    }
+
+    private sealed class LogReader : ReceiveActor
+    {
+        public LogReader(Chain chain)
+        {
+            Receive<Error>(error => chain._errors.Add(error.ToString()));
+            Receive<LogEvent>(other => chain.Agenda.Log($"{other.LogLevel()} from {other.LogSource}: {other.Message}"));
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using PeerPigeon.Actors;
+
+namespace Fleet.Month;
+
+/// <summary>Plans what goes wrong each day. The faults are independent, so they also overlap.</summary>
+internal sealed class Faults(Chain chain, Sales sales)
+{
+    public static readonly TimeSpan MaxOfficeClockError = TimeSpan.FromHours(3);
+
+    private static readonly TimeSpan[] ShopClockErrors = [TimeSpan.FromMinutes(5), TimeSpan.FromHours(3), TimeSpan.FromDays(2), TimeSpan.FromDays(150)];
+
+    private Agenda Agenda => chain.Agenda;
+
+    private ShopMachine AnyShop => Agenda.OneOf(chain.Shops);
+
+    private OfficeMachine AnyOffice => Agenda.OneOf(chain.Offices);
+
+    public void Plan(int day)
+    {
+        void Sometime(Action action) => Agenda.After(Agenda.Hours(0, 24), action);
+
+        for (int i = 0; i < 3; i++)
+            Sometime(() => AnyShop.DisconnectFor(Agenda.Hours(0.05, 6)));
+        Sometime(() => AnyShop.StopFor(Agenda.Hours(0.01, 1), isClean: false));
+        Sometime(() => AnyShop.FillDiskFor(Agenda.Hours(1, 12)));
+        Sometime(() => MissetClock(AnyShop, Agenda.OneOf(ShopClockErrors)));
+        Sometime(() => BackUpAndRestoreShop(AnyShop));
+
+        switch (day % 7)
+        {
+            case 0:
+                Sometime(() => AnyShop.DisconnectFor(TimeSpan.FromDays(3)));
+                Sometime(() => AnyOffice.FillDiskFor(Agenda.Hours(1, 8)));
+                break;
+            case 1:
+                Agenda.After(Agenda.Hours(9, 17), Deploy);
+                break;
+            case 2:
+                Sometime(() => chain.StopHubFor(Agenda.Hours(0.1, 3)));
+                Sometime(() => AnyOffice.StopFor(Agenda.Hours(0.2, 10), isClean: false));
+                break;
+            case 3:
+                Sometime(() => chain.AtOffice(ReplaceBrokenMachine));
+                Sometime(() => MissetClock(AnyOffice, MaxOfficeClockError * Agenda.Random.NextDouble()));
+                break;
+            case 4:
+                // Both instances are in one building.
+                Sometime(() => chain.Offices.ForEach(office => office.DisconnectFor(Agenda.Hours(1, 4))));
+                break;
+            case 5:
+                Sometime(() => chain.AtOffice(RemoveStolenMachine));
+                Sometime(() => AnyOffice.DisconnectFor(Agenda.Hours(0.1, 10)));
+                break;
+            default:
+                Sometime(() => Agenda.After(Agenda.Hours(1, 48), AnyOffice.BackUp()));
+                break;
+        }
+    }
+
+    private void MissetClock(Machine machine, TimeSpan error)
+    {
+        machine.SetClock(Agenda.Random.Next(2) == 0 ? error : -error);
+        Agenda.After(Agenda.Hours(1, 72), () => machine.SetClock(TimeSpan.Zero));
+    }
+
+    private void BackUpAndRestoreShop(ShopMachine shop)
+    {
+        Action restore = shop.BackUp();
+        Agenda.After(Agenda.Hours(1, 72), () =>
+        {
+            sales.OnDiskLost(shop);
+            restore();
+        });
+    }
+
+    // The hub first, then one office after the other, then the shops within an hour.
+    private void Deploy()
+    {
+        TimeSpan restart = TimeSpan.FromSeconds(20);
+        chain.StopHubFor(restart);
+        for (int i = 0; i < chain.Offices.Count; i++)
+        {
+            OfficeMachine office = chain.Offices[i];
+            Agenda.After(TimeSpan.FromMinutes(5 * (i + 1)), () => office.StopFor(restart, isClean: true));
+        }
+
+        foreach (ShopMachine shop in chain.Shops)
+            Agenda.After(Agenda.Hours(0.25, 1), () => shop.StopFor(restart, isClean: true));
+    }
+
+    private void ReplaceBrokenMachine(OfficeMachine admin)
+    {
+        int number = Agenda.Random.Next(chain.Shops.Count);
+        ShopMachine broken = chain.Shops[number];
+        Agenda.Log($"{admin} replaces {broken}");
+        sales.OnDiskLost(broken);
+        broken.Scrap();
+        chain.Shops[number] = chain.AddShop(admin, number, replace: true);
+    }
+
+    private void RemoveStolenMachine(OfficeMachine admin)
+    {
+        int number = Agenda.Random.Next(chain.Shops.Count);
+        ShopMachine stolen = chain.Shops[number];
+        Agenda.Log($"{admin} removes {stolen}");
+        sales.OnDiskLost(stolen);
+        stolen.IsRetired = true;
+        stolen.StopFor(TimeSpan.FromHours(12), isClean: false);
+        chain.World.Run(() => admin.Mesh.Roster.RemoveAsync(To.Name(stolen.Name)));
+        chain.Shops[number] = chain.AddShop(admin, number, replace: false);
+
+        Agenda.After(TimeSpan.FromHours(12.001), () => UseStolenMachine(stolen));
+    }
+
+    // The thief tries to book a sale, and keeps the machine online for two days.
+    private void UseStolenMachine(ShopMachine stolen)
+    {
+        if (!stolen.Peer.IsRunning)
+        {
+            Agenda.After(TimeSpan.FromHours(1), () => UseStolenMachine(stolen));
+            return;
+        }
+
+        Sale forged = new("forged", 1);
+        _ = chain.World.Begin(() => stolen.Edge.SellAsync(forged));
+        Agenda.After(TimeSpan.FromDays(2), () =>
+        {
+            Agenda.Check(!chain.Ledger.Contains(stolen.Name, forged), () => $"the stolen {stolen} has booked a sale");
+            Agenda.Check(!stolen.Peer.IsRunning || stolen.Mesh.GetPeers().Count == 0, () => $"the stolen {stolen} has a link");
+            stolen.Scrap();
+        });
+    }
+}

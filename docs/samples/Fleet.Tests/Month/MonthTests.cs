@@ -1,0 +1,89 @@
+using System.Globalization;
+using Xunit.Abstractions;
+
+namespace Fleet.Month;
+
+/// <summary>A month in the life of two office instances and 50 shops. The README of the sample lists the faults and the checks.</summary>
+[Trait("Category", "Long")]
+public sealed class MonthTests(ITestOutputHelper output)
+{
+    private const int Days = 30, SalesPerShopAndDay = 10, CommandsPerDay = 12, PollsPerDay = 2;
+
+    // Fewer shops get the same number of faults, and find most violations much faster.
+    private static readonly int ShopCount = int.Parse(Environment.GetEnvironmentVariable("FLEET_SHOPS") ?? "50", CultureInfo.InvariantCulture);
+
+    /// <summary>The seeds in <c>FLEET_SEEDS</c>, such as 7 or 1-50.</summary>
+    public static TheoryData<int> Seeds()
+    {
+        int[] range = [.. (Environment.GetEnvironmentVariable("FLEET_SEEDS") ?? "1").Split('-').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))];
+        return [.. Enumerable.Range(range[0], range[^1] - range[0] + 1)];
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Every_sale_arrives_every_command_has_one_outcome_and_usage_levels_off(int seed)
+    {
+        using StreamWriter? trace = Environment.GetEnvironmentVariable("FLEET_TRACE") is { } path ? new($"{path}{seed}.txt") { AutoFlush = true } : null;
+        int leaves = (seed % 10) switch { 3 => 0, 2 or 7 => ShopCount * 4 / 5, _ => ShopCount };
+        using var chain = new Chain(seed, ShopCount, leaves, trace is null ? null : trace.WriteLine);
+        (Sales sales, Commands commands, Operator staff) = (new(chain), new(chain), new(chain));
+
+        // In a small fleet, a single restore or outage moves the averages.
+        var usage = new Usage(chain, maxGrowth: ShopCount >= 50 ? 1.15 : 2);
+        var faults = new Faults(chain, sales);
+        staff.Configure(chain.Offices[0]);
+
+        for (int day = 0; day < Days; day++)
+        {
+            PlanBusiness(chain, sales, commands, staff);
+            faults.Plan(day);
+            chain.Agenda.After(TimeSpan.FromHours(12), usage.Record);
+            RunDay(day);
+        }
+
+        // Four days without new work or faults, in which the last outages end and the last commands expire.
+        for (int day = Days; day < Days + 4; day++)
+            RunDay(day);
+
+        commands.Finish();
+        chain.Offices.ForEach(staff.Poll);
+        Assert.All(chain.Machines, machine => Assert.True(machine.IsSteady));
+        Assert.Equal(0, sales.Open);
+        Assert.InRange(sales.Recorded, Days * ShopCount * SalesPerShopAndDay * 0.9, double.MaxValue);
+        Assert.InRange(commands.Handled, Days * CommandsPerDay * 0.75, double.MaxValue);
+        output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.LostWithDisk} lost with their disk; commands: {commands.Outcomes}; {usage.Check()}");
+
+        void RunDay(int day)
+        {
+            for (int quarter = 1; quarter <= 96; quarter++)
+            {
+                chain.Agenda.RunUntil(TimeSpan.FromDays(day) + TimeSpan.FromMinutes(15 * quarter));
+                chain.CheckProcesses();
+                sales.Check();
+                commands.Check();
+            }
+        }
+    }
+
+    private static void PlanBusiness(Chain chain, Sales sales, Commands commands, Operator staff)
+    {
+        Agenda agenda = chain.Agenda;
+        for (int i = 0; i < ShopCount; i++)
+        {
+            int number = i;
+            for (int sale = 0; sale < SalesPerShopAndDay; sale++)
+                agenda.After(agenda.Hours(9, 19), () => sales.Sell(chain.Shops[number]));
+
+            // One shop in ten stays on at night. Most of the others are switched off at the wall.
+            if (number % 10 != 0)
+                agenda.After(agenda.Hours(19, 20), () => chain.Shops[number].StopFor(agenda.Hours(12, 13), isClean: agenda.Random.Next(3) == 0));
+        }
+
+        for (int i = 0; i < CommandsPerDay; i++)
+            agenda.After(agenda.Hours(0, 24), () => chain.AtOffice(office => commands.Send(office, agenda.OneOf(chain.Shops))));
+        for (int i = 0; i < PollsPerDay; i++)
+            agenda.After(agenda.Hours(6, 22), () => chain.AtOffice(staff.Poll));
+        agenda.After(agenda.Hours(0, 24), () => chain.AtOffice(staff.Configure));
+        agenda.After(agenda.Hours(0, 24), () => chain.AtOffice(staff.SendFirmware));
+    }
+}

@@ -1,0 +1,46 @@
+using System.Security.Cryptography;
+
+namespace Fleet.Month;
+
+/// <summary>Changes settings, sends firmware and polls the shops, and checks that every steady shop follows.</summary>
+internal sealed class Operator(Chain chain)
+{
+    private const int ReportSeconds = 3600;
+
+    private FleetSettings? _settings;
+    private (OfficeMachine? Office, TimeSpan At) _configured;
+
+    public void Configure(OfficeMachine office)
+    {
+        FleetSettings settings = new((_settings?.TargetCelsius ?? 18) + 0.1m, ReportSeconds);
+        chain.Agenda.Log($"{office} sets {settings}");
+        chain.World.Run(() => office.Office.ConfigureAsync(settings));
+        (_settings, _configured) = (settings, (office, chain.Agenda.Now));
+    }
+
+    public void Poll(OfficeMachine office)
+    {
+        List<ShopMachine> steady = chain.Shops.FindAll(shop => shop.IsSteady);
+        bool mustBeCurrent = _configured.Office is { IsSteady: true } && chain.Agenda.Now - _configured.At >= Machine.RecoveryTime;
+        IReadOnlyDictionary<string, EdgeStatus?> statuses = chain.World.Run(() => office.Office.AskAllAsync());
+        foreach (ShopMachine shop in steady)
+        {
+            EdgeStatus? status = statuses.GetValueOrDefault(shop.Name);
+            chain.Agenda.Check(status is not null, () => $"{shop} does not answer {office}, which {(statuses.ContainsKey(shop.Name) ? "lists" : "does not list")} it");
+            chain.Agenda.Check(!mustBeCurrent || status!.Settings == _settings, () => $"{shop} has {status!.Settings} instead of {_settings}");
+        }
+    }
+
+    public void SendFirmware(OfficeMachine office)
+    {
+        if (chain.Shops.FindAll(shop => shop.IsSteady) is not { Count: > 0 } steady)
+            return;
+        ShopMachine shop = chain.Agenda.OneOf(steady);
+        var image = new byte[200_000];
+        chain.Agenda.Random.NextBytes(image);
+        chain.Agenda.Log($"{office} sends firmware to {shop}");
+        chain.World.Run(() => office.Office.SendFirmwareAsync(shop.Name, new MemoryStream(image)));
+        string? installed = chain.World.Run(() => office.Office.AskAsync(shop.Name)).Firmware;
+        chain.Agenda.Check(installed == Convert.ToHexStringLower(SHA256.HashData(image)), () => $"{shop} has installed other firmware");
+    }
+}

@@ -1,0 +1,59 @@
+using PeerPigeon.Actors;
+
+namespace Fleet.Month;
+
+/// <summary>Operates the tills, and checks that every sale reaches the ledger as soon as its shop can reach an office.</summary>
+internal sealed class Sales(Chain chain)
+{
+    private readonly List<(ShopMachine Shop, Sale Sale, TimeSpan At)> _open = [];
+    private int _receipts;
+
+    public int Recorded { get; private set; }
+
+    /// <summary>The sales whose only copy was on a disk that was destroyed or stolen.</summary>
+    public int LostWithDisk { get; private set; }
+
+    public int Open => _open.Count;
+
+    public void Sell(ShopMachine shop) => Sell(shop, new($"R{++_receipts}", chain.Agenda.Random.Next(100, 10_000) / 100m));
+
+    /// <summary>Excuses what a shop has not yet delivered. The check has run before, so that is only what it could not deliver.</summary>
+    public void OnDiskLost(ShopMachine shop)
+    {
+        Check();
+        LostWithDisk += _open.RemoveAll(open => open.Shop == shop);
+    }
+
+    public void Check()
+    {
+        Recorded += _open.RemoveAll(open => chain.Ledger.Contains(open.Shop.Name, open.Sale));
+        if (chain.SteadyOffices.Count == 0)
+            return;
+        foreach ((ShopMachine shop, Sale sale, TimeSpan at) in _open)
+            chain.Agenda.Check(!shop.IsSteady || chain.Agenda.Now - at < Machine.RecoveryTime, () => $"{sale} of {shop} at {at} has not reached an office");
+    }
+
+    // The till repeats a sale until the mesh has accepted it.
+    private void Sell(ShopMachine shop, Sale sale)
+    {
+        if (shop.IsRetired)
+            return;
+        if (shop.Peer.IsRunning && TryEnqueue(shop, sale))
+            _open.Add((shop, sale, chain.Agenda.Now));
+        else
+            chain.Agenda.After(TimeSpan.FromMinutes(20), () => Sell(shop, sale));
+    }
+
+    private bool TryEnqueue(ShopMachine shop, Sale sale)
+    {
+        try
+        {
+            chain.World.Run(() => shop.Edge.SellAsync(sale));
+            return true;
+        }
+        catch (MeshException error) when (error.Code is MeshErrors.StoreFull && !shop.IsSteady)
+        {
+            return false;
+        }
+    }
+}

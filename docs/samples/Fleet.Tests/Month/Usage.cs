@@ -1,0 +1,54 @@
+using Akka.Actor;
+
+namespace Fleet.Month;
+
+/// <summary>Records each day what the fleet uses, and checks that it has stopped growing.</summary>
+/// <param name="chain">The fleet.</param>
+/// <param name="maxGrowth">The allowed factor.</param>
+internal sealed class Usage(Chain chain, double maxGrowth)
+{
+    // The roster is the only thing that may keep growing: by this much for each invitation, admission and removal.
+    private const int BytesPerStatement = 300;
+
+    private readonly List<Day> _days = [];
+    private long _bytes, _hubMessages;
+
+    public void Record()
+    {
+        long bytes = chain.World.Links.Counters.BytesDelivered;
+        long hubMessages = chain.World.Hub.Connections.Counters.MessagesToHubs + chain.World.Hub.Connections.Counters.MessagesToClients;
+        int roster = BytesPerStatement * chain.Offices.Max(office => office.Mesh.Roster.GetHistory().Length);
+        _days.Add(new(
+            chain.Offices.Average(office => office.Peer.DiskBytes) - roster,
+            chain.Shops.Average(shop => shop.Peer.DiskBytes) - roster,
+            CountActors(((ExtendedActorSystem)chain.World.System).Guardian),
+            bytes - _bytes,
+            hubMessages - _hubMessages));
+        (_bytes, _hubMessages) = (bytes, hubMessages);
+        chain.Agenda.Log($"{_days[^1]}, {chain.World.Runtime.Steps} steps");
+    }
+
+    /// <summary>Compares the medians of the last week with those of an earlier one, which has the same kinds of faults.</summary>
+    public string Check() => string.Join(
+        ", ",
+        Compare("bytes on an office's disk", day => day.OfficeDisk),
+        Compare("bytes on a shop's disk", day => day.ShopDisk),
+        Compare("actors", day => day.Actors),
+        Compare("bytes a day", day => day.Bytes),
+        Compare("hub messages a day", day => day.HubMessages));
+
+    private static int CountActors(IActorRef actor) => 1 + (actor is ActorRefWithCell parent ? parent.Children.Sum(CountActors) : 0);
+
+    private static double Median(IEnumerable<double> week) => week.Order().ElementAt(3);
+
+    private string Compare(string what, Func<Day, double> measure)
+    {
+        // Outcomes of durable messages are kept for a week, so the first nine days are a warm-up.
+        double early = Median(_days.Skip(9).Take(7).Select(measure)), late = Median(_days.TakeLast(7).Select(measure));
+        string result = $"{early:N0} to {late:N0} {what}";
+        chain.Agenda.Check(late <= early * maxGrowth, () => $"growth from {result}");
+        return result;
+    }
+
+    private sealed record Day(double OfficeDisk, double ShopDisk, double Actors, double Bytes, double HubMessages);
+}
