@@ -33,6 +33,9 @@ public sealed class FrameHistory
     /// <summary>The number of frames evicted early because the cache was full.</summary>
     public long ForgottenEarly { get; private set; }
 
+    /// <summary>Called with each frame that is evicted early.</summary>
+    internal Action<KeptFrame>? Evicted { get; init; }
+
     /// <summary>The frames, newest first.</summary>
     public IEnumerable<KeptFrame> Newest
     {
@@ -55,7 +58,9 @@ public sealed class FrameHistory
         while (_byId.Count > _frames || Bytes > _bytes)
         {
             ForgottenEarly++;
-            RemoveOldest();
+            LinkedListNode<KeptFrame> oldest = _byTime.First!;
+            Remove(oldest);
+            Evicted?.Invoke(oldest.Value);
         }
     }
 
@@ -66,7 +71,7 @@ public sealed class FrameHistory
     public void Expire(DateTimeOffset now)
     {
         while (_byTime.First is { } oldest && now - oldest.Value.KeptAt > _age)
-            RemoveOldest();
+            Remove(oldest);
     }
 
     /// <summary>Clears a closed link's slot so that it can be reused.</summary>
@@ -76,12 +81,21 @@ public sealed class FrameHistory
             frame.Forget(slot);
     }
 
-    private void RemoveOldest()
+    internal void RemoveAll(Func<KeptFrame, bool> match)
     {
-        KeptFrame oldest = _byTime.First!.Value;
-        _byTime.RemoveFirst();
-        _byId.Remove(oldest.Id);
-        Bytes -= oldest.Utf8.Length;
+        for (LinkedListNode<KeptFrame>? node = _byTime.First, next; node is not null; node = next)
+        {
+            next = node.Next;
+            if (match(node.Value))
+                Remove(node);
+        }
+    }
+
+    private void Remove(LinkedListNode<KeptFrame> node)
+    {
+        _byTime.Remove(node);
+        _byId.Remove(node.Value.Id);
+        Bytes -= node.Value.Utf8.Length;
     }
 }
 

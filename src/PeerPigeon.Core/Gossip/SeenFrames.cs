@@ -42,6 +42,9 @@ public sealed class SeenFrames
     /// <summary>The number of generations that were evicted early, because ids arrived too fast or from too many origins.</summary>
     public long ForgottenEarly { get; private set; }
 
+    /// <summary>Ids that were added before this time may have been evicted.</summary>
+    internal DateTimeOffset CompleteSince { get; private set; } = DateTimeOffset.MinValue;
+
     /// <summary>Whether the id was added within the window.</summary>
     public bool Contains(FrameId id) => _ids.Contains(id);
 
@@ -93,6 +96,8 @@ public sealed class SeenFrames
             ForgottenEarly++;
         foreach ((PeerIdentity origin, long timestamp) in _timestamps.Old)
             RecordEviction(origin, timestamp);
+        if (_ids.Old.Count > 0)
+            CompleteSince = _rotatedAt;
         _ids.Rotate();
         _timestamps.Rotate();
         _rotatedAt = now;

@@ -56,12 +56,13 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     }
 
     // A replay is a frame so old that its origin's ids from that time have been evicted. A frame that is recent by the local clock is not one: the
-    // origin's clock was ahead and has since been corrected.
+    // origin's clock was ahead and has since been corrected. In a burst, the ids of recent frames are evicted too.
     private bool IsReplay(GossipFrame frame, DateTimeOffset now) =>
-        memory.Frames.IsForgotten(frame.From, frame.Timestamp) && mesh.Stamp(now) - frame.Timestamp > Fresh.TotalMilliseconds
+        memory.Frames.IsForgotten(frame.From, frame.Timestamp)
+        && mesh.Stamp(now) - frame.Timestamp > Math.Min(Fresh.TotalMilliseconds, (now - memory.Frames.CompleteSince).TotalMilliseconds)
         && !IsAnnouncement(frame);
 
     // Its incarnation shows whether it is new. It must get through, because it reveals that the origin has restarted with an earlier clock.
-    private static bool IsAnnouncement(GossipFrame frame) =>
-        frame is { Subtype: Subtypes.Member, To: null } && MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive;
+    private static bool IsAnnouncement(GossipFrame frame) => frame is { Subtype: Subtypes.Member, To: null }
+        && MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive;
 }

@@ -139,6 +139,13 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public bool Receives(string subtype) =>
         Supports(Subtypes.CapabilityFor(subtype)) && (Role != LinkRole.Leaf || subtype is not (Subtypes.Member or Subtypes.Search));
 
+    /// <summary>Whether the neighbour was a member when the frame was published. A leaf offers its uplinks only its own frames.</summary>
+    public bool Needs(KeptFrame frame) =>
+        Since <= frame.AcceptedAt && peer != frame.Origin && Receives(frame.Subtype) && (Role != LinkRole.Uplink || frame.Hops == 0);
+
+    /// <summary>Whether the neighbour needs the frame, and has sent neither the frame nor its id.</summary>
+    public bool Lacks(KeptFrame frame) => Slot != LinkSet.None && !frame.Known.Contains(Slot) && Needs(frame);
+
     public void Send(RemotePeerProtocol.SendFrame frame) => link.Tell(frame);
 
     /// <summary>Sends a direct message to this legacy neighbour, followed by a query that proves its receipt.</summary>

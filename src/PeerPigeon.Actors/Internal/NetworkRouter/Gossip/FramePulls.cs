@@ -122,8 +122,20 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         return false;
     }
 
-    // A frame that was not requested may be in no backlog at all. So resynchronize when the backlogs have drained, or when the history age has
-    // passed.
+    // A burst on any link also passes through the histories of neighbours that send only ids.
+    private bool WasAnyBusy(DateTimeOffset now)
+    {
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (now - link.BusyAt <= PromiseLifetime)
+                return true;
+        }
+
+        return false;
+    }
+
+    // A frame that was not requested, or was given up, may be in no backlog at all. So resynchronize when the backlogs have drained and few frames
+    // are missing, or when the history age has passed.
     private void ResyncLater(DateTimeOffset since)
     {
         if (clock.IsRunning("resync"))
@@ -131,7 +143,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         clock.Every("resync", rules.Heartbeat, () =>
         {
             DateTimeOffset now = clock.Now;
-            if (now - since < rules.HistoryAge && (_missing.Count > 0 || IsAnySlow(now)))
+            if (now - since < rules.HistoryAge && (_missing.Count > rules.Missing / 16 || IsAnySlow(now)))
                 return;
             clock.Cancel("resync");
             resync();
@@ -167,10 +179,13 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
                 neighbours.InSlot(slot)?.SendControl(new LinkControl.Want([.. part], grafts));
         }
 
+        bool wasBusy = broken.Count > 0 && WasAnyBusy(now);
+        if (wasBusy)
+            ResyncLater(now);
         foreach (int slot in isSaturated ? [] : broken)
         {
             counts.CountBrokenPromise();
-            if (neighbours.InSlot(slot) is { } promised && now - promised.BusyAt > PromiseLifetime && now >= _lenientUntil)
+            if (neighbours.InSlot(slot) is { } promised && !wasBusy && now >= _lenientUntil)
                 network.Tell(new ScoringProtocol.Misbehaved(promised.Peer, Misbehaviour.BrokenPromise));
         }
 

@@ -67,7 +67,7 @@ internal sealed class GossipRelay
         _counts = mesh.Counters.Gossip;
         _advertisesAll = mesh.Settings.Topology.RequiresRelaying;
         _trees = new(_rules.Origins);
-        _kept = new(_rules, _counts);
+        _kept = new(mesh.Settings, neighbours, _counts);
         _ids = new(_rules, _advertisesAll, neighbours, _kept, _counts, clock);
         _leaves = new(_rules, _kept, seen, _ids);
         _pulls = new(_rules, neighbours, _counts, clock, network, _ids.Resync);
@@ -253,7 +253,7 @@ internal sealed class GossipRelay
                 if (!have.Hops.IsEmpty && (have.Ages.IsEmpty || now - acceptedAt < _rules.LateAfter) && kept.Origin != _mesh.Self)
                     SwitchToShorterPath(kept, link.Slot, have.Hops[i]);
             }
-            else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince)
+            else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince && acceptedAt >= _seen.CompleteSince)
                 _pulls.OnAdvertised(id, link.Slot, have.Hops.IsEmpty ? null : have.Hops[i], acceptedAt, _rules.GraftAfter, now);
         }
     }

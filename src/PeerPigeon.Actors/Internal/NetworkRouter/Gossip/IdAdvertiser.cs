@@ -78,19 +78,12 @@ internal sealed class IdAdvertiser(
         DateTimeOffset now = clock.Now;
         link.Since = now - TimeSpan.FromMilliseconds(Math.Min(sync.Here, int.MaxValue));
         kept.Expire(now);
-        foreach (KeptFrame frame in kept.Messages.Newest.Concat(kept.Services.Newest).Reverse())
+        foreach (KeptFrame frame in kept.Oldest)
         {
-            if (link.Role == LinkRole.Leaf ? IsFor(link, frame) : Lacks(link, frame))
+            if (link.Role == LinkRole.Leaf ? link.Needs(frame) : link.Lacks(frame))
                 Add(link, frame);
         }
     }
-
-    private static bool Lacks(Neighbour link, KeptFrame frame) => link.Slot != LinkSet.None && !frame.Known.Contains(link.Slot) && IsFor(link, frame);
-
-    // A neighbour needs a frame only if it was already a member when the frame was published. A leaf offers its uplinks only its own frames.
-    private static bool IsFor(Neighbour link, KeptFrame frame) =>
-        link.Since <= frame.AcceptedAt && link.Peer != frame.Origin && link.Receives(frame.Subtype)
-        && (link.Role != LinkRole.Uplink || frame.Hops == 0);
 
     private void Sync(Neighbour link)
     {
@@ -134,7 +127,7 @@ internal sealed class IdAdvertiser(
     private void OnHeartbeat()
     {
         DateTimeOffset now = clock.Now;
-        var keepRunning = false;
+        bool keepRunning = kept.ReleaseConfirmed(now);
         foreach (Neighbour link in neighbours.All)
         {
             if (link.RemainingSyncs > 0)
@@ -167,7 +160,7 @@ internal sealed class IdAdvertiser(
             frame.Repeats++;
             foreach (Neighbour link in neighbours.All)
             {
-                if (!Lacks(link, frame))
+                if (!link.Lacks(frame))
                     continue;
                 any = true;
                 if (!canWait && link.Pending >= MaxReminders)
