@@ -30,6 +30,15 @@ public sealed class InboundGossipTests
         Assert.Equal(["1", "2", "3"], Routed);
     }
 
+    [Fact]
+    public void Session_packets_are_not_rate_limited()
+    {
+        for (var i = 0; i < 5; i++)
+            _gossip.TakePacket(new InboundFrame(new byte[100], isBinary: true, owner: null));
+
+        Assert.Equal(5, _bench.Router.Messages.OfType<NetworkRouterProtocol.LinkRecordsReceived>().Count());
+    }
+
     private IEnumerable<string> Routed => _bench.Router.Messages.Cast<NetworkRouterProtocol.RouteFrame>().Select(route => route.Frame.IdText);
 
     private void Take(params string[] ids)

@@ -26,15 +26,8 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
     public void Take(LinkControl.Records records, InboundFrame inbound) =>
         Take(new NetworkRouterProtocol.LinkRecordsReceived(from, records.Content, inbound));
 
-    /// <summary>Passes on a session packet from a binary frame. Large ones are not counted, because they would cap a stream's rate.</summary>
-    public void TakePacket(InboundFrame inbound)
-    {
-        NetworkRouterProtocol.LinkRecordsReceived packet = new(from, new(inbound.Payload), inbound);
-        if (inbound.Payload.Length > SegmentSender.MaxSegmentBytes / 2)
-            router.Tell(packet);
-        else
-            Take(packet);
-    }
+    /// <summary>Passes on a session packet from a binary frame. It is not counted: sessions have flow control, and nothing is forwarded.</summary>
+    public void TakePacket(InboundFrame inbound) => router.Tell(new NetworkRouterProtocol.LinkRecordsReceived(from, new(inbound.Payload), inbound));
 
     private void Take(NetworkRouterProtocol.ICommand arrived)
     {
