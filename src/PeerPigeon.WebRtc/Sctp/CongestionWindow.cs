@@ -20,7 +20,8 @@ namespace PeerPigeon.WebRtc;
 internal sealed class CongestionWindow
 {
     // A probe keeps this share of what the path holds in flight, for long enough to overlap with the probes of other connections.
-    private const double ProbeGain = 0.6;
+    // A deeper one would also empty the queue of a competitor that has just reduced its window.
+    private const double ProbeGain = 0.85;
     private const long ProbeTime = 200_000;
 
     // The probe of a raised target is more frequent, so it gives up less, and only for about two round trips.
@@ -29,6 +30,7 @@ internal sealed class CongestionWindow
     // A backoff aims a little below what the path holds, so that the queue empties and every flow sees the base delay.
     private const double DrainGain = 0.95;
     private const int StaleTimeouts = 16;
+    private const int StartupLosses = 12;
     private const double Unlimited = double.MaxValue;
 
     private readonly SctpOptions _options;
@@ -86,6 +88,9 @@ internal sealed class CongestionWindow
     private bool IsSlowStart => _threshold == Unlimited;
 
     private bool IsProbing => _probeUntil != 0;
+
+    // The first packets into a buffer that a competitor has filled are lost at any rate. As in BBR's startup, a few losses do not end it.
+    private bool IsJoiningFullBuffer => IsSlowStart && _competition.IsCompeting && _losses.RecentPackets < StartupLosses;
 
     public void OnRoundTrip(long rtt) => _queue.OnRoundTrip(rtt);
 
@@ -176,7 +181,7 @@ internal sealed class CongestionWindow
             ContinueProbe(now, duration);
         else if (_losses.IsCongested && !IsSlowStart)
             Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, _queue.IsBusyBelowLimit);
-        else if (_losses.IsExcessive)
+        else if (_losses.IsExcessive && !IsJoiningFullBuffer)
             Reduce(Math.Max(Cubic.Beta, 1 - _losses.Rate), isSmallBufferFull: false);
         else if (_queue.IsAboveLimit && !_competition.IsCompeting)
             BackOff(now);
@@ -240,6 +245,10 @@ internal sealed class CongestionWindow
     {
         if (_competition.IsCompeting && _queue.Standing < QueueMonitor.Limit / 4)
             _competition.End();
+
+        // What the competitor has added to the queue while this flow sent little must not end slow start.
+        if (!_used || _isFirstRound)
+            _slowStartQueue = _queue.Standing;
         if (!_used)
             return;
         if (!_competition.IsCompeting)

@@ -23,6 +23,9 @@ internal sealed class LossClassifier(SctpOptions options)
     /// <summary>The share of bytes that was lost in the last rounds.</summary>
     public double Rate => _all.Lost / Math.Max(1, _all.Sent);
 
+    /// <summary>The number of packets that were lost in the last rounds.</summary>
+    public double RecentPackets => _all.Lost / options.MaxPacketBytes;
+
     /// <summary>Whether more is lost than <see cref="SctpOptions.LossTolerance"/> allows, whatever the delay.</summary>
     public bool IsExcessive => _all.Lost > 3 * options.MaxPacketBytes && Rate > options.LossTolerance;
 

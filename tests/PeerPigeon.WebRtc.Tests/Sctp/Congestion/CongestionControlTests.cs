@@ -26,6 +26,29 @@ public sealed class CongestionControlTests
     }
 
     [Theory]
+    [InlineData(80, 80)]
+    [InlineData(200, 200)]
+    [InlineData(20, 250)]
+    public void A_transfer_after_small_messages_gets_a_quarter_whenever_it_joins_CUBIC(int rttMs, int bufferMs) =>
+        Assert.All(Enumerable.Range(1, 8), seed =>
+        {
+            var line = new Bottleneck(seed, 20, rttMs, bufferMs);
+            SctpFlow sctp = Connect(line);
+            var tcp = new CubicFlow(line);
+            tcp.Start();
+            for (var i = 0; i < 5 * seed; i++)
+            {
+                sctp.SendMessage();
+                line.Run(0.4);
+            }
+
+            sctp.Start();
+            line.Run(8);
+
+            Assert.InRange(Share(line, sctp, tcp), 0.25, 0.75);
+        });
+
+    [Theory]
     [InlineData(80, 15)]
     [InlineData(200, 200)]
     [InlineData(20, 250)]

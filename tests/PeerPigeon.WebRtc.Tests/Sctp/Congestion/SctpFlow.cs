@@ -34,6 +34,13 @@ internal sealed class SctpFlow : IFlow
         Pump();
     }
 
+    /// <summary>Sends one small message, as a link does before a transfer.</summary>
+    public void SendMessage()
+    {
+        _sender.Association.TrySend(_line.Now, 1, 53, Message.AsMemory(0, 100));
+        Pump();
+    }
+
     private void Pump()
     {
         while (_isSending && _sender.Association.TrySend(_line.Now, 1, 53, Message) == SctpSend.Sent)
