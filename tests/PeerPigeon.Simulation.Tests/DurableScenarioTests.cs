@@ -23,6 +23,10 @@ public sealed class DurableScenarioTests
         ScenarioAssert.NoViolations(Play(plan: null, seed: 96), "durable", nodes: 6, seed: 96);
 
     [Fact]
+    public void Custodian_drops_an_expired_message_once_its_slow_clock_is_corrected() =>
+        ScenarioAssert.NoViolations(Play(plan: null, seed: 75), "durable", nodes: 6, seed: 75);
+
+    [Fact]
     public void Same_seed_gives_the_same_trace() => Assert.Equal(Play("kills", 7).Digest, Play("kills", 7).Digest);
 
     private static ScenarioResult Play(string? plan, ulong seed)

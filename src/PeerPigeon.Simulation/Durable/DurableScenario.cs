@@ -202,7 +202,7 @@ internal sealed class DurableScenario
         _oracle.CheckComplete();
         if (Has("clocks") && _fleet.All.Any(member => Holdings(member).Any()))
         {
-            // A member that has started with a slow clock keeps an expired message for that much longer, or until it restarts with a better one.
+            // A member that has started with a slow clock keeps an expired message for that much longer, or until its clock is corrected.
             foreach (QueueMember member in _fleet.All)
             {
                 member.Peer.Leave();

@@ -100,6 +100,11 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         }
 
+        // A custodian that started with a slow clock has too late a deadline. No single clock may discard a message, but two that agree may.
+        if (answer.Result == OfferAnswer.Skipped && IsDirect && !flow.Key.IsNotices && flow.Key.From != context.Self
+            && sent.Item.Key.Id.Expires <= context.Now)
+            forwarder.OnDone(sent.Item, QueueState.Expired);
+
         switch (answer.Result)
         {
             case OfferAnswer.Stored or OfferAnswer.Skipped when sent.Item == _checked: _checked = null; break;
