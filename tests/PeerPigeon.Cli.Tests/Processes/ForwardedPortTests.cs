@@ -11,6 +11,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
 {
     private readonly string _key = Path.GetTempFileName();
+    private readonly DirectoryInfo _states = Directory.CreateTempSubdirectory();
     private readonly TcpListener _server = new(IPAddress.Loopback, 0);
     private readonly List<PigeonProcess> _processes = [];
     private PigeonProcess _office = null!, _shop = null!;
@@ -39,6 +40,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
     {
         _server.Dispose();
         File.Delete(_key);
+        _states.Delete(recursive: true);
     }
 
     [Fact]
@@ -56,6 +58,41 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         PigeonProcess impostor = await JoinAsync("shop", "--expose", $"echo={_server.LocalEndpoint}");
         await _office.EventAsync("member-joined", line => (string?)line["peerId"] == impostor.PeerId, TestTimeouts.Mesh);
         await AssertResetAsync(_ports[0], "Another id now claims the name");
+    }
+
+    [Fact]
+    public async Task Name_stays_pinned_across_a_restart_until_its_new_id_is_accepted()
+    {
+        PigeonProcess till = await JoinAsync("till", "--state", Path.Combine(_states.FullName, "old"), "--expose", $"echo={_server.LocalEndpoint}");
+        await AssertForwardedAsync(await RestartOfficeAsync(till));
+        await StopAsync(till);
+
+        till = await JoinAsync("till", "--state", Path.Combine(_states.FullName, "new"), "--expose", $"echo={_server.LocalEndpoint}");
+        await AssertResetAsync(await RestartOfficeAsync(till), "(name_changed)");
+
+        JObject accepted = await _office.CommandAsync(
+            "enqueue", ("to", "till"), ("topic", "hello"), ("content", 1), ("expiresInSeconds", 60), ("acceptChangedId", true));
+        Assert.True((bool)accepted["ok"]!, $"{accepted}");
+        await AssertForwardedAsync(await RestartOfficeAsync(till));
+
+        async Task<IPEndPoint> RestartOfficeAsync(PigeonProcess target)
+        {
+            await StopAsync(_office);
+            _office = await JoinAsync("office", "--state", Path.Combine(_states.FullName, "office"), "--forward", "0=till/echo");
+            await _office.EventAsync("member-joined", line => (string?)line["peerId"] == target.PeerId, TestTimeouts.Mesh);
+            return IPEndPoint.Parse((string)(await PortsAsync(_office))[0]["address"]!);
+        }
+
+        async Task AssertForwardedAsync(IPEndPoint port)
+        {
+            using Socket client = await ConnectAsync(port), served = await _server.AcceptSocketAsync().WaitAsync(TestTimeouts.Mesh);
+        }
+
+        static Task StopAsync(PigeonProcess peer)
+        {
+            peer.Signal(System.Runtime.InteropServices.PosixSignal.SIGTERM);
+            return peer.ExitAsync(TestTimeouts.Mesh);
+        }
     }
 
     [Theory, InlineData(true), InlineData(false)]

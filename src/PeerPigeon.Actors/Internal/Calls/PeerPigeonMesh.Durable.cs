@@ -10,6 +10,9 @@ public sealed partial class PeerPigeonMesh
 
     internal QueueView QueueView => _view.Queue;
 
+    /// <summary>The id that the state directory remembers for a name.</summary>
+    internal async Task<PeerId?> FindPinnedIdAsync(string name) => (await AskQueuesAsync<PinnedId>(new GetPinnedId(name), CancellationToken.None)).Id;
+
     async Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAsync<T>(
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken)
     {

@@ -132,6 +132,12 @@ internal static class StorageProtocol
     /// <summary>Answered with <see cref="Done"/> when all changes are on the disk.</summary>
     public sealed record CommitQueue : IQueueCommand;
 
+    /// <summary>Asks for the id that a name is pinned to in the state directory. The answer is <see cref="PinnedId"/>.</summary>
+    internal sealed record GetPinnedId(string Name) : IQueueCommand;
+
+    /// <summary>Null unless the name has been seen with a member that has a state directory.</summary>
+    internal sealed record PinnedId(PeerId? Id);
+
     /// <summary>Sent to the storage actor itself. Answered with <see cref="Done"/> when no document waits for a commit.</summary>
     public sealed record CommitDocuments;
 

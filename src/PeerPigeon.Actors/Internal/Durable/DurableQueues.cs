@@ -95,7 +95,9 @@ internal sealed class DurableQueues
                 : new(MeshErrors.KeyMissing, "durable messages need a peer with a key; do not set PeerId or --peer-id");
         }
 
-        if (command is GetReceipt or ListQueue or GetMessage or GetQueueUsage)
+        if (command is GetPinnedId pin)
+            reply(new PinnedId(_isStarted && _context.Mesh.HasState ? _addresses.FindPin(pin.Name) : null));
+        else if (command is GetReceipt or ListQueue or GetMessage or GetQueueUsage)
             ReplyWhenStored(Read(command), reply);
         else
             Change(command, reply);

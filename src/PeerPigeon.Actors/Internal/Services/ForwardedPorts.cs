@@ -5,7 +5,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Actors;
 
 /// <summary>Runs the exposed and the forwarded TCP ports of a hosted mesh. Their connections end with its streams.</summary>
-internal sealed class ForwardedPorts(IPeerPigeonMesh mesh, MeshView view) : IDisposable
+internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10), AcceptPause = TimeSpan.FromMilliseconds(200);
 
@@ -65,7 +65,7 @@ internal sealed class ForwardedPorts(IPeerPigeonMesh mesh, MeshView view) : IDis
         using PortConnection connection = new(socket, traffic);
         try
         {
-            await using ServiceStream stream = await mesh.OpenAsync(await member.ResolveAsync(), rule.Service);
+            await using ServiceStream stream = await ((IPeerPigeonMesh)mesh).OpenAsync(await member.ResolveAsync(), rule.Service);
             return await connection.CopyAsync(stream);
         }
         catch (MeshException error)

@@ -2,34 +2,53 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The target of a forwarded port. Outside a managed network a name is only a claim, so it stays with the id that had it first.</summary>
+/// <summary>
+/// The target of a forwarded port. Outside a managed network a name is only a claim, so it stays with the id that had it first: the one in the
+/// <see cref="AddressBook"/>, or else the first of this run.
+/// </summary>
 internal sealed class PinnedMember
 {
     private readonly IPeerPigeonMesh _mesh;
-    private readonly bool _pins;
+    private readonly Func<Task<PeerId?>>? _findStored;
     private object? _id;
 
-    public PinnedMember(IPeerPigeonMesh mesh, MeshView view, To named)
+    public PinnedMember(PeerPigeonMesh mesh, MeshView view, To named)
     {
-        (_mesh, Named, _pins) = (mesh, named, view.Managed is null && named.MemberName is not null);
-        if (_pins)
-            mesh.MemberJoined += (_, _) => Observe();
+        (_mesh, Named) = (mesh, named);
+        if (view.Managed is not null || named.MemberName is not { } name)
+            return;
+        _findStored = () => mesh.FindPinnedIdAsync(name);
+        mesh.MemberJoined += (_, _) => _ = ObserveAsync();
     }
 
     public To Named { get; }
 
     /// <exception cref="MeshException">No member has had the name yet, or several have.</exception>
-    public async ValueTask<To> ResolveAsync() => !_pins ? Named : _id is PeerId id ? id : Pin(await _mesh.ResolveAsync(Named));
+    public async ValueTask<To> ResolveAsync() =>
+        _findStored is null ? Named : _id is PeerId id ? id : await PinAsync(() => _mesh.ResolveAsync(Named));
 
     public string Explain(MeshException error) => _id is PeerId id && _mesh.FindMembers(Named).Any(member => member.PeerId != id)
-        ? $"{error.Message}. Another id now claims the name; if you have replaced that member, restart this peer"
+        ? $"{error.Message}. Another id now claims the name ({MeshErrors.NameChanged}); if you have replaced that member, forward to its id, or "
+            + "restart this peer. With a state directory, first enqueue one message for it with --accept-changed-id or CallOptions.AcceptChangedId"
         : error.Message;
 
-    private void Observe()
+    private async Task ObserveAsync()
     {
-        if (_id is null && !_mesh.IsUsingGlobalFallback && _mesh.FindMembers(Named) is [{ Verified: true } only] && !only.NetworkName.IsGlobal)
-            Pin(only.PeerId);
+        if (_id is not null || _mesh.IsUsingGlobalFallback || _mesh.FindMembers(Named) is not [{ Verified: true, NetworkName.IsGlobal: false } only])
+            return;
+        try
+        {
+            await PinAsync(() => Task.FromResult(only.PeerId));
+        }
+        catch (Exception error) when (error is MeshException or ObjectDisposedException)
+        {
+            // The mesh is stopping or has left the network. The next connection tries again.
+        }
     }
 
-    private PeerId Pin(PeerId id) => Interlocked.CompareExchange(ref _id, id, null) is PeerId first ? first : id;
+    private async Task<PeerId> PinAsync(Func<Task<PeerId>> findPresent)
+    {
+        PeerId id = await _findStored!() ?? await findPresent();
+        return Interlocked.CompareExchange(ref _id, id, null) is PeerId first ? first : id;
+    }
 }

@@ -99,6 +99,15 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         return (found.Id, found.Key);
     }
 
+    /// <summary>The id that a name is pinned to. The application uses the name, so it is added even if the table is full.</summary>
+    public PeerId? FindPin(string name)
+    {
+        if (Find(name) is null && _observed.FirstOrDefault(claim => Labels.NameComparer.Equals(claim.Key, name)) is { Key: not null } claim
+            && Describe(claim.Value.Item1, hasState: true) is { } address)
+            Save(name, address);
+        return Find(name)?.Pinned;
+    }
+
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
 
