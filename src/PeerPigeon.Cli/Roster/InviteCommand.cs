@@ -70,6 +70,7 @@ internal static class InviteCommand
             ["expiresInSeconds"] = parsed.GetValue(ExpiresIn),
             ["replace"] = parsed.GetValue(Replace),
         };
+        await MemberCommands.WarnOfUnknownRolesAsync("invite", node, parsed, env);
         JObject invited = await node.PostAsync("api/roster/invite", request, ("invitation", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("invited", invited);

@@ -48,7 +48,11 @@ internal static class MemberCommands
             if (roles.Length == 0 != parsed.GetValue(NoRoles))
                 throw Usage.Error("roles", "give either --role ROLE for each role that the member is to have, or --none");
             JObject request = new() { ["member"] = parsed.GetValue(Member), ["roles"] = new JArray(roles) };
-            return NodeVerb.RunAsync("roles", parsed, env, node => ChangeAsync(node, "roles", request, "roles set", parsed, env));
+            return NodeVerb.RunAsync("roles", parsed, env, async node =>
+            {
+                await WarnOfUnknownRolesAsync("roles", node, parsed, env);
+                await ChangeAsync(node, "roles", request, "roles set", parsed, env);
+            });
         });
         return verb;
     }
@@ -75,6 +79,21 @@ internal static class MemberCommands
             env.WriteEvent("roster-changed", result);
         else
             env.Out.WriteLine(done);
+    }
+
+    /// <summary>Warns of each <c>--role</c> that the policy lacks. It is no error, because a role may only serve to select members.</summary>
+    public static async Task WarnOfUnknownRolesAsync(string verb, NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        if (parsed.GetValue(Roles) is not { Length: > 0 } roles
+            || (await node.GetAsync("api/roster", ("members", JTokenType.Array)))["policy"] is not JObject policy)
+            return;
+        string[] known = ["admin", .. (policy["roles"] as JObject ?? []).Properties().Select(role => role.Name).Where(name => name != "admin")];
+        foreach (string role in roles.Except(known, StringComparer.Ordinal))
+        {
+            env.Error.WriteLine(
+                $"pigeon {verb}: warning: the policy has no role '{CliOptions.Shown(role)}', so it permits nothing; "
+                + $"its roles are {string.Join(", ", known.Select(CliOptions.Shown))}");
+        }
     }
 
     /// <summary>Writes one event for each item with <c>--json</c>, and otherwise a table.</summary>

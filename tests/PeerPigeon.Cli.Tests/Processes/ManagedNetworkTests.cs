@@ -42,6 +42,10 @@ public sealed class ManagedNetworkTests : IDisposable
         await File.WriteAllTextAsync(PathOf("shop-31.txt"), invitation + "\r\n", Encoding.Unicode);
         await File.WriteAllTextAsync(PathOf("policy.json"), """{ "roles": { "shop": { "publish": ["sales.{name}"] } } }""", Encoding.Unicode);
         await RunAsync(0, "policy", "set", PathOf("policy.json"), "--node", Node);
+        await using PigeonProcess mistyped = Start("office", "invite", "--name", "shop-32", "--role", "shop", "--role", "shpo", "--node", Node);
+        Assert.Equal(0, await mistyped.ExitAsync(TestTimeouts.Start));
+        Assert.Equal(
+            "pigeon invite: warning: the policy has no role 'shpo', so it permits nothing; its roles are admin, shop", mistyped.Errors.Trim());
         await office.CommandAsync("subscribe", ("topic", "sales.*"));
         await using PigeonProcess shop = Start("shop", "join", "--invitation-file", PathOf("shop-31.txt"), "--state", PathOf("shop"), "--json");
         await shop.EventAsync("member-joined", within: TestTimeouts.Start + TestTimeouts.Mesh);
@@ -57,6 +61,10 @@ public sealed class ManagedNetworkTests : IDisposable
         await using PigeonProcess second = Start("shop", "join", "--invitation-file", PathOf("shop-31.txt"), "--state", PathOf("second"), "--json");
         Assert.Equal(1, await second.ExitAsync(TestTimeouts.Start + TestTimeouts.Mesh));
         Assert.Contains("already been used", second.Errors, StringComparison.Ordinal);
+
+        await using PigeonProcess demoted = Start("office", "roles", "shop-31", "--role", "shpo", "--node", Node);
+        Assert.Equal(0, await demoted.ExitAsync(TestTimeouts.Start));
+        Assert.Contains("warning: the policy has no role 'shpo'", demoted.Errors, StringComparison.Ordinal);
 
         await RunAsync(0, "remove", "shop-31", "--node", Node);
         Assert.Contains("removed shop-31", (await RunAsync(0, "roster", "--node", Node))[^1], StringComparison.Ordinal);
