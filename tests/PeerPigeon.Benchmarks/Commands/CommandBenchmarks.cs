@@ -58,8 +58,7 @@ internal static class CommandBenchmarks
         ResultTable table = run.AddTable("Measurement");
         for (var round = 0; round < run.Rounds; round++)
         {
-            string output = await Tool.RunAsync(Tool.Pigeon(["bench", .. arguments]), run.Stop);
-            JToken cases = JObject.Parse(output.TrimEnd().Split('\n')[^1])["cases"]!;
+            JToken cases = (await Tool.ResultAsync(["bench", .. arguments], run.Stop))["cases"]!;
             foreach (Metric metric in metrics)
                 table.Add(metric.Title, "PeerPigeon", metric.ValueOf(cases.Single(metric.Matches)));
         }

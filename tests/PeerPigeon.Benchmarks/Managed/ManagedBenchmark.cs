@@ -15,13 +15,14 @@ internal static class ManagedBenchmark
     private const int Callers = 64;
     private const string Policy = """{ "roles": { "shop": { "publish": ["sales.{name}"], "call": ["stock.*", "echo"] } } }""";
 
-    public static async Task RunAsync(BenchmarkRun run)
+    public static async Task<(Figure Load, Figure Private, Figure Managed)> RunAsync(BenchmarkRun run)
     {
         string directory = Directory.CreateTempSubdirectory().FullName;
         try
         {
-            await MeasureLoadAsync(run, Path.Combine(directory, "large"));
-            await MeasureRequestsAsync(run, directory);
+            Figure load = await MeasureLoadAsync(run, Path.Combine(directory, "large"));
+            (Figure plain, Figure managed) = await MeasureRequestsAsync(run, directory);
+            return (load, plain, managed);
         }
         finally
         {
@@ -29,12 +30,12 @@ internal static class ManagedBenchmark
         }
     }
 
-    private static async Task MeasureLoadAsync(BenchmarkRun run, string state)
+    private static async Task<Figure> MeasureLoadAsync(BenchmarkRun run, string state)
     {
         int members = run.Size(5000, 50);
         MeshRoster.CreateNetwork(new() { StatePath = state, NetworkName = "chain", Name = "office", LanDiscovery = true });
         ManagedSetup.UseStopped(state, network => network.Accept(CreateHistory(network, members)));
-        await run.MeasureAsync($"load a roster of {members} members and {members} removals", Unit.Microseconds, timer =>
+        return await run.MeasureAsync($"load a roster of {members:N0} members and {members:N0} removals", Unit.Microseconds, timer =>
         {
             timer.Start();
             int loaded = ManagedSetup.UseStopped(state, network => network.Roster.Revision + network.KeyCount);
@@ -72,7 +73,7 @@ internal static class ManagedBenchmark
         }
     }
 
-    private static async Task MeasureRequestsAsync(BenchmarkRun run, string directory)
+    private static async Task<(Figure Private, Figure Managed)> MeasureRequestsAsync(BenchmarkRun run, string directory)
     {
         await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
         (Uri url, string key, string office) = (new(hub.Urls[0]), NetworkKey.Create().ToText(), Path.Combine(directory, "office"));
@@ -90,7 +91,8 @@ internal static class ManagedBenchmark
             // The code that both share is optimized first, so that the order does not matter.
             await Task.WhenAll(AskAsync(shop, new(), run.Size(12, 0.1)), AskAsync(plain, new(), run.Size(12, 0.1)));
             Figure baseline = await run.MeasureAsync("requests, private (baseline)", Unit.PerSecond, timer => AskAsync(plain, timer, run.Size(2, 0.1)));
-            await run.MeasureAsync("requests, managed", Unit.PerSecond, timer => AskAsync(shop, timer, run.Size(2, 0.1)), baseline);
+            return (
+                baseline, await run.MeasureAsync("requests, managed", Unit.PerSecond, timer => AskAsync(shop, timer, run.Size(2, 0.1)), baseline));
         }
         finally
         {

@@ -75,6 +75,13 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
     /// <summary>Starts a peer on each of two machines, in a network of their own.</summary>
     public (TestbedPeer, TestbedPeer) StartPair(LabMachine one, LabMachine other) => (Join(one, one.Name), Join(other, one.Name));
 
+    public TestbedPeer Join(LabMachine machine, string network, params string[] options)
+    {
+        TestbedPeer peer = new(On(machine, Tool.Pigeon(["join", HubUrlFor(machine), "--network", network, "--no-fallback", .. options])), stop);
+        _processes.Add(peer);
+        return peer;
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (IAsyncDisposable process in _processes)
@@ -94,12 +101,5 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
         _processes.Add(process);
         if (await Task.WhenAny(ready.Task, process.Exited).WaitAsync(stop) != ready.Task)
             throw await Tool.ExitErrorAsync(process);
-    }
-
-    private TestbedPeer Join(LabMachine machine, string network)
-    {
-        TestbedPeer peer = new(On(machine, Tool.Pigeon("join", HubUrlFor(machine), "--network", network, "--no-fallback")), stop);
-        _processes.Add(peer);
-        return peer;
     }
 }

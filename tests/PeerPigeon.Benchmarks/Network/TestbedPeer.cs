@@ -11,7 +11,6 @@ internal sealed class TestbedPeer : IAsyncDisposable
     public const string Connected = "peer-connected";
 
     private readonly ConcurrentDictionary<string, TaskCompletionSource<JObject>> _waiting = new(StringComparer.Ordinal);
-    private readonly ChildProcess _process;
     private readonly CancellationToken _stop;
     private int _lastId;
 
@@ -19,9 +18,11 @@ internal sealed class TestbedPeer : IAsyncDisposable
     {
         _stop = stop;
         Task<JObject> connected = Register(Connected);
-        _process = Tool.Start(start, OnLine);
+        Process = Tool.Start(start, OnLine);
         FirstLink = UnlessExitedAsync(connected);
     }
+
+    public ChildProcess Process { get; }
 
     /// <summary>The first <see cref="Connected"/> event.</summary>
     public Task<JObject> FirstLink { get; }
@@ -34,17 +35,17 @@ internal sealed class TestbedPeer : IAsyncDisposable
     {
         int id = Interlocked.Increment(ref _lastId);
         Task<JObject> pending = NextAsync($"reply {id}");
-        _process.WriteLine(new JObject(fields.AsEnumerable()) { ["id"] = id, ["cmd"] = name }.ToString(Newtonsoft.Json.Formatting.None));
+        Process.WriteLine(new JObject(fields.AsEnumerable()) { ["id"] = id, ["cmd"] = name }.ToString(Newtonsoft.Json.Formatting.None));
         JObject reply = await pending;
         return (bool)reply["ok"]! ? reply["result"] : throw new BenchmarkFailedException($"the command {name} failed: {reply["error"]}");
     }
 
-    public ValueTask DisposeAsync() => _process.DisposeAsync();
+    public ValueTask DisposeAsync() => Process.DisposeAsync();
 
     private Task<JObject> Register(string key) => _waiting.GetOrAdd(key, _ => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     private async Task<JObject> UnlessExitedAsync(Task<JObject> line) =>
-        await Task.WhenAny(line, _process.Exited).WaitAsync(_stop) == line ? await line : throw await Tool.ExitErrorAsync(_process);
+        await Task.WhenAny(line, Process.Exited).WaitAsync(_stop) == line ? await line : throw await Tool.ExitErrorAsync(Process);
 
     private void OnLine(string line)
     {

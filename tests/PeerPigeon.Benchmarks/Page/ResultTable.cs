@@ -26,6 +26,7 @@ internal sealed class ResultTable(string heading, (string Column, string Baselin
 
     private string Cell(string row, string column) => Values<string>(row, column) is [_, ..] outcomes
         ? string.Join(", ", outcomes.CountBy(text => text, StringComparer.Ordinal).Select(one => $"{one.Key} ({one.Value} of {outcomes.Length})"))
+        : Values<double>(row, column) is [var only] ? Spread.Format(only)
         : SpreadOf(row, column)?.ToString() ?? Empty;
 
     private string Ratio(string row, string column, string baseline) =>

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Benchmarks;
@@ -15,6 +16,10 @@ internal static class Tool
     /// <summary>The first line that a program prints for <c>--version</c>.</summary>
     public static async Task<string> VersionAsync(string program, CancellationToken stop) =>
         (await RunAsync(new(program, ["--version"]), stop)).Split('\n')[0].Trim();
+
+    /// <summary>Runs a verb of <c>pigeon</c> and returns its last line of JSON.</summary>
+    public static async Task<JObject> ResultAsync(string[] arguments, CancellationToken stop) =>
+        JObject.Parse((await RunAsync(Pigeon(arguments), stop)).TrimEnd().Split('\n')[^1]);
 
     /// <summary>Runs a program to its end and returns its standard output.</summary>
     public static async Task<string> RunAsync(ProcessStartInfo start, CancellationToken stop)
