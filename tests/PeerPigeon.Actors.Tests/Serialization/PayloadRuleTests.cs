@@ -28,6 +28,13 @@ public sealed class PayloadRuleTests
     }
 
     [Fact]
+    public void Refusal_of_a_number_names_its_path_only_if_it_has_one()
+    {
+        Assert.Contains("value 2.6; declare", Assert.Throws<MeshException>(() => Read<int>("2.6")).Message, StringComparison.Ordinal);
+        Assert.Contains("value 2.6 of '[0]'; declare", Assert.Throws<MeshException>(() => Read<int[]>("[2.6]")).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Other_spellings_of_a_value_are_read()
     {
         Assert.Equal([2, 1000, 5, null], Read<int?[]>("""[2.0, 1e3, "5", ""]"""));

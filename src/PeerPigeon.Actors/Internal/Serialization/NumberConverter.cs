@@ -73,7 +73,8 @@ internal sealed class NumberConverter : ReadingConverter
         }
 
         object value = _parse(text) ?? throw new JsonSerializationException(
-            $"{_type.Name} cannot hold the value {Labels.Escape(Encoding.UTF8.GetString(text), 40)} of '{reader.Path}'; declare a type that can");
+            $"{_type.Name} cannot hold the value {Labels.Escape(Encoding.UTF8.GetString(text), 40)}"
+            + $"{(reader.Path.Length > 0 ? $" of '{reader.Path}'" : "")}; declare a type that can");
         return _isEnum ? Enum.ToObject(_type, value) : value;
     }
 
