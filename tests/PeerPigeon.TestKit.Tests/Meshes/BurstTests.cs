@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
