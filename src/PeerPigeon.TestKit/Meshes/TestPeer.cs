@@ -51,7 +51,7 @@ public sealed class TestPeer
     /// <summary>Whether the peer's simulated process is running.</summary>
     public bool IsRunning { get; private set; }
 
-    /// <summary>How far the peer's wall clock is ahead; negative if it is behind. A change takes effect at once, and does not affect timers.</summary>
+    /// <summary>How far the peer's wall clock is ahead, or behind if negative. A change applies at once, and does not affect timers.</summary>
     public TimeSpan ClockOffset { get; set; }
 
     /// <summary>Whether the simulated disk refuses documents, durable messages and roster changes.</summary>

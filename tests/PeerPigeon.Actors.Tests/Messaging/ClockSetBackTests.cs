@@ -13,6 +13,7 @@ public sealed class ClockSetBackTests : MessagingSpec
     public void Its_frames_are_not_taken_for_replays(NodeType type, int hours)
     {
         TestPeer office = Add("office", mesh => mesh.NodeType = NodeType.Server), edge = Add("edge", mesh => mesh.NodeType = type);
+        Add("other");
         var received = 0;
         office.Mesh.MessageReceived += (_, _) => received++;
         Pass(3 * 3600);

@@ -1,4 +1,3 @@
-
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
 /// <summary>Broadcasts at such a rate that the history covers less time than the repair of a gossip tree takes.</summary>
