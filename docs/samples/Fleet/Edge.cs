@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 
 namespace Fleet;
 
-/// <summary>The computer in a shop, with a till, a thermostat and a display. It reports to the office, and accepts commands, settings and firmware.</summary>
+/// <summary>The computer in a shop, with a till, a thermostat and a display. It reports to the office, and follows its commands.</summary>
 internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : BackgroundService
 {
     private const int DisplayLines = 4;

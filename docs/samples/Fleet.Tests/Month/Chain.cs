@@ -9,7 +9,8 @@ namespace Fleet.Month;
 /// <summary>Two office instances and their shops in a managed network, with the sample's configuration and policy.</summary>
 internal sealed class Chain : IDisposable
 {
-    private static readonly IConfiguration Configuration = new ConfigurationBuilder().AddJsonFile("appsettings.json").Build().GetSection("PeerPigeon");
+    private static readonly IConfiguration Configuration =
+        new ConfigurationBuilder().AddJsonFile("appsettings.json").Build().GetSection("PeerPigeon");
 
     private readonly int _leaves;
     private readonly List<Machine> _machines = [];

@@ -7,6 +7,9 @@ internal sealed class Commands(Chain chain)
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
+    // A command expires by its office's clock, which can jump from one extreme to the other.
+    private static readonly TimeSpan ClockStep = 2 * Faults.MaxOfficeClockError;
+
     // Longer than the lifetime and the longest outage together, so that late receipts have arrived.
     private static readonly TimeSpan Observation = TimeSpan.FromDays(5);
 
@@ -14,7 +17,8 @@ internal sealed class Commands(Chain chain)
     private readonly List<Command> _finished = [];
 
     /// <summary>How many commands have ended in each state. Those that a restored office has forgotten have none.</summary>
-    public string Outcomes => string.Join(", ", _finished.CountBy(command => command.State?.ToString() ?? "Forgotten").Select(pair => $"{pair.Value} {pair.Key}"));
+    public string Outcomes =>
+        string.Join(", ", _finished.CountBy(command => command.State?.ToString() ?? "Forgotten").Select(pair => $"{pair.Value} {pair.Key}"));
 
     public int Handled => _finished.Count(command => command.State == QueueState.Handled);
 
@@ -69,12 +73,12 @@ internal sealed class Commands(Chain chain)
 
         Expect(command, before is null or QueueState.Waiting || state == before || state == QueueState.Handled || isRestored, $"was {before} before");
         Expect(command, state != QueueState.Handled || command.Runs > 0, "has never run");
-        Expect(command, state != QueueState.Waiting || age < Lifetime + Faults.MaxOfficeClockError * 2 + Machine.RecoveryTime, "has no outcome");
+        Expect(command, state != QueueState.Waiting || age < Lifetime + ClockStep + Machine.RecoveryTime, "has no outcome");
         Expect(command, state is QueueState.Waiting or QueueState.Handled or QueueState.Expired || command.Shop.IsRetired, "has failed");
         if (state == QueueState.Handled)
             command.HandledAtInterruptions ??= command.Shop.Interruptions;
         else if (command.Shop.IsSteady && age >= Machine.RecoveryTime && !(isRestored && state == QueueState.Expired))
-            Expect(command, command.Runs == 0 && age > Lifetime - Faults.MaxOfficeClockError * 2, $"has run {command.Runs} times, and both ends are online");
+            Expect(command, command.Runs == 0 && age > Lifetime - ClockStep, $"has run {command.Runs} times, and both ends are online");
     }
 
     private void Finish(Command command)
@@ -97,7 +101,8 @@ internal sealed class Commands(Chain chain)
     }
 
     private void Expect(Command command, bool condition, string violation) => chain.Agenda.Check(
-        condition, () => $"{command.Text} ({command.Id}) of {command.SentAt} from {command.Office} to {command.Shop} is {command.State}, but {violation}");
+        condition,
+        () => $"{command.Text} ({command.Id}) of {command.SentAt} from {command.Office} to {command.Shop} is {command.State}, but {violation}");
 
     private sealed record Command(OfficeMachine Office, ShopMachine Shop, string Text, string Id, TimeSpan SentAt)
     {

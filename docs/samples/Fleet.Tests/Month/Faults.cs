@@ -7,7 +7,8 @@ internal sealed class Faults(Chain chain, Sales sales)
 {
     public static readonly TimeSpan MaxOfficeClockError = TimeSpan.FromHours(3);
 
-    private static readonly TimeSpan[] ShopClockErrors = [TimeSpan.FromMinutes(5), TimeSpan.FromHours(3), TimeSpan.FromDays(2), TimeSpan.FromDays(150)];
+    private static readonly TimeSpan[] ShopClockErrors =
+        [TimeSpan.FromMinutes(5), TimeSpan.FromHours(3), TimeSpan.FromDays(2), TimeSpan.FromDays(150)];
 
     private Agenda Agenda => chain.Agenda;
 

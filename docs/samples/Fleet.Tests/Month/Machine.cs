@@ -106,8 +106,8 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
         };
     }
 
-    public void CheckApplication() =>
-        agenda.Check(_process is null || IsRetired || !_application.IsCompleted, () => $"the application of {this} has ended: {_application.Exception}");
+    public void CheckApplication() => agenda.Check(
+        _process is null || IsRetired || !_application.IsCompleted, () => $"the application of {this} has ended: {_application.Exception}");
 
     public void Dispose() => _process?.Dispose();
 

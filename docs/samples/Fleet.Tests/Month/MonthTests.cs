@@ -15,7 +15,8 @@ public sealed class MonthTests(ITestOutputHelper output)
     /// <summary>The seeds in <c>FLEET_SEEDS</c>, such as 7 or 1-50.</summary>
     public static TheoryData<int> Seeds()
     {
-        int[] range = [.. (Environment.GetEnvironmentVariable("FLEET_SEEDS") ?? "1").Split('-').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))];
+        string seeds = Environment.GetEnvironmentVariable("FLEET_SEEDS") ?? "1";
+        int[] range = [.. seeds.Split('-').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))];
         return [.. Enumerable.Range(range[0], range[^1] - range[0] + 1)];
     }
 
@@ -23,7 +24,7 @@ public sealed class MonthTests(ITestOutputHelper output)
     [MemberData(nameof(Seeds))]
     public void Every_sale_arrives_every_command_has_one_outcome_and_usage_levels_off(int seed)
     {
-        using StreamWriter? trace = Environment.GetEnvironmentVariable("FLEET_TRACE") is { } path ? new($"{path}{seed}.txt") { AutoFlush = true } : null;
+        using StreamWriter? trace = Environment.GetEnvironmentVariable("FLEET_TRACE") is { } prefix ? new($"{prefix}{seed}.txt") : null;
         int leaves = (seed % 10) switch { 3 => 0, 2 or 7 => ShopCount * 4 / 5, _ => ShopCount };
         using var chain = new Chain(seed, ShopCount, leaves, trace is null ? null : trace.WriteLine);
         (Sales sales, Commands commands, Operator staff) = (new(chain), new(chain), new(chain));
@@ -51,7 +52,9 @@ public sealed class MonthTests(ITestOutputHelper output)
         Assert.Equal(0, sales.Open);
         Assert.InRange(sales.Recorded, Days * ShopCount * SalesPerShopAndDay * 0.9, double.MaxValue);
         Assert.InRange(commands.Handled, Days * CommandsPerDay * 0.75, double.MaxValue);
-        output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.LostWithDisk} lost with their disk; commands: {commands.Outcomes}; {usage.Check()}");
+        output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.LostWithDisk} lost with their disk");
+        output.WriteLine($"Commands: {commands.Outcomes}");
+        output.WriteLine($"From the second week to the last: {usage.Check()}");
 
         void RunDay(int day)
         {

@@ -26,7 +26,8 @@ internal sealed class Operator(Chain chain)
         foreach (ShopMachine shop in steady)
         {
             EdgeStatus? status = statuses.GetValueOrDefault(shop.Name);
-            chain.Agenda.Check(status is not null, () => $"{shop} does not answer {office}, which {(statuses.ContainsKey(shop.Name) ? "lists" : "does not list")} it");
+            chain.Agenda.Check(statuses.ContainsKey(shop.Name), () => $"{office} does not list {shop}");
+            chain.Agenda.Check(status is not null, () => $"{shop} does not answer {office}");
             chain.Agenda.Check(!mustBeCurrent || status!.Settings == _settings, () => $"{shop} has {status!.Settings} instead of {_settings}");
         }
     }

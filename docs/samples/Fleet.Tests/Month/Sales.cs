@@ -30,7 +30,10 @@ internal sealed class Sales(Chain chain)
         if (chain.SteadyOffices.Count == 0)
             return;
         foreach ((ShopMachine shop, Sale sale, TimeSpan at) in _open)
-            chain.Agenda.Check(!shop.IsSteady || chain.Agenda.Now - at < Machine.RecoveryTime, () => $"{sale} of {shop} at {at} has not reached an office");
+        {
+            bool isDue = shop.IsSteady && chain.Agenda.Now - at >= Machine.RecoveryTime;
+            chain.Agenda.Check(!isDue, () => $"{sale} of {shop} at {at} has not reached an office");
+        }
     }
 
     // The till repeats a sale until the mesh has accepted it.
