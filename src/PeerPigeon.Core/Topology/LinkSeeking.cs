@@ -21,21 +21,6 @@ internal static class LinkSeeking
     public static bool IsInNeed(TopologyState state, TopologyRules rules) =>
         rules.AutoDiscovery && (FullNeighbours.Others(state) > 0 || (IsLacking(state, rules) && !HasEnough(state, rules)));
 
-    /// <summary>When a peer without links may make its next offer, if it has failed to reach every peer that it knows.</summary>
-    public static DateTimeOffset? NextRetryWhileCutOff(TopologyState state, TopologyRules rules)
-    {
-        if (!rules.AutoDiscovery || !state.Links.IsEmpty || !state.Attempts.IsEmpty || !state.Handovers.IsEmpty)
-            return null;
-        DateTimeOffset retry = DateTimeOffset.MaxValue;
-        foreach ((_, KnownPeer known) in state.Known)
-        {
-            if (known.Traits.CanLink)
-                retry = Times.Earlier(retry, known.Failures == 0 ? DateTimeOffset.MinValue : known.RetryAt);
-        }
-
-        return retry;
-    }
-
     /// <summary>Offers links to the peers that a neighbour handed over, using reserve links if needed.</summary>
     /// <remarks>The neighbour sends the handover to both peers; the greater id offers at once.</remarks>
     public static TopologyState TakeHandovers(

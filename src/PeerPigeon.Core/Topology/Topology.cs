@@ -52,8 +52,6 @@ public static class Topology
     public static DateTimeOffset NextDeadline(TopologyState state, TopologyRules rules, DateTimeOffset now)
     {
         DateTimeOffset nextMoment = now + TimeSpan.FromTicks(1);
-        if (LinkSeeking.NextRetryWhileCutOff(state, rules) is { } retry && retry > now)
-            return Times.Earlier(retry, ComponentLeader.NextDeadline(state, rules, now) is var lead && lead > now ? lead : nextMoment);
         if (!state.Attempts.IsEmpty || !state.Handovers.IsEmpty || IdleLinkPolicy.For(rules).IsOn
             || LinkSeeking.IsInNeed(state, rules) || LegacyContact.IsSought(state, rules) || LinkShedding.IsDelayed(state, rules, now))
         {
