@@ -33,6 +33,18 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
     /// <exception cref="MeshException">The read is refused, the host is stopping, or the peer has found nothing and is still catching up.</exception>
     public async Task<T> ReadAsync<T>(StorageProtocol.ICommand command, Func<T, Finding> judge, CancellationToken stop)
     {
+        try
+        {
+            return await ReadOrWaitAsync(command, judge, stop);
+        }
+        catch (MeshException interrupted) when (interrupted.Code is MeshErrors.NotConnected or MeshErrors.Internal && view.Ending.HasBegun)
+        {
+            throw MeshCalls.HasEnded();
+        }
+    }
+
+    private async Task<T> ReadOrWaitAsync<T>(StorageProtocol.ICommand command, Func<T, Finding> judge, CancellationToken stop)
+    {
         TimeSpan waited = TimeSpan.Zero;
         while (true)
         {

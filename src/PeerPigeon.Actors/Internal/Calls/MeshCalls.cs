@@ -10,6 +10,8 @@ namespace PeerPigeon.Actors;
 /// <param name="view">Signals the shutdown of the mesh.</param>
 internal sealed class MeshCalls(MeshView view)
 {
+    private const string EndMessage = "the mesh has ended: its host has stopped, or is stopping";
+
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _starting = new();
     private readonly List<MeshProtocol.ICommand> _beforeStart = [];
@@ -105,7 +107,10 @@ internal sealed class MeshCalls(MeshView view)
     }
 
     /// <summary>The exception for a call that was still unanswered when the mesh shut down.</summary>
-    public static MeshException HasEnded() => new(MeshErrors.NotConnected, "the mesh has ended: its host has stopped, or is stopping");
+    public static MeshException HasEnded() => new(MeshErrors.NotConnected, EndMessage);
+
+    /// <summary>Whether an exception is that of <see cref="HasEnded"/>, which may have crossed an actor as a code and a message.</summary>
+    public static bool IsEnd(MeshException error) => error is { Code: MeshErrors.NotConnected, Message: EndMessage };
 
     private void OnPublicationEnded()
     {

@@ -5,6 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Subscriptions that first yield the current state and then the changes. They subscribe before reading the state, so no change is missed.
 /// </summary>
+/// <remarks>Like its subscription, a watch ends without an error when the mesh stops, also while it is still reading the state.</remarks>
 internal static class Watches
 {
     private const int PageSize = 500;
@@ -14,7 +15,8 @@ internal static class Watches
     {
         for (DocumentQuery? query = new() { Prefix = prefix, Limit = PageSize }; query is not null;)
         {
-            DocumentPage page = await UntilCaughtUpAsync(() => storage.ListAsync(query, stop));
+            if (await UntilCaughtUpAsync(() => storage.ListAsync(query, stop)) is not (true, { } page))
+                break;
             foreach (DocumentInfo listed in page.Documents.Where(listed => listed.Arrived == listed.Bytes))
             {
                 if (await ReadAsync(storage, listed, stop) is { } change)
@@ -31,23 +33,28 @@ internal static class Watches
     public static async IAsyncEnumerable<T> Value<T>(
         ISharedValue<T> value, IAsyncEnumerable<T> changes, [EnumeratorCancellation] CancellationToken stop)
     {
-        yield return await UntilCaughtUpAsync(() => value.GetAsync(stop));
+        if (await UntilCaughtUpAsync(() => value.GetAsync(stop)) is (true, var current))
+            yield return current;
         await foreach (T change in changes.WithCancellation(stop))
             yield return change;
     }
 
     // A watch has no deadline, so it outlasts a download that takes longer than a read waits.
-    private static async Task<T> UntilCaughtUpAsync<T>(Func<Task<T>> read)
+    private static async Task<(bool IsRead, T Value)> UntilCaughtUpAsync<T>(Func<Task<T>> read)
     {
         while (true)
         {
             try
             {
-                return await read();
+                return (true, await read());
             }
             catch (MeshException refused) when (refused.IsCatchingUp)
             {
                 // Read again.
+            }
+            catch (MeshException refused) when (MeshCalls.IsEnd(refused))
+            {
+                return default;
             }
         }
     }
@@ -57,7 +64,7 @@ internal static class Watches
     {
         try
         {
-            Document? document = await UntilCaughtUpAsync(() => storage.GetAsync(listed.Name, new() { Space = listed.Space }, stop));
+            (_, Document? document) = await UntilCaughtUpAsync(() => storage.GetAsync(listed.Name, new() { Space = listed.Space }, stop));
             return document is null ? null : new(listed.Name, document, IsDeleted: false);
         }
         catch (MeshException refused) when (refused.Code == MeshErrors.NotReadable)
