@@ -92,6 +92,14 @@ public sealed class FleetTests : IDisposable
     }
 
     [Fact]
+    public void Sale_without_a_receipt_number_is_refused()
+    {
+        using var till = new Edge(_edges["edge-1"].Mesh, _world.Time);
+
+        Assert.Equal(MeshErrors.BadContent, Assert.Throws<MeshException>(() => _world.Run(() => till.SellAsync(new(null!, 1)))).Code);
+    }
+
+    [Fact]
     public void Firmware_reaches_an_edge_that_is_not_a_neighbour()
     {
         string distant = Names.First(name => _officePeer.Mesh.GetPeers().All(neighbour => neighbour.PeerId != _edges[name].Id));

@@ -17,8 +17,15 @@ internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : Background
     public event EventHandler<ShowText>? Shown;
 
     /// <summary>Completes when the sale is on this edge's disk. It waits there until any office instance has recorded it.</summary>
-    public Task<EnqueuedMessage> SellAsync(Sale sale, CancellationToken cancel = default) => mesh.EnqueueAsync(
-        AnyOffice, $"sales.{mesh.GetStatus().Name}", sale, TimeSpan.FromDays(365), new CallOptions { DeduplicationKey = sale.Receipt }, cancel);
+    /// <exception cref="MeshException">The sale has no receipt number, or the disk is full.</exception>
+    public Task<EnqueuedMessage> SellAsync(Sale sale, CancellationToken cancel = default)
+    {
+        // The ledger would treat all sales without a number as repetitions of the first.
+        if (string.IsNullOrWhiteSpace(sale.Receipt))
+            throw new MeshException(MeshErrors.BadContent, "the sale has no receipt number; set \"receipt\" to one that is unique in this shop");
+        var options = new CallOptions { DeduplicationKey = sale.Receipt };
+        return mesh.EnqueueAsync(AnyOffice, $"sales.{mesh.GetStatus().Name}", sale, TimeSpan.FromDays(365), options, cancel);
+    }
 
     public async Task RunAsync(CancellationToken stop)
     {

@@ -35,7 +35,7 @@ internal static class Endpoints
         {
             return Results.Problem(error.Message, title: error.Code, statusCode: error.Code switch
             {
-                MeshErrors.BadName => StatusCodes.Status400BadRequest,
+                MeshErrors.BadName or MeshErrors.BadContent => StatusCodes.Status400BadRequest,
                 MeshErrors.UnknownPeer => StatusCodes.Status404NotFound,
                 _ => StatusCodes.Status503ServiceUnavailable,
             });
