@@ -141,6 +141,7 @@ public sealed class TestPeer
     }
 
     /// <summary>Takes a backup of the documents, durable messages and roster on the simulated disk.</summary>
+    /// <remarks>A restore leaves the records unchanged, and gives the peer a new encryption key, as an old backup would.</remarks>
     /// <returns>An action that crashes the peer if it is running, and restores the backup. Call <see cref="Start"/> afterwards.</returns>
     /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
     public Action BackUp()
