@@ -3,13 +3,15 @@ using Akka.Actor;
 namespace Fleet.Month;
 
 /// <summary>Records each day what the fleet uses, and checks that it has stopped growing.</summary>
-/// <param name="chain">The fleet.</param>
+/// <param name="chain">The fleet, which has stored nothing but its roster yet.</param>
 /// <param name="maxGrowth">The allowed factor.</param>
 internal sealed class Usage(Chain chain, double maxGrowth)
 {
     // The roster is the only thing that may keep growing: by this much for each invitation, admission and removal.
-    private const int BytesPerStatement = 300;
+    private const int BytesPerStatement = 260;
 
+    private readonly long _initialRosterBytes = chain.Offices[0].Peer.DiskBytes;
+    private readonly int _initialStatements = CountStatements(chain);
     private readonly List<Day> _days = [];
     private long _bytes, _hubMessages;
 
@@ -17,9 +19,9 @@ internal sealed class Usage(Chain chain, double maxGrowth)
     {
         long bytes = chain.World.Links.Counters.BytesDelivered;
         long hubMessages = chain.World.Hub.Connections.Counters.MessagesToHubs + chain.World.Hub.Connections.Counters.MessagesToClients;
-        int roster = BytesPerStatement * chain.Offices.Max(office => office.Mesh.Roster.GetHistory().Length);
+        long roster = _initialRosterBytes + (BytesPerStatement * (CountStatements(chain) - _initialStatements));
         _days.Add(new(
-            chain.Offices.Average(office => office.Peer.DiskBytes) - roster,
+            chain.Offices.Max(office => office.Peer.DiskBytes) - roster,      // a restored office has less than usual for a week
             chain.Shops.Average(shop => shop.Peer.DiskBytes) - roster,
             CountActors(((ExtendedActorSystem)chain.World.System).Guardian),
             bytes - _bytes,
@@ -36,6 +38,8 @@ internal sealed class Usage(Chain chain, double maxGrowth)
         Compare("actors", day => day.Actors),
         Compare("bytes a day", day => day.Bytes),
         Compare("hub messages a day", day => day.HubMessages));
+
+    private static int CountStatements(Chain chain) => chain.Offices.Max(office => office.Mesh.Roster.GetHistory().Length);
 
     private static int CountActors(IActorRef actor) => 1 + (actor is ActorRefWithCell parent ? parent.Children.Sum(CountActors) : 0);
 
