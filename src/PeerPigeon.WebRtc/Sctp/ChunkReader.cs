@@ -17,19 +17,13 @@ internal ref struct ChunkReader(ReadOnlySpan<byte> chunks)
 
     public readonly ReadOnlySpan<byte> Body => _chunks[(_start + 4).._end];
 
-    /// <summary>Whether it stopped at such a chunk.</summary>
-    public bool IsMalformed { get; private set; }
-
     public bool Next()
     {
         if (_chunks.Length - _next < 4)
             return false;
         int length = BinaryPrimitives.ReadUInt16BigEndian(_chunks[(_next + 2)..]);
         if (length < 4 || length > _chunks.Length - _next)
-        {
-            IsMalformed = true;
             return false;
-        }
 
         _start = _next;
         _end = _start + length;

@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>
 /// Outgoing SCTP control traffic: chunks to bundle into the next packet, and complete packets, which are sent even after the association ended.
 /// </summary>
-internal sealed class ControlQueue(SctpOptions options, SctpStatistics statistics)
+internal sealed class ControlQueue(SctpOptions options)
 {
     private const int MaxReportedBytes = 64;
 
@@ -35,10 +35,7 @@ internal sealed class ControlQueue(SctpOptions options, SctpStatistics statistic
     {
         int most = options.MaxPacketBytes - PacketWriter.HeaderBytes - 4;
         if (_chunks.Count >= options.PendingControl || body.Length > most)
-        {
-            statistics.ControlOverLimit++;
             return;
-        }
 
         var chunk = new byte[4 + body.Length];
         chunk[0] = type;

@@ -10,7 +10,7 @@ internal sealed class DataReceiver(
     SctpOptions options, AssociationContext context, ReceivedTsns received, ReceiveWindow window, SackWriter sacks, IncomingStreams streams,
     SctpStatistics statistics)
 {
-    private readonly MessageReassembler _assembly = new(options, context, window, streams, statistics);
+    private readonly MessageReassembler _assembly = new(options, context, window, streams);
 
     /// <summary>Takes a chunk with data: <code>TSN 4 | stream 2 | sequence number 2 | payload protocol 4 | payload</code></summary>
     public void OnData(byte flags, ReadOnlySpan<byte> body)
@@ -19,7 +19,6 @@ internal sealed class DataReceiver(
         ReadOnlySpan<byte> payload = body[FixedBytes.Data..];
         if (received.Has(tsn))
         {
-            statistics.Duplicates++;
             sacks.OnDuplicate(tsn);
             return;
         }
@@ -60,10 +59,7 @@ internal sealed class DataReceiver(
         if ((int)ahead <= 0)
             return;
         if (ahead > options.OutOfOrderTsns)
-        {
-            statistics.ChunksRefused++;
             return;
-        }
 
         _assembly.Drop();
         for (; ahead > 0; ahead--)

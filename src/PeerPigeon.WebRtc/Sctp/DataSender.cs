@@ -27,7 +27,7 @@ internal sealed class DataSender
         _losses = new(_sent, path);
         _timer = new(options, context, path, _sent, statistics);
         _abandoned = new(_sent, queue, statistics);
-        _reader = new(_sent, buffer, _losses, statistics);
+        _reader = new(_sent, buffer, _losses);
         _writer = new(options, context, path, queue, _sent, _abandoned, sacks, statistics);
     }
 

@@ -1,8 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The inbound SCTP streams. Delivers complete messages in the order of their stream sequence numbers.</summary>
-internal sealed class IncomingStreams(
-    SctpOptions options, AssociationContext context, ReceiveWindow window, SctpStatistics statistics, ISctpObserver observer)
+internal sealed class IncomingStreams(SctpOptions options, AssociationContext context, ReceiveWindow window, ISctpObserver observer)
 {
     private readonly Dictionary<ushort, InStream> _streams = [];
     private InStream? _lastUsed;
@@ -95,10 +94,7 @@ internal sealed class IncomingStreams(
     private void KeepEarly(InStream stream, in ReceivedChunk chunk, byte[] message)
     {
         if ((short)(chunk.Ssn - stream.NextSsn) < 0 || !(stream.Early ??= []).TryAdd(chunk.Ssn, (chunk.Ppid, message)))
-        {
-            statistics.ChunksRefused++;
             return;
-        }
 
         window.HoldEarly(message.Length);
     }

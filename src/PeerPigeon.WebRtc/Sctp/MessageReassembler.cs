@@ -3,8 +3,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>
 /// Reassembles messages from in-sequence DATA chunks. The fragments of a message have consecutive TSNs, so one buffer serves all streams.
 /// </summary>
-internal sealed class MessageReassembler(
-    SctpOptions options, AssociationContext context, ReceiveWindow window, IncomingStreams streams, SctpStatistics statistics)
+internal sealed class MessageReassembler(SctpOptions options, AssociationContext context, ReceiveWindow window, IncomingStreams streams)
 {
     private byte[] _buffer = [];
     private ReceivedChunk _begin;
@@ -35,7 +34,6 @@ internal sealed class MessageReassembler(
         }
         else if (!_hasBegun || chunk.Stream != _begin.Stream || chunk.Ssn != _begin.Ssn || chunk.Unordered != _begin.Unordered)
         {
-            statistics.ChunksRefused++;
             Drop();
             return;
         }

@@ -22,7 +22,7 @@ internal struct SackResult
 }
 
 /// <summary>Parses SACK chunks and marks the chunks that they acknowledge.</summary>
-internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDetection losses, SctpStatistics statistics)
+internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDetection losses)
 {
     /// <summary>Reads a SACK.</summary>
     /// <returns>False if it is older than the last one, or malformed.</returns>
@@ -37,10 +37,7 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
         if ((int)(cumulative - sent.CumulativeAcked) < 0)
             return false;
         if ((int)(cumulative - sent.Chunks.Next) >= 0 || body.Length < FixedBytes.Sack + (4 * (blocks + duplicates)))
-        {
-            statistics.ChunksRefused++;
             return false;
-        }
 
         sent.PeerWindow = BinaryPrimitives.ReadUInt32BigEndian(body[4..]);
         result.LatestBefore = losses.LatestArrived;
@@ -85,10 +82,7 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
             uint first = cumulative + BinaryPrimitives.ReadUInt16BigEndian(blocks);
             uint last = cumulative + BinaryPrimitives.ReadUInt16BigEndian(blocks[2..]);
             if ((int)(last - first) < 0 || !chunks.Contains(first) || !chunks.Contains(last))
-            {
-                statistics.ChunksRefused++;
                 continue;
-            }
 
             // Skip a run that was acknowledged earlier.
             for (uint tsn = first; (int)(last - tsn) >= 0; tsn++)

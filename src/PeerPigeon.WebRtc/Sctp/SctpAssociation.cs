@@ -36,17 +36,17 @@ internal sealed class SctpAssociation
         _options = options.Validated();
         _observer = observer;
         PacketLimit = options.MaxPacketBytes;
-        _control = new(options, Statistics);
+        _control = new(options);
         _context = new(options, _control, OnEnded);
         var path = new SctpPath(options, Statistics);
-        _handshake = new(options, random, _context, _control, path, Statistics);
+        _handshake = new(options, random, _context, _control, path);
         _shutdown = new(options, _context, _control);
         _liveness = new(options, random, _context, path);
 
         _received = new(options);
         _window = new(options);
         _sacks = new(options, _context, _received, _window);
-        var streams = new IncomingStreams(options, _context, _window, Statistics, observer);
+        var streams = new IncomingStreams(options, _context, _window, observer);
         _receiver = new(options, _context, _received, _window, _sacks, streams, Statistics);
 
         _buffer = new(options, observer);
@@ -157,8 +157,6 @@ internal sealed class SctpAssociation
                 break;
         }
 
-        if (chunks.IsMalformed)
-            Statistics.ChunksRefused++;
         if (isLivenessProof)
             _liveness.OnReceived(now, _sender.ExpectsAck);
         _sacks.EndPacket();
@@ -371,9 +369,6 @@ internal sealed class SctpAssociation
             case ParameterType.IncomingReset or ParameterType.TsnReset or ParameterType.AddOutgoingStreams or ParameterType.AddIncomingStreams
                 when value.Length >= 4:
                 _incomingResets.Deny(BinaryPrimitives.ReadUInt32BigEndian(value));
-                break;
-            default:
-                Statistics.ChunksRefused++;
                 break;
         }
     }

@@ -12,21 +12,18 @@ internal sealed class SctpHandshake
     private readonly AssociationContext _context;
     private readonly ControlQueue _control;
     private readonly SctpPath _path;
-    private readonly SctpStatistics _statistics;
     private readonly RetryTimer _retry;
     private readonly byte[] _secret = new byte[32];
     private byte[] _cookie = [];
     private bool _isInitPending;
     private bool _isEchoPending;
 
-    public SctpHandshake(
-        SctpOptions options, RandomFill random, AssociationContext context, ControlQueue control, SctpPath path, SctpStatistics statistics)
+    public SctpHandshake(SctpOptions options, RandomFill random, AssociationContext context, ControlQueue control, SctpPath path)
     {
         _options = options;
         _context = context;
         _control = control;
         _path = path;
-        _statistics = statistics;
         _retry = new(options, context);
         random(_secret);
         Tag = options.ExchangedInits?.Local.Tag ?? Math.Max(1, random.NextUInt32());
@@ -108,10 +105,7 @@ internal sealed class SctpHandshake
         SctpPeer peer = init.Peer;
         bool isRestart = !_context.IsOpening && peer.Tag != _context.Peer.Tag;
         if (isRestart || _control.HasManyPackets)
-        {
-            _statistics.ControlOverLimit++;
             return;
-        }
 
         Span<byte> cookie = stackalloc byte[SctpCookie.Bytes];
         SctpCookie.Write(cookie, _secret, now, Tag, peer);
@@ -144,10 +138,7 @@ internal sealed class SctpHandshake
     public bool OnCookieEcho(long now, ReadOnlySpan<byte> cookie)
     {
         if (!SctpCookie.TryRead(cookie, _secret, Tag, out long made, out SctpPeer peer))
-        {
-            _statistics.ChunksRefused++;
             return false;
-        }
 
         if (!_context.IsOpening)
         {

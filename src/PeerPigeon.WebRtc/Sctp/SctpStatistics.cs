@@ -21,19 +21,10 @@ internal sealed class SctpStatistics
     /// <summary>Messages abandoned because they ran out of retransmissions or time.</summary>
     public long MessagesAbandoned { get; set; }
 
-    /// <summary>Chunks received twice.</summary>
-    public long Duplicates { get; set; }
-
     /// <summary>
     /// Data chunks dropped because a window, <see cref="SctpOptions.OutOfOrderTsns"/> or <see cref="SctpOptions.GapRuns"/> was full.
     /// </summary>
     public long ChunksOverLimit { get; set; }
-
-    /// <summary>Malformed chunks: fields out of range, fragments without a beginning.</summary>
-    public long ChunksRefused { get; set; }
-
-    /// <summary>Answers dropped because <see cref="SctpOptions.PendingControl"/> was reached.</summary>
-    public long ControlOverLimit { get; set; }
 
     /// <summary>Microseconds, the latest smoothed round trip.</summary>
     public long SmoothedRoundTrip { get; set; }
