@@ -82,7 +82,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
             return;
         }
 
-        string allowed = string.Join(", ", routes.Select(route => route.Method));
+        string allowed = string.Join(", ", routes.Select(route => route.Method).Concat(get is null ? [] : [HttpMethods.Head]));
         http.Response.Headers.Allow = allowed;
         if (HttpMethods.IsOptions(http.Request.Method))
             http.Response.StatusCode = StatusCodes.Status204NoContent;
