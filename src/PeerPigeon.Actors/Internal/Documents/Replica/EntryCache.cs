@@ -52,14 +52,24 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
     }
 }
 
-/// <summary>Evicts the oldest cached entries beyond a size limit.</summary>
+/// <summary>Evicts the oldest cached entries beyond a size limit, and releases replaced ones.</summary>
 internal sealed class CacheBudget(long maxBytes)
 {
-    private readonly Queue<EntryHead> _cached = new();
+    private const int MinSweepCount = 64;
+
+    private Queue<EntryHead> _cached = new();
     private long _bytes;
+    private int _sweepCount = MinSweepCount;
 
     public void Add(EntryHead head)
     {
+        // Otherwise one document that is rewritten often would fill the cache with its former versions.
+        if (_cached.Count >= _sweepCount)
+        {
+            _cached = new(_cached.Where(cached => !cached.IsRemoved));
+            (_bytes, _sweepCount) = (_cached.Sum(cached => (long)cached.Size), Math.Max(MinSweepCount, 2 * _cached.Count));
+        }
+
         _cached.Enqueue(head);
         _bytes += head.Size;
         while (_bytes > maxBytes && _cached.Count > 1)

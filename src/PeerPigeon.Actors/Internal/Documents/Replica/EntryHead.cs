@@ -63,6 +63,9 @@ internal sealed class EntryHead
     /// <summary>Whether it is in the table.</summary>
     public bool IsHeld { get; set; }
 
+    /// <summary>Whether it has been in the table, and is not any more.</summary>
+    public bool IsRemoved { get; set; }
+
     public bool IsOnDisk { get; set; }
 
     public bool IsExpired { get; set; }
