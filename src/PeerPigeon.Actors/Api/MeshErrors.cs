@@ -136,7 +136,7 @@ public static class MeshErrors
     /// <summary>The durable message was cancelled by its sender.</summary>
     public const string Cancelled = "cancelled";
 
-    /// <summary>The durable message reached its attempt limit, and became a dead letter.</summary>
+    /// <summary>The durable message became a dead letter, usually at its attempt limit.</summary>
     public const string Dead = "dead";
 
     /// <summary>This peer does not keep the bucket. Add it to <see cref="MeshOptions.Buckets"/>.</summary>
@@ -197,7 +197,7 @@ public static class MeshErrors
         (Expired, "the durable message expired before its receipt arrived"),
         (Rejected, "the receiver of the durable message rejected it"),
         (Cancelled, "the durable message was cancelled by its sender"),
-        (Dead, "the durable message reached its attempt limit, and became a dead letter"),
+        (Dead, "the durable message became a dead letter, usually at its attempt limit"),
         (BucketNotKept, "this peer does not keep the bucket; add it to the peer's buckets"),
         (Forbidden, "the roster or the policy of the managed network does not allow it; the message names the missing rule"),
         (NotManaged, "the operation needs a managed network; create one with `pigeon init`"),

@@ -97,7 +97,7 @@ internal static partial class StoreCommand
                     [
                         "In files and standard input, the byte-order mark, line ending style and final newline are ignored.",
                         "Input that starts like JSON but is invalid is rejected with a line number; --text stores it unchanged.",
-                        "By default a value is limited to 4 MiB of JSON, or 3 MiB if it is private (storage.document-bytes).",
+                        "By default a value is limited to 4 MiB of JSON, or just under 3 MiB if it is private (storage.document-bytes).",
                         "Numeric input is stored as a number. To keep it as text, put it in quotes: '\"1.10\"'.",
                     ])),
             Sub(

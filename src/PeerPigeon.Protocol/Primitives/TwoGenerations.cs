@@ -62,6 +62,8 @@ internal sealed class TwoGenerationDictionary<TKey, TValue>(int capacity) : TwoG
         return true;
     }
 
+    public bool Remove(TKey key, [MaybeNullWhen(false)] out TValue value) => Young.Remove(key, out value) || Old.Remove(key, out value);
+
     /// <summary>Rotates if the key is not in the young generation and that generation is full.</summary>
     /// <returns>Whether entries were evicted.</returns>
     public bool MakeRoomFor(TKey key)

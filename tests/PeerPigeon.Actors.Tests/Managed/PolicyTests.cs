@@ -70,6 +70,36 @@ public sealed class PolicyTests : ManagedSpec
     }
 
     [Fact]
+    public void Waiting_durable_messages_outlast_a_mistake_in_the_policy()
+    {
+        const string Rules = "'publish': ['work'], 'subscribe': ['work']";
+        TestPeer shop = Admit("shop-31");
+        Allow(Rules);
+        (List<int> atOffice, List<int> atShop) = (Serve(Office), Serve(shop));
+        EnqueuedMessage sale;
+        using (World.Disconnect(shop))
+        {
+            Pass(120);
+            sale = Enqueue(shop, Office.Id, 1);
+            Enqueue(shop, To.Role("admin"), 2);
+            Enqueue(Office, shop.Id, 3);
+            Allow("'publish': ['wrok'], 'subscribe': ['wrok']");
+        }
+
+        Pass(600);
+        QueuedMessage denied = World.Run(() => shop.Mesh.Queue.GetAsync(sale.MessageId));
+        Assert.Equal(QueueState.Waiting, denied.State);
+        Assert.Contains("may not publish", denied.Reason, StringComparison.Ordinal);
+        Assert.Empty(atOffice.Concat(atShop));
+
+        Allow(Rules);
+        Pass(120);
+        Assert.Equal([1, 2, 3], atOffice.Order().Concat(atShop));
+
+        EnqueuedMessage Enqueue(TestPeer from, To to, int value) => World.Run(() => from.Mesh.EnqueueAsync(to, "work", value, TimeSpan.FromDays(1)));
+    }
+
+    [Fact]
     public void Handler_of_durable_messages_needs_only_the_rule_for_subscribing()
     {
         TestPeer shop = Admit("shop-31");

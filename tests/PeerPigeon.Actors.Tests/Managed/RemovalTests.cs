@@ -31,6 +31,26 @@ public sealed class RemovalTests : ManagedSpec
     }
 
     [Fact]
+    public void Dead_letter_for_a_replaced_machine_is_retried_at_its_successor()
+    {
+        TestPeer broken = Admit("shop");
+        broken.Crash();
+        EnqueuedMessage sent = World.Run(() => Office.Mesh.EnqueueAsync(To.Name("shop"), "work", 5, TimeSpan.FromDays(1)));
+        Remove(broken);
+        Pass(5);
+        Fails(MeshErrors.UnknownPeer, () => World.Run(() => Office.Mesh.Queue.RetryAsync(sent.MessageId)));
+
+        TestPeer successor = Admit("shop");
+        World.Run(() => Office.Mesh.Queue.RetryAsync(sent.MessageId));
+        Pass(5);
+        Restart(Office);
+        List<int> handled = Serve(successor);
+        World.Run(() => Office.Mesh.WaitForReceiptAsync(sent.MessageId));
+
+        Assert.Equal([5], handled);
+    }
+
+    [Fact]
     public void Records_of_a_removed_member_are_dropped_and_their_keys_can_be_written_again()
     {
         TestPeer stolen = Admit("stolen"), shop = Admit("shop"), away = Admit("away");

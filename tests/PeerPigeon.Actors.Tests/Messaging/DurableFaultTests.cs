@@ -215,6 +215,54 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Assert.Equal([1, 2], received);
     }
 
+    [Theory]
+    [InlineData(-20, 0, false)]
+    [InlineData(-20, 0, true)]
+    [InlineData(0, 2, true)]
+    public void Clock_that_advances_by_years_leaves_dead_letters(int yearsBefore, int yearsAfter, bool restarts)
+    {
+        EnqueuedMessage[] sent;
+        using (World.Disconnect(Office))
+        {
+            Office.ClockOffset = TimeSpan.FromDays(365 * yearsBefore);
+            sent = [Enqueue(1), Enqueue(2, to: To.Any)];
+            Office.ClockOffset = TimeSpan.FromDays(365 * yearsAfter);
+            if (restarts)
+                Restart(Office);
+            Pass(300);
+            Office.ClockOffset = TimeSpan.Zero;
+        }
+
+        Assert.Contains("check the clock", Fails(MeshErrors.Dead, () => AwaitReceipt(sent[0])).Message, StringComparison.Ordinal);
+        List<int> received = Serve(Edge);
+        Array.ForEach(sent, message => World.Run(() => Office.Mesh.Queue.RetryAsync(message.MessageId)));
+        Pass(300);
+        Assert.Equal([1, 2], received.Order());
+    }
+
+    [Fact]
+    public void Message_that_a_full_disk_refuses_is_transferred_once()
+    {
+        string value = new('x', 100_000);
+        List<string> received = [];
+        World.Run(() => Task.FromResult(Edge.Mesh.Handle<string, bool>("work", (text, _) =>
+        {
+            received.Add(text);
+            return Task.FromResult(true);
+        })));
+        Carrier.Leave();
+        Edge.IsDiskFull = true;
+        long before = World.Links.Counters.BytesDelivered;
+        Enqueue(value, seconds: 86_400);
+        Pass(3600);
+        Assert.Empty(received);
+        Assert.InRange(World.Links.Counters.BytesDelivered - before, value.Length, 2 * value.Length);
+
+        Edge.IsDiskFull = false;
+        Pass(3600);
+        Assert.Equal([value], received);
+    }
+
     [Fact]
     public void Message_that_a_fast_clock_considers_expired_blocks_no_other_message()
     {

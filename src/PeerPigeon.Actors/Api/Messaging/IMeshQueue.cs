@@ -25,8 +25,10 @@ public interface IMeshQueue
     Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default);
 
     /// <summary>Enqueues a dead letter again, behind the waiting messages. It keeps its id, and its attempts and lifetime start again.</summary>
+    /// <remarks>If its addressee has been removed from a managed network, it goes to the member that has the name now.</remarks>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it is not a dead letter; <see cref="MeshErrors.StoreFull"/>.
+    /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it is not a dead letter; <see cref="MeshErrors.StoreFull"/>;
+    /// <see cref="MeshErrors.UnknownPeer"/>; <see cref="MeshErrors.Forbidden"/>.
     /// </exception>
     Task RetryAsync(string messageId, CancellationToken cancellationToken = default);
 
@@ -59,7 +61,7 @@ public enum QueueState
     /// <summary>The sender has cancelled it.</summary>
     Cancelled,
 
-    /// <summary>The message has reached its attempt limit, and is kept as a dead letter.</summary>
+    /// <summary>The message is kept as a dead letter, usually because it has reached its attempt limit.</summary>
     Dead,
 }
 

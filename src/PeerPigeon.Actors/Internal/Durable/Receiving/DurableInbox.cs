@@ -20,6 +20,9 @@ internal sealed class DurableInbox
     private readonly Dictionary<PeerIdentity, SenderInbox> _senders = [];
     private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
     private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
+
+    // Only a write shows whether a full disk has room again. Keeping the content saves its transfer for each attempt.
+    private readonly TwoGenerationDictionary<ItemKey, ReadOnlyMemory<byte>> _refused = new(2);
     private long _reserveBytes;
 
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
@@ -80,9 +83,10 @@ internal sealed class DurableInbox
             return OfferAnswer.Later;
         if (!Quota.Allows(key.From, key.To, size))
             return OfferAnswer.Full;
-        if (offer.Body.IsEmpty)
+        ReadOnlyMemory<byte> body = offer.Body;
+        if (body.IsEmpty && !_refused.Remove(key, out body))
             return OfferAnswer.Wanted;
-        if (MessageContent.Read(_context.Cipher.Open(key, offer.Body)) is not { } content)
+        if (MessageContent.Read(_context.Cipher.Open(key, body)) is not { } content)
         {
             _context.Warn(key.Id, $"the copy from {_context.View.LabelOf(member)} cannot be decrypted, or is malformed");
             return OfferAnswer.Done;
@@ -92,11 +96,12 @@ internal sealed class DurableInbox
         {
             Record(key, QueueState.Rejected, deadline);
             Outcome outcome = new(QueueState.Rejected, Cause: RejectionCause.NoState);
-            SendReceipt(key, content.MessageId, ItemCipher.PublicKeyOf(offer.Body), outcome, deadline);
+            SendReceipt(key, content.MessageId, ItemCipher.PublicKeyOf(body), outcome, deadline);
         }
         else if (isDirect || !HasGap(key, content.After))
         {
-            Add(key, content, offer.Body.ToArray(), deadline, onRefused: null).Custodians = isDirect ? [] : [member];
+            byte[] copy = body.ToArray();
+            Add(key, content, copy, deadline, copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null).Custodians = isDirect ? [] : [member];
             _sources.Set(key.From, new(member, _context.Clock.Monotonic, Bytes: 0));
         }
 

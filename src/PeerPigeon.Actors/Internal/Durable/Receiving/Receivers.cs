@@ -9,6 +9,8 @@ internal sealed class Receivers
     // A logger that subscribes to a wildcard often starts before the handlers, and stops after them.
     private static readonly TimeSpan WildcardDelay = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan DeniedRetry = TimeSpan.FromMinutes(1);
+
     private readonly QueueContext _context;
     private EndpointRegistry.Snapshot? _snapshot;
     private TopicIndex<Endpoint> _index = new([]);
@@ -60,11 +62,15 @@ internal sealed class Receivers
             MessageId = content.MessageId.ToString(), Attempt = attempt,
         };
         MeshException? denied = _context.Managed?.Access.Deny(sender, Permission.Publish, _context.Self, Permission.Subscribe, content.Payload.Topic);
+
+        // A denial is not final, because a mistake in the policy would otherwise destroy every waiting message.
         if (denied?.Code == MeshErrors.Forbidden)
-            delivery.Decline = new(denied.Message, RetryAfter: null);
+            delivery.Decline = new(denied.Message, DeniedRetry);
 
         // While this peer has no roster, it cannot decide, and the message waits.
-        SessionMessage.Reply reply = denied is null ? await endpoint.DeliverAsync(delivery, cancel) : new(0, ReplyStatus.Busy);
+        SessionMessage.Reply reply = denied is null
+            ? await endpoint.DeliverAsync(delivery, cancel)
+            : new(0, delivery.Decline is null ? ReplyStatus.Busy : ReplyStatus.Ok);
         _context.Clock.Next(() => then(delivery, reply));
     }
 

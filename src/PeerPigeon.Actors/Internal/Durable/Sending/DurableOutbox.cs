@@ -10,6 +10,7 @@ namespace PeerPigeon.Actors;
 internal sealed class DurableOutbox
 {
     public const string AddresseeRemoved = "its addressee has been removed from the network";
+    public const string ClockAdvanced = "the clock of its sender has advanced by more than a year";
 
     // Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
     private const long ReceiptGrace = 30_000;
@@ -102,11 +103,11 @@ internal sealed class DurableOutbox
             Name = call.To.MemberName ?? (to.MemberId is { } member ? _context.Members.NameOf(member) : null) ?? "",
             WorkTimeout = options.WorkTimeout,
         };
-        byte[] body = Seal(message, id, new(id, _context.View.Status.Name, call.Payload)
+        byte[] body = Seal(to, publicKey, id, new(id, _context.View.Status.Name, call.Payload)
         {
             MaxAttempts = message.MaxAttempts, IsStrict = options.StrictOrder,
         });
-        RequireRoom(message, message.Size = body.Length + QueueQuota.Overhead);
+        RequireRoom(to, message.Size = body.Length + QueueQuota.Overhead);
         Store(message, body, isOld: false, error => reply(error is null
             ? Describe(message)
             : new MeshProtocol.Refused(MeshErrors.StoreFull, $"the durable message was not enqueued: {error}")));
@@ -144,20 +145,23 @@ internal sealed class DurableOutbox
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
     }
 
-    /// <exception cref="MeshException">There is no room, or the dead letter is damaged.</exception>
+    /// <exception cref="MeshException">There is no room, the dead letter is damaged, or its addressee is gone.</exception>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public void Retry(OutgoingMessage message)
     {
-        RequireSubscriber(message.To, message.Topic);
-        RequireRoom(message, message.Size);
+        (To to, string publicKey) = (message.To, message.PublicKey);
+        if (to.MemberId is { } former && _context.Managed?.Roster.RemovalOf(former) is not null && message.Name.Length > 0)
+            (to, publicKey) = _addresses.Resolve(To.Name(message.Name), acceptsChange: false);
+        RequireSubscriber(to, message.Topic);
+        RequireRoom(to, message.Size);
         MessageContent content = Open(message)
             ?? throw new MeshException(MeshErrors.BadContent, $"the dead letter {message.MessageId} is damaged on the disk; purge it");
-        DurableId id = NextId(message.To, Math.Max(message.Id.Expires - message.EnqueuedAt, 1));
-        byte[] body = Seal(message, id, content);
+        DurableId id = NextId(to, Math.Max(message.Id.Expires - message.EnqueuedAt, 1));
+        byte[] body = Seal(to, publicKey, id, content);
         Table.Update(message, () =>
         {
             (message.Id, message.Outcome, message.MaxAttempts) = (id, new(QueueState.Waiting), content.MaxAttempts);
-            (message.EnqueuedAt, message.FinishedAt, message.NotBefore) = (_context.Now, 0, default);
+            (message.To, message.PublicKey, message.EnqueuedAt, message.FinishedAt, message.NotBefore) = (to, publicKey, _context.Now, 0, default);
         });
         _context.Journal.Add(message, body, onRefused: null);
         SendWhenStored(message, isOld: false);
@@ -248,9 +252,9 @@ internal sealed class DurableOutbox
         };
     }
 
-    private byte[] Seal(OutgoingMessage message, DurableId id, MessageContent content) => _context.Cipher.Seal(
-        message.Key with { Id = id }, message.PublicKey,
-        (content with { After = message.IsWork ? null : Table.Addressees.GetValueOrDefault(message.To)?.Waiting.Max?.Id }).Encode().Span);
+    private byte[] Seal(To to, string publicKey, DurableId id, MessageContent content) => _context.Cipher.Seal(
+        new(_context.Self, to.MemberId ?? _context.Self, id), publicKey,
+        (content with { After = to.MemberId is null ? null : Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id }).Encode().Span);
 
     private void RequireSubscriber(To to, string topic)
     {
@@ -258,15 +262,15 @@ internal sealed class DurableOutbox
             throw denied;
     }
 
-    private void RequireRoom(OutgoingMessage message, int size)
+    private void RequireRoom(To to, int size)
     {
         if (_context.Journal.Fault is { } fault)
             throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
-        if (!Table.Quota.Allows(message.From, message.To, size))
+        if (!Table.Quota.Allows(_context.Self, to, size))
         {
             throw new MeshException(
                 MeshErrors.StoreFull,
-                $"there is no room for a durable message of {size} bytes: {Table.Quota.Explain(message.From, message.To, size)}; "
+                $"there is no room for a durable message of {size} bytes: {Table.Quota.Explain(_context.Self, to, size)}; "
                 + "wait for receipts, cancel messages (pigeon queue lists them), or raise the limit");
         }
     }
@@ -299,13 +303,16 @@ internal sealed class DurableOutbox
     private void Send(OutgoingMessage message, bool isOld)
     {
         _context.View.Endpoints.ExpectReceipts();
-        Table.SetTimer(
-            message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0),
-            () => Finish(message, message.Outcome with { State = QueueState.Expired }));
+        Table.SetTimer(message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0), () => Expire(message));
         if (!message.IsWork)
             _forwarder.Add(message.Item = new(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld });
         Added?.Invoke(message, isOld);
     }
+
+    // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message keeps its content.
+    private void Expire(OutgoingMessage message) => Finish(message, _context.Now - message.EnqueuedAt > DurableId.MaxRetention
+        ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
+        : message.Outcome with { State = QueueState.Expired });
 
     private OutgoingMessage? FindOwn(QueueItem item) =>
         item.Key.From == _context.Self && item.Key.Kind != ItemKind.Receipt ? Table.Find(item.Key.Id) : null;

@@ -142,7 +142,9 @@ internal sealed class OutboxReports
                 + "check that it runs, handles the topic and has a correct clock, or allow more time"),
             { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
             { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(
-                MeshErrors.Dead, $"{receiver} has been removed from the network; purge the dead letter"),
+                MeshErrors.Dead, $"{receiver} has been removed from the network; purge the dead letter, or retry it if another member has its name"),
+            { State: QueueState.Dead, Reason: DurableOutbox.ClockAdvanced } => new(
+                MeshErrors.Dead, $"the message is overdue{reason}; check the clock, and retry or purge the dead letter"),
             { State: QueueState.Dead } => new(
                 MeshErrors.Dead, $"the message reached its attempt limit at {receiver}{reason}; retry or purge the dead letter"),
             { Cause: RejectionCause.NoState } => AddressBook.NoState(receiver),

@@ -27,9 +27,10 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>The id under which it travels. A retried dead letter gets a new one, because the addressee remembers the old outcome.</summary>
     public DurableId Id { get; set; } = messageId;
 
-    public To To => to;
+    /// <summary>It changes when a dead letter is retried after its addressee was replaced.</summary>
+    public To To { get; set; } = to;
 
-    public bool IsWork => to.MemberId is null;
+    public bool IsWork => To.MemberId is null;
 
     public string Topic => topic;
 
@@ -76,7 +77,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     public Deadline? Timer { get; set; }
 
     /// <summary>The key for which its body is sealed.</summary>
-    public ItemKey Key => new(From, to.MemberId ?? From, Id);
+    public ItemKey Key => new(From, To.MemberId ?? From, Id);
 
     /// <returns>Null if it is malformed.</returns>
     public static OutgoingMessage? Read(long row, ref BinaryFieldReader fields, Func<string, string> intern)
@@ -100,10 +101,10 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     {
         MessageId.Write(output);
         output.WriteFlag(!IsWork);
-        if (to.MemberId is { } addressee)
+        if (To.MemberId is { } addressee)
             output.WritePeer(addressee);
         else
-            output.WriteText(to.Label);
+            output.WriteText(To.Label);
         output.WriteText(topic);
         output.WriteFlag(Id != MessageId);
         if (Id != MessageId)

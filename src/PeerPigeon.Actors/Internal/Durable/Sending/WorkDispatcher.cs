@@ -210,7 +210,8 @@ internal sealed class WorkDispatcher
             found.Add(WorkerOf(_context.Self, _context.Mesh.Ports.Key!.PublicKey, endpoint.Version).SlotsFor(endpoint.Pattern));
         return found;
 
-        bool MayWork(PeerId member) => _context.Managed?.Access.Allows(member, Permission.Subscribe, queue.Topic) != false;
+        bool MayWork(PeerId member) => _context.Managed?.Access is not { } access
+            || (access.Allows(_context.Self, Permission.Publish, queue.Topic) && access.Allows(member, Permission.Subscribe, queue.Topic));
     }
 
     private Worker WorkerOf(PeerId id, string key, long version)

@@ -10,11 +10,12 @@ internal sealed class Forwarder
     private readonly Dictionary<ItemKey, QueueItem> _items = [];
     private readonly Dictionary<long, Transfer> _rounds = [];
     private long _lastRound;
+    private bool _hadLinks = true;
 
     public Forwarder(QueueContext context, Func<PeerId, bool> isV030)
     {
         (_context, IsV030) = (context, isV030);
-        context.Members.Changed += () => ForEachFlow(flow => flow.Review());
+        context.Members.Changed += OnMembersChanged;
         context.Members.PresenceChanged += member =>
         {
             ForEachFlow(flow => flow.OnPresence(member));
@@ -114,6 +115,15 @@ internal sealed class Forwarder
     public void OnProgress() => Progressed?.Invoke();
 
     private bool Holds(QueueItem item) => _items.GetValueOrDefault(item.Key) == item;
+
+    // A disconnected peer still lists the members for a while, so their return would not repeat what it has sent in vain.
+    private void OnMembersChanged()
+    {
+        if (_context.Members.HasLinks && !_hadLinks)
+            Array.ForEach([.. _rounds.Values], transfer => transfer.OnReconnected());
+        _hadLinks = _context.Members.HasLinks;
+        ForEachFlow(flow => flow.Review());
+    }
 
     private void ForEachFlow(Action<ItemFlow> then)
     {

@@ -84,6 +84,12 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             Fail();
     }
 
+    public void OnReconnected()
+    {
+        if (_pending.Count > 0 || _failingSince is not null)
+            Restart(TimeSpan.Zero);
+    }
+
     public void OnAnswer(QueuePacket.Answer answer)
     {
         if (answer.Index != _sent - _pending.Count || !_pending.TryDequeue(out (QueueItem Item, int Bytes) sent))
