@@ -14,12 +14,11 @@ public sealed class IncomingResetsTests
 
     public IncomingResetsTests()
     {
-        var statistics = new SctpStatistics();
         _observer = new(_options, new Random(1).NextBytes);
-        _control = new(_options, statistics);
+        _control = new(_options);
         _received = new(_options);
         var life = new AssociationContext(_options, _control, _ => { });
-        _resets = new(life, _control, _received, new(_options, life, new(_options), statistics, _observer));
+        _resets = new(life, _control, _received, new(_options, life, new(_options), _observer));
         _received.Begin(FirstTsn);
         _resets.Begin(FirstTsn);
     }

@@ -7,7 +7,7 @@ public sealed class RetryTimerTests
     {
         var options = new SctpOptions { RtoInitial = 300, RtoMax = 1_000, MaxHandshakeTries = 3 };
         string? failure = null;
-        var timer = new RetryTimer(options, new(options, new(options, new()), reason => failure = reason));
+        var timer = new RetryTimer(options, new(options, new(options), reason => failure = reason));
         timer.Arm(0);
 
         var due = new List<long>();
@@ -23,7 +23,7 @@ public sealed class RetryTimerTests
     public void Round_trip_is_measured_only_without_retransmission()
     {
         var options = new SctpOptions();
-        var timer = new RetryTimer(options, new(options, new(options, new()), _ => { }));
+        var timer = new RetryTimer(options, new(options, new(options), _ => { }));
         timer.Arm(1_000);
         Assert.Equal(500, timer.RoundTrip(1_500));
 

@@ -9,7 +9,7 @@ public sealed class SendQueueTests
     public SendQueueTests()
     {
         var statistics = new SctpStatistics();
-        var life = new AssociationContext(Options, new(Options, statistics), _ => { });
+        var life = new AssociationContext(Options, new(Options), _ => { });
         _queue = new(Options, life, new(Options, new SctpEnd(Options, new Random(1).NextBytes)), statistics);
     }
 
