@@ -15,6 +15,9 @@ OLD, NEW = "old", "new"  # the directories of the two builds
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")} | {
     # Otherwise resident memory follows the allocation budget, which depends on the processor's cache, and would hide a leak.
     "DOTNET_GCgen0size": "400000",
+    # Otherwise garbage collects in the older generations for longer than a run lasts, and looks like a leak.
+    "DOTNET_GCgen1MaxSize": "100000",
+    "DOTNET_GCConserveMemory": "7",
     # Optimizing takes most of the CPU time of a process with so little traffic, and adds to its memory for many minutes.
     "DOTNET_TC_CallCounting": "0",
 }
