@@ -7,7 +7,7 @@ public abstract class ManagedSpec : MessagingSpec
 {
     private static readonly StoreOptions Shared = new() { Space = DocumentSpace.Shared };
 
-    protected ManagedSpec()
+    protected ManagedSpec(string settings = "") : base(settings)
     {
         Office = World.AddFirstAdmin(mesh => (mesh.NetworkName, mesh.Name, mesh.StatePath, mesh.Buckets) = ("chain", "office", "office", ["*"]));
         Pass(11);

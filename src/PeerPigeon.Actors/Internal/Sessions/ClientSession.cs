@@ -12,6 +12,7 @@ internal sealed class ClientSession : Session
     private readonly ISessionClient _client;
     private readonly byte[] _secret = new byte[SessionCipher.SecretBytes];
     private readonly LinkDemand _link;
+    private byte[] _welcome = [];
     private int _hellos;
     private int _reportedRetries;
     private TimeSpan _helloSentAt, _helloTimerStart;
@@ -37,13 +38,13 @@ internal sealed class ClientSession : Session
     {
         if (packet is { Type: SessionPacketType.Welcome, Body.Length: SessionCipher.WelcomeBytes } && Cipher is null)
         {
-            Cipher = new(_secret, packet.Body.ToArray(), isClient: true);
+            Cipher = new(_secret, _welcome = packet.Body.ToArray(), isClient: true);
             ServerRun = BinaryPrimitives.ReadInt64BigEndian(packet.Body.Span[SessionCipher.ServerNonceBytes..]);
             OnWelcome();
             _client.OnHealthChanged();
             TransmitSoon();
         }
-        else if (packet.Type == SessionPacketType.Reset && Cipher is not null)
+        else if (packet.Type == SessionPacketType.Reset ? Cipher is not null : IsWelcomeOfAnotherSession(packet))
         {
             Close();
         }
@@ -92,6 +93,10 @@ internal sealed class ClientSession : Session
         if (Path.IsRouted && _link.Add(bytes, isUrgent: !Tunnels.IsEmpty || Retries > 0, Now))
             Transport.RequestLink(Peer, hasTunnel: !Tunnels.IsEmpty);
     }
+
+    // The server has lost the session, and opened another for a repeated hello. While data is acknowledged, such a welcome is only late.
+    private bool IsWelcomeOfAnotherSession(SessionPacket packet) =>
+        packet.Type == SessionPacketType.Welcome && Cipher is not null && Retries > 0 && !packet.Body.Span.SequenceEqual(_welcome);
 
     // After a retry it is unknown which hello was answered, so the round trip is not measured (Karn's algorithm).
     private void OnWelcome()

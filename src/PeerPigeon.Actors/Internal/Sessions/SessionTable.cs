@@ -50,7 +50,7 @@ internal sealed class SessionTable(SessionTransport transport)
             return;
         // The packet was sent before or after a revocation that the other end did not know yet, and is retransmitted.
         if (packet.Type is SessionPacketType.ClientData or SessionPacketType.ServerData && session is not null && transport.Managed is not null)
-            transport.Mesh.Counters.Drop(DropReason.NotOpened);
+            OnUndecryptable(session, received);
         else if (isFromClient && !TryTakeHandshake(from))
             transport.Mesh.Counters.Drop(DropReason.Flood);
         else if (isFromClient && IsAuthentic(received))
@@ -161,6 +161,14 @@ internal sealed class SessionTable(SessionTransport transport)
 
     private bool IsAuthentic(SessionProtocol.PacketReceived received) =>
         received.Unverified is not { } frame || transport.Mesh.Ports.Verifier.IsVerified(frame);
+
+    // The client may have the key of a session that was evicted, and that a repeated hello has replaced. The welcome shows it that.
+    private void OnUndecryptable(Session session, SessionProtocol.PacketReceived received)
+    {
+        transport.Mesh.Counters.Drop(DropReason.NotOpened);
+        if (session is ServerSession { IsConfirmed: false } server && TryTakeHandshake(server.Peer) && IsAuthentic(received))
+            server.SendWelcome();
+    }
 
     // A hello, an abort, or data for which there is no key.
     private void OnClientControl(PeerId client, SessionPacket packet, ServerSession? known)

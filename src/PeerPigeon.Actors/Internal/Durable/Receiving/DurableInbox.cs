@@ -101,7 +101,8 @@ internal sealed class DurableInbox
         else if (isDirect || !HasGap(key, content.After))
         {
             byte[] copy = body.ToArray();
-            Add(key, content, copy, deadline, copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null).Custodians = isDirect ? [] : [member];
+            Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null;
+            Add(key, content, copy, deadline, onRefused).Custodians = isDirect ? [] : [member];
             _sources.Set(key.From, new(member, _context.Clock.Monotonic, Bytes: 0));
         }
 
