@@ -202,6 +202,9 @@ public sealed class Transits
         bool IsAhead((DateTimeOffset SentAt, DateTimeOffset At) ack) => ack.SentAt <= transit.SentAt && now - ack.At < _ackTimeout;
     }
 
+    /// <summary>Whether recent acknowledgements have waited in long queues.</summary>
+    internal bool IsCongested(DateTimeOffset now) => _latency > 2 * _hopTimeout && now - _lastAck.At < 4 * _hold;
+
     /// <summary>Returns the retransmissions, reroutes and failures that are due.</summary>
     public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now) => Overdue(now, isQueued: static _ => false);
 

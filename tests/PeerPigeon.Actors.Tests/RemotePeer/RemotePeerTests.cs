@@ -138,6 +138,10 @@ public sealed class RemotePeerTests : IDisposable
         Advance(2);
         Assert.Null(link.Closed);
         Assert.Equal(2, link.Controls.OfType<LinkControl.Ping>().Count());
+
+        // The first pong is overdue, so the line counts as slow, and the second probe gets six timeouts.
+        Advance(10);
+        Assert.Null(link.Closed);
         Advance(1);
 
         Assert.NotNull(link.Closed);

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Sends digests of the member list to neighbours in the overlay, and answers theirs with the announcements that they lack.</summary>
 internal sealed class MemberDigests(
-    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, Random random, IActorRef router, IActorClock clock)
+    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, LinkQueues queues, Random random, IActorRef router, IActorClock clock)
 {
     private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
 
@@ -51,7 +51,7 @@ internal sealed class MemberDigests(
         {
             rollCalls.Schedule();
         }
-        else
+        else if (!queues.IsCongested)
         {
             foreach (MemberNotice.Suspect suspicion in view.Contradict(digest.Known, now))
                 router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));

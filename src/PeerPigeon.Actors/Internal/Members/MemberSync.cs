@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>A neighbour without <see cref="Capabilities.Quiet"/> gets a whole digest wherever another would get the hash.</remarks>
 internal sealed class MemberSync(
     MembersSettings settings, MemberList members, MemberLinks links, OwnPresence own, MemberDigests digests, DirectoryProgress progress,
-    Random random, IActorClock clock)
+    LinkQueues queues, Random random, IActorClock clock)
 {
     private const int MaxFetchAttempts = 3;
 
@@ -83,7 +83,7 @@ internal sealed class MemberSync(
         OnSynchronized(link, end.IsComplete);
 
         // Fetched announcements were never flooded here, so the other neighbours may lack them too.
-        if (members.View.Version != _versionBeforeFetch)
+        if (members.View.Version != _versionBeforeFetch && !queues.IsCongested)
             SendHash(links.With(LinkRole.Peer).Where(other => other != link && other.IsQuiet));
         FetchNext();
     }
@@ -156,6 +156,14 @@ internal sealed class MemberSync(
         MemberLink[] peers = [.. links.With(LinkRole.Peer)];
         if (peers.Length == 0 || own.IsAway)
             return;
+
+        // The lists differ for as long as announcements are queued, and fetching them would send each twice.
+        if (queues.IsCongested)
+        {
+            Schedule(_comparedAt + _interval);
+            return;
+        }
+
         SendHash(peers.Where(link => link.IsQuiet));
         if (Array.FindAll(peers, link => !link.IsQuiet) is { Length: > 0 } others)
             digests.Send(others[random.Next(others.Length)]);

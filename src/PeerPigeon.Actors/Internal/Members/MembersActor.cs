@@ -17,6 +17,9 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MembersActor : UntypedActor, IWithTimers
 {
+    // Refutations can take minutes to cross a congested network, and every false verdict causes further floods.
+    private const int CongestedFactor = 20;
+
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly IActorRef _router;
@@ -26,6 +29,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly OwnPresence _own;
     private readonly LostMembers _lost;
     private readonly MemberLinks _neighbours;
+    private readonly LinkQueues _queues;
     private readonly RollCalls _rollCalls;
     private readonly DirectoryProgress _progress;
     private readonly MemberDigests _digests;
@@ -53,6 +57,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members = new(mesh, network, random, _clock, MonotonicTime.Of(scheduler));
         _members.Add(application);
         _neighbours = new(settings, _members, _clock);
+        _queues = new(() => _links, _clock);
 
         // Only a lease can expire a peer without a key, and the defence against idle links judges them by the announcements that they carry.
         MemberRules own = mesh.Ports.Key is null || mesh.Settings.Topology.RequiresRelaying ? settings.Rules.Frequent : settings.Rules;
@@ -60,14 +65,14 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         ProfileEncryption profiles = new(mesh.Ports.Networks?.Find(network));
         AnnouncedBuckets? buckets = mesh.IsFallbackNetwork ? null : mesh.Settings.Documents.Buckets.Announce(mesh.Ports.Networks?.Find(network));
         _own = new(mesh, own, random, _members, _health, profiles, router, _clock, scheduler, buckets);
-        _rollCalls = new(mesh, _members, _own, random, router, _clock);
+        _rollCalls = new(mesh, _members, _own, _queues, random, router, _clock);
         _lost = new(mesh, _members, _rollCalls, random, router, _clock);
         _progress = new(_members, _neighbours, _clock);
-        _digests = new(mesh, _members, _own, _rollCalls, random, router, _clock);
-        _sync = new(settings, _members, _neighbours, _own, _digests, _progress, random, _clock);
+        _digests = new(mesh, _members, _own, _rollCalls, _queues, random, router, _clock);
+        _sync = new(settings, _members, _neighbours, _own, _digests, _progress, _queues, random, _clock);
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(settings, _members, _neighbours, _own, _progress, _clock);
-        _timer = new(_members, _own, _lost, () => TimeoutFactor, OnDue, _clock);
+        _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
         _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, managed, router, Context.Parent, _clock);
         _watch = RosterWatch.Start(managed, Self);
         _members.Changed += _sync.OnChanged;
@@ -90,7 +95,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case LeftHub: break;
             case Expect m: _progress.Expected = m.Members; break;
             case Need m: OnNeed(m.Selector); break;
-            case MayHaveMerged: _own.MayHaveMerged(); break;
+            case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart: OnDepart(); break;
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
             case MessagingProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
@@ -108,7 +113,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private int TimeoutFactor => _health.Factor(_neighbours.Count, _clock.Now);
+    private int TimeoutFactor => _queues.IsCongested ? CongestedFactor : _health.Factor(_neighbours.Count, _clock.Now);
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application) =>
@@ -270,6 +275,15 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             Context.Parent.Tell(new ProbeWanted(peer));
         else
             _lost.AddUnresponsive(peer);
+    }
+
+    // On a congested line, late beacons look like one merge after another.
+    private void OnMayHaveMerged()
+    {
+        if (_queues.IsCongested)
+            _clock.Once(nameof(OnMayHaveMerged), LinkQueues.MaxWait, OnMayHaveMerged);
+        else
+            _own.MayHaveMerged();
     }
 
     private void OnDepart()

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 /// The timer of the <see cref="MembersActor"/>. It fires at the earliest deadline: an announcement, a suspicion or the expiry of a lease.
 /// </summary>
 internal sealed class MembersTimer(
-    MemberList members, OwnPresence own, LostMembers lost, Func<int> timeoutFactor, Action onDue, IActorClock clock)
+    MemberList members, OwnPresence own, LostMembers lost, LinkQueues queues, Func<int> timeoutFactor, Action onDue, IActorClock clock)
 {
     private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
 
@@ -14,6 +14,10 @@ internal sealed class MembersTimer(
     public void Arm()
     {
         DateTimeOffset? earliest = Times.Earlier(own.NextDeadline, Times.Earlier(lost.NextDeadline, members.View.NextEnd(timeoutFactor())));
+
+        // The timeouts shrink again when the congestion ends.
+        if (queues.IsCongested)
+            earliest = Times.Earlier(earliest, clock.Now + LinkQueues.MaxWait);
         if (earliest is not { } next || next >= _armedFor)
             return;
         _armedFor = next;

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// Finds members that vanished together with all their neighbours, as in a partition. A roll call makes every member announce itself, and shortens
 /// the leases of all, so that those which stay silent expire.
 /// </summary>
-internal sealed class RollCalls(MeshContext mesh, MemberList members, OwnPresence own, Random random, IActorRef router, IActorClock clock)
+internal sealed class RollCalls(
+    MeshContext mesh, MemberList members, OwnPresence own, LinkQueues queues, Random random, IActorRef router, IActorClock clock)
 {
     // Several members see the same evidence, and the first to act spares the others.
     private static readonly TimeSpan Jitter = TimeSpan.FromSeconds(5);
@@ -56,6 +57,13 @@ internal sealed class RollCalls(MeshContext mesh, MemberList members, OwnPresenc
 
     private void Flood()
     {
+        // The answers would add to the congestion, and come too late.
+        if (queues.IsCongested)
+        {
+            clock.Once(this, Delay, Flood);
+            return;
+        }
+
         var call = new MemberNotice.RollCall((long)Math.Clamp(Period.TotalMilliseconds, 1, MemberNotice.MaxLease));
         if (!own.IsAway && own.IsProven)
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, call.ToJson(), Echo: true));

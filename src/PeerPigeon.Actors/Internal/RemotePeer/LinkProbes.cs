@@ -17,6 +17,10 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     // Longer than a router's queue on a slow line, and shorter than the transport's own timeout under traffic.
     private const int SlowLineTimeouts = 6;
 
+    // A line that has delayed one pong is likely to delay the next.
+    private static readonly TimeSpan SlowMemory = TimeSpan.FromMinutes(2);
+
+    private DateTimeOffset _sentAt, _slowUntil;
     private long _nonce;
     private int _timeoutsLeft;
     private bool _isProbing;
@@ -47,8 +51,10 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     public void OnPong(LinkControl.Pong pong)
     {
-        if (pong.Nonce == _nonce)
-            Stop();
+        if (pong.Nonce != _nonce)
+            return;
+        NoteDelay();
+        Stop();
     }
 
     /// <summary>Ends the current probe.</summary>
@@ -61,8 +67,15 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private void Start()
     {
         (_isProbing, _hasReceived, _timeoutsLeft) = (true, false, SlowLineTimeouts);
+        _sentAt = clock.Now;
         output.SendControl(new LinkControl.Ping(++_nonce));
         Wait();
+    }
+
+    private void NoteDelay()
+    {
+        if (clock.Now - _sentAt > timeout / 4)
+            _slowUntil = clock.Now + SlowMemory;
     }
 
     private void Wait()
@@ -78,7 +91,8 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private void OnExpired()
     {
         // The ping may wait behind data, and a neighbour that acknowledges data is alive.
-        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes || (_allowsSlowLine && --_timeoutsLeft > 0)))
+        bool isSlow = _allowsSlowLine || (!_isPresumedDead && clock.Now < _slowUntil);
+        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes || (isSlow && --_timeoutsLeft > 0)))
         {
             Wait();
             return;
@@ -86,8 +100,13 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
         _isProbing = false;
         if (_hasReceived)
+        {
+            NoteDelay();
             Probe(allowsSlowLine: _allowsSlowLine);          // alive but busy, so the pong is late
+        }
         else
+        {
             end(new("no answer to a probe"));
+        }
     }
 }

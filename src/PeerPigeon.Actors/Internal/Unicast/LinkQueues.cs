@@ -11,12 +11,16 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
     /// <summary>How long a retransmission waits for a queue. Other traffic can keep a queue long after the packet was lost.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
 
+    // Less can be a single frame on an idle link.
+    private const int MinStandingBytes = 4096;
+
     // More than the queue that a stream keeps to fill its link.
     private static readonly TimeSpan LongQueue = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200), StallTime = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<ILink, Sample> _samples = [];
     private DateTimeOffset _sampledAt, _movedAt;
+    private DateTimeOffset? _congestedAt;
     private bool? _isLineQueued;
 
     /// <summary>Whether most links to neighbours are queued, which points to this peer's own line.</summary>
@@ -26,6 +30,18 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         {
             Update();
             return _isLineQueued ??= 2 * neighbours().Entries.Values.Count(entry => IsQueued(entry.Link)) > neighbours().Count;
+        }
+    }
+
+    /// <summary>Whether most links have had a long queue within <see cref="MaxWait"/>, so that a missing answer is probably only late.</summary>
+    /// <remarks>Unlike <see cref="IsLineQueued"/>, it takes two samples to become true, and outlasts the moments in which the queues empty.</remarks>
+    public bool IsCongested
+    {
+        get
+        {
+            if (IsLineQueued && _samples.Values.Any(sample => sample.IsStanding))
+                _congestedAt = clock.Now;
+            return (clock.Now - _congestedAt)?.Duration() < MaxWait;
         }
     }
 
@@ -59,6 +75,7 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
             if (unsent == 0 || isForgotten)
                 _samples.Remove(link);
             sample.IsLong = moved > 0 ? (now - sample.At).TotalSeconds * unsent / moved > LongQueue.TotalSeconds : null;
+            sample.IsStanding = sample.IsLong == true && unsent >= MinStandingBytes;
             if (moved > 0)
                 (sample.Sent, sample.At) = (sample.Sent + moved, now);
         }
@@ -74,5 +91,8 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
 
         /// <summary>Whether the queue drains slowly, which is assumed at first. Null if the link has sent nothing since the last sample.</summary>
         public bool? IsLong { get; set; } = true;
+
+        /// <summary>Whether a long queue has been measured, and not only assumed.</summary>
+        public bool IsStanding { get; set; }
     }
 }

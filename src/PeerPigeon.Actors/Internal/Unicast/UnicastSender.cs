@@ -14,7 +14,7 @@ internal sealed class UnicastSender(
     {
         if (datagram.Attempt == 0 && TrySendOnLink(datagram))
             return;
-        if (datagram.NeedsSearch)
+        if (datagram.NeedsSearch && !routed.IsCongested)
             searches.Search(datagram.To, _searchBudget);
         if (searches.TrySend(datagram.To) && PayloadToRoute(datagram) is { } payload)
             routed.Send(frames.Make(Unicast.Subtype, (datagram with { Payload = payload }).Encode(), datagram.To), datagram.Attempt);

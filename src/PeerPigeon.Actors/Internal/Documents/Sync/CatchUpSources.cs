@@ -86,7 +86,9 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
         // Neighbours are compared with anyway.
         if (!hasAny && !isListed && Memory.Links.Count > 0)
             return;
-        PeerId[] candidates = hasComplete ? [] : Candidates();
+
+        // While the member list arrives, each older member would displace a candidate that has been asked already.
+        PeerId[] candidates = hasComplete || (!isListed && Memory.Links.Count > 0) ? [] : Candidates();
         if (_referred?.All(custodian => _sources.GetValueOrDefault(custodian) == Source.Unreachable) == true)
             _referred = null;
         PeerId[]? custodians = context.Bucket.KeepsOnlyQueues || context.Mesh.Ports.Key is null ? []

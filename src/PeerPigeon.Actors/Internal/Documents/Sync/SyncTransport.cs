@@ -22,12 +22,16 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     private static readonly TimeSpan MaxUploadTime = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan LinkWait = TimeSpan.FromSeconds(3), LinkRetry = TimeSpan.FromSeconds(30);
 
+    private readonly LinkQueues _queues = new(() => context.Memory.Links, context.Clock);
     private readonly Dictionary<PeerIdentity, Path> _paths = [];
     private readonly OrderedDictionary<(PeerIdentity Peer, ulong Bucket), Action> _waitingUploads = [];
     private readonly List<(PeerId Peer, DateTimeOffset At)> _uploads = [];
 
     /// <summary>All members and links, whatever buckets they keep.</summary>
     public StorageMemory Network => context.Memory;
+
+    /// <inheritdoc cref="LinkQueues.IsCongested" />
+    public bool IsCongested => _queues.IsCongested;
 
     private IActorClock Clock => context.Clock;
 

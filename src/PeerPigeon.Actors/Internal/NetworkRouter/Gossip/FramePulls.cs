@@ -8,11 +8,13 @@ namespace PeerPigeon.Actors;
 /// <summary>The pull side of lazy gossip: requests frames whose ids neighbours advertised but which did not arrive in time.</summary>
 /// <param name="rules">The timeouts and the retry limit.</param>
 /// <param name="neighbours">The router's open links.</param>
+/// <param name="queues">Reports whether this peer's line is congested.</param>
 /// <param name="counts">The gossip counters.</param>
 /// <param name="clock">Schedules the requests.</param>
 /// <param name="network">The network actor, which is notified of broken promises: frames advertised but not delivered.</param>
 /// <param name="resync">Asks all neighbours to advertise again what this peer lacks.</param>
-internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, GossipCounters counts, IActorClock clock, IActorRef network, Action resync)
+internal sealed class FramePulls(
+    GossipRules rules, Neighbours neighbours, LinkQueues queues, GossipCounters counts, IActorClock clock, IActorRef network, Action resync)
 {
     private static readonly TimeSpan BatchWindow = TimeSpan.FromMilliseconds(50);
 
@@ -23,7 +25,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
 
     private readonly MissingFrames _missing = new(rules);
     private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now);
-    private DateTimeOffset _lenientUntil;
+    private DateTimeOffset _lenientUntil, _pausedUntil;
     private TimeSpan _lateness;      // how long full frames arrive after their ids
     private DateTimeOffset _learnedAt;
     private DateTimeOffset _nextCheckAt = DateTimeOffset.MaxValue;
@@ -93,6 +95,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     // Requests that fall due shortly afterwards go into the same batch.
     private void ScheduleCheck(DateTimeOffset due, DateTimeOffset now)
     {
+        due = Times.Later(due, _pausedUntil);
         if (due + BatchWindow >= _nextCheckAt)
             return;
         _nextCheckAt = due + BatchWindow;
@@ -154,6 +157,10 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     {
         _nextCheckAt = DateTimeOffset.MaxValue;
         DateTimeOffset now = clock.Now;
+
+        // Each repeated request would bring another copy through the same queue.
+        if (queues.IsCongested)
+            (_pausedUntil, _lenientUntil) = (now + rules.LateAfter, now + Leniency);
         List<int> broken = [];
         SortedDictionary<(int Slot, bool Grafts), ImmutableArray<FrameId>.Builder> wanted = [];
         bool isSaturated = IsLocalConnectionSaturated(now);

@@ -54,12 +54,13 @@ internal sealed class GossipRelay
     /// <param name="seen">The ids of frames already received, which are not requested again.</param>
     /// <param name="backlog">Queues broadcasts for slow neighbours.</param>
     /// <param name="missed">Reports broadcasts that never arrive.</param>
+    /// <param name="queues">Reports whether this peer's line is congested.</param>
     /// <param name="random">Samples the signatures to verify.</param>
     /// <param name="clock">The actor's clock.</param>
     /// <param name="network">The network actor.</param>
     public GossipRelay(
-        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, BeaconFlood beacons,
-        RelayCredit credit, SeenFrames seen, Backlog backlog, MissedBroadcasts missed, Random random, IActorClock clock, IActorRef network)
+        MeshContext mesh, Neighbours neighbours, KnownRoutes routes, BeaconFlood beacons, RelayCredit credit,
+        SeenFrames seen, Backlog backlog, MissedBroadcasts missed, LinkQueues queues, Random random, IActorClock clock, IActorRef network)
     {
         (_mesh, _neighbours, _routes, _beacons, _credit, _seen) = (mesh, neighbours, routes, beacons, credit, seen);
         (_backlog, _missed, _random, _clock, _network) = (backlog, missed, random, clock, network);
@@ -70,7 +71,7 @@ internal sealed class GossipRelay
         _kept = new(mesh.Settings, neighbours, _counts);
         _ids = new(_rules, _advertisesAll, neighbours, _kept, _counts, clock);
         _leaves = new(_rules, _kept, seen, _ids);
-        _pulls = new(_rules, neighbours, _counts, clock, network, _ids.Resync);
+        _pulls = new(_rules, neighbours, queues, _counts, clock, network, _ids.Resync);
     }
 
     /// <summary>Whether this class spreads frames of the subtype. The other subtypes are routed frames and beacons.</summary>

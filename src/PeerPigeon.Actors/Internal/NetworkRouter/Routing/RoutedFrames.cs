@@ -54,6 +54,9 @@ internal sealed class RoutedFrames
     /// <summary>Raised when one of this peer's direct messages has reached its recipient, a legacy neighbour.</summary>
     public event Action<FrameId, PeerId>? Handed;
 
+    /// <summary>Whether the next hops are so slow that a missing answer is probably only late.</summary>
+    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now);
+
     /// <summary>Sends a frame of this peer.</summary>
     /// <param name="frame">The frame.</param>
     /// <param name="firstHopIndex">0 for the best known route; a higher number selects another first hop.</param>
@@ -290,6 +293,13 @@ internal sealed class RoutedFrames
         _armedFor = DateTimeOffset.MaxValue;
         foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now, IsQueued))
         {
+            // A copy would wait in the same queues, and multiply their load. The frame's origin repeats it, with backoff.
+            if (step is TransitStep.Send { Transit: { IsRepeated: true } late } && _clock.Now - late.SentAt >= LinkQueues.MaxWait)
+            {
+                _pendingForwards.End(late);
+                continue;
+            }
+
             if (step is TransitStep.Send { Transit.IsRepeated: true, Hop: var silent })
             {
                 Count(RoutingEvent.HopRepeated);
@@ -304,7 +314,8 @@ internal sealed class RoutedFrames
     }
 
     private bool IsQueued(Transit transit) => _clock.Now - transit.SentAt < LinkQueues.MaxWait
-        && (_pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop) || IsAckBehindData(transit));
+        && (_pendingForwards.IsBehindOthers(transit, _clock.Now) || _queues.IsQueuedFor(transit.Hop) || IsAckBehindData(transit)
+            || _queues.IsCongested);
 
     // The queue in which the next hop's acknowledgement waits shows only in the data that keeps arriving from it.
     private bool IsAckBehindData(Transit transit)

@@ -223,6 +223,12 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     private void OnTimeout()
     {
+        if (sync.Clock.Now - _request?.SentAt < LinkQueues.MaxWait && Transport.IsCongested)
+        {
+            sync.Clock.Once(this, Timeout, OnTimeout);
+            return;
+        }
+
         EndRequest();
         host.OnSilent(partner, ++_failures);
         Probe(isLost: true);
