@@ -39,7 +39,7 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
     {
         get
         {
-            if (IsLineQueued && _samples.Values.Any(sample => sample.IsStanding))
+            if (IsLineQueued && 2 * _samples.Values.Count(sample => sample.IsStanding) > neighbours().Count)
                 _congestedAt = clock.Now;
             return (clock.Now - _congestedAt)?.Duration() < MaxWait;
         }

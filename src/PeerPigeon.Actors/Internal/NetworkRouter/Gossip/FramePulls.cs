@@ -25,7 +25,7 @@ internal sealed class FramePulls(
 
     private readonly MissingFrames _missing = new(rules);
     private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now);
-    private DateTimeOffset _lenientUntil, _pausedUntil;
+    private DateTimeOffset _lenientUntil;
     private TimeSpan _lateness;      // how long full frames arrive after their ids
     private DateTimeOffset _learnedAt;
     private DateTimeOffset _nextCheckAt = DateTimeOffset.MaxValue;
@@ -95,7 +95,6 @@ internal sealed class FramePulls(
     // Requests that fall due shortly afterwards go into the same batch.
     private void ScheduleCheck(DateTimeOffset due, DateTimeOffset now)
     {
-        due = Times.Later(due, _pausedUntil);
         if (due + BatchWindow >= _nextCheckAt)
             return;
         _nextCheckAt = due + BatchWindow;
@@ -157,10 +156,9 @@ internal sealed class FramePulls(
     {
         _nextCheckAt = DateTimeOffset.MaxValue;
         DateTimeOffset now = clock.Now;
-
-        // Each repeated request would bring another copy through the same queue.
-        if (queues.IsCongested)
-            (_pausedUntil, _lenientUntil) = (now + rules.LateAfter, now + Leniency);
+        bool isCongested = queues.IsCongested;
+        if (isCongested)
+            _lenientUntil = now + Leniency;
         List<int> broken = [];
         SortedDictionary<(int Slot, bool Grafts), ImmutableArray<FrameId>.Builder> wanted = [];
         bool isSaturated = IsLocalConnectionSaturated(now);
@@ -172,6 +170,10 @@ internal sealed class FramePulls(
                 ResyncLater(now);
                 continue;
             }
+
+            // The first request is probably still queued, and each further one would bring another copy.
+            if (isCongested && _requested.Contains(pull.Id) && neighbours.InSlot(pull.Slot) is { } asked && queues.IsQueuedFor(asked.Peer))
+                continue;
 
             if (!wanted.TryGetValue((pull.Slot, pull.Grafts), out ImmutableArray<FrameId>.Builder? ids))
                 wanted.Add((pull.Slot, pull.Grafts), ids = ImmutableArray.CreateBuilder<FrameId>());
