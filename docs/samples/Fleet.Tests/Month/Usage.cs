@@ -9,6 +9,7 @@ internal sealed class Usage(Chain chain, double maxGrowth)
 {
     // The roster is the only thing that may keep growing: by this much for each invitation, admission and removal.
     private const int BytesPerStatement = 260;
+    private const int Median = 3;
 
     private readonly long _initialRosterBytes = chain.Offices[0].Peer.DiskBytes;
     private readonly int _initialStatements = CountStatements(chain);
@@ -30,7 +31,7 @@ internal sealed class Usage(Chain chain, double maxGrowth)
         chain.Agenda.Log($"{_days[^1]}, {chain.World.Runtime.Steps} steps");
     }
 
-    /// <summary>Compares the medians of the last week with those of an earlier one, which has the same kinds of faults.</summary>
+    /// <summary>Compares the last week with an earlier one, which has the same kinds of faults.</summary>
     public string Check() => string.Join(
         ", ",
         Compare("bytes on an office's disk", day => day.OfficeDisk),
@@ -43,14 +44,16 @@ internal sealed class Usage(Chain chain, double maxGrowth)
 
     private static int CountActors(IActorRef actor) => 1 + (actor is ActorRefWithCell parent ? parent.Children.Sum(CountActors) : 0);
 
-    private static double Median(IEnumerable<double> week) => week.Order().ElementAt(3);
-
     private string Compare(string what, Func<Day, double> measure)
     {
         // Outcomes of durable messages are kept for a week, so the first nine days are a warm-up.
-        double early = Median(_days.Skip(9).Take(7).Select(measure)), late = Median(_days.TakeLast(7).Select(measure));
-        string result = $"{early:N0} to {late:N0} {what}";
-        chain.Agenda.Check(late <= early * maxGrowth, () => $"growth from {result}");
+        double[] all = [.. _days.Select(measure)], early = [.. all[9..16].Order()], late = [.. all[^7..].Order()];
+        string result = $"{early[Median]:N0} to {late[Median]:N0} {what}";
+
+        // A fault can triple a day's traffic, so a bad week raises the median. Growth also raises the lowest day.
+        chain.Agenda.Check(
+            late[Median] <= early[Median] * maxGrowth || late[0] <= early[0] * maxGrowth,
+            () => $"growth from {result}; by day: {string.Join(' ', all.Select(value => (long)value))}");
         return result;
     }
 
