@@ -34,16 +34,18 @@ public sealed class MonthTests(ITestOutputHelper output)
         var faults = new Faults(chain, sales);
         staff.Configure(chain.Offices[0]);
 
-        for (int day = 0; day < Days; day++)
+        // Growth persists, so a week that looks like it is followed by up to two more.
+        int days = 0;
+        while (days < Days || (days < Days + 14 && ((days - Days) % 7 != 0 || !usage.IsLevel)))
         {
             PlanBusiness(chain, sales, commands, staff);
-            faults.Plan(day);
+            faults.Plan(days);
             chain.Agenda.After(TimeSpan.FromHours(12), usage.Record);
-            RunDay(day);
+            RunDay(days++);
         }
 
         // Four days without new work or faults, in which the last outages end and the last commands expire.
-        for (int day = Days; day < Days + 4; day++)
+        for (int day = days; day < days + 4; day++)
             RunDay(day);
 
         commands.Finish();
@@ -54,7 +56,7 @@ public sealed class MonthTests(ITestOutputHelper output)
         Assert.InRange(commands.Handled, Days * CommandsPerDay * 0.75, double.MaxValue);
         output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.LostWithDisk} lost with their disk");
         output.WriteLine($"Commands: {commands.Outcomes}");
-        output.WriteLine($"From the second week to the last: {usage.Check()}");
+        output.WriteLine($"From the second week to the last of {days} days: {usage.Check()}");
 
         void RunDay(int day)
         {

@@ -9,12 +9,23 @@ internal sealed class Usage(Chain chain, double maxGrowth)
 {
     // The roster is the only thing that may keep growing: by this much for each invitation, admission and removal.
     private const int BytesPerStatement = 260;
-    private const int Median = 3;
 
     private readonly long _initialRosterBytes = chain.Offices[0].Peer.DiskBytes;
     private readonly int _initialStatements = CountStatements(chain);
     private readonly List<Day> _days = [];
     private long _bytes, _hubMessages;
+
+    /// <summary>Whether the last week used no more than an earlier one, which has the same kinds of faults.</summary>
+    public bool IsLevel => Trends.All(trend => trend.IsLevel(maxGrowth));
+
+    private IEnumerable<Trend> Trends =>
+    [
+        TrendOf("bytes on an office's disk", day => day.OfficeDisk),
+        TrendOf("bytes on a shop's disk", day => day.ShopDisk),
+        TrendOf("actors", day => day.Actors),
+        TrendOf("bytes a day", day => day.Bytes),
+        TrendOf("hub messages a day", day => day.HubMessages),
+    ];
 
     public void Record()
     {
@@ -31,30 +42,31 @@ internal sealed class Usage(Chain chain, double maxGrowth)
         chain.Agenda.Log($"{_days[^1]}, {chain.World.Runtime.Steps} steps");
     }
 
-    /// <summary>Compares the last week with an earlier one, which has the same kinds of faults.</summary>
-    public string Check() => string.Join(
-        ", ",
-        Compare("bytes on an office's disk", day => day.OfficeDisk),
-        Compare("bytes on a shop's disk", day => day.ShopDisk),
-        Compare("actors", day => day.Actors),
-        Compare("bytes a day", day => day.Bytes),
-        Compare("hub messages a day", day => day.HubMessages));
+    /// <summary>Fails the test unless <see cref="IsLevel"/>, and returns the figures.</summary>
+    public string Check()
+    {
+        foreach (Trend trend in Trends)
+            chain.Agenda.Check(trend.IsLevel(maxGrowth), () => $"growth from {trend}; by day: {string.Join(' ', trend.Days.Select(Math.Floor))}");
+        return string.Join(", ", Trends);
+    }
 
     private static int CountStatements(Chain chain) => chain.Offices.Max(office => office.Mesh.Roster.GetHistory().Length);
 
     private static int CountActors(IActorRef actor) => 1 + (actor is ActorRefWithCell parent ? parent.Children.Sum(CountActors) : 0);
 
-    private string Compare(string what, Func<Day, double> measure)
+    private Trend TrendOf(string what, Func<Day, double> measure) => new(what, [.. _days.Select(measure)]);
+
+    private sealed record Trend(string What, double[] Days)
     {
+        private const int Median = 3;
+
         // Outcomes of durable messages are kept for a week, so the first nine days are a warm-up.
-        double[] all = [.. _days.Select(measure)], early = [.. all[9..16].Order()], late = [.. all[^7..].Order()];
-        string result = $"{early[Median]:N0} to {late[Median]:N0} {what}";
+        private readonly double[] _early = [.. Days[9..16].Order()], _late = [.. Days[^7..].Order()];
 
         // A fault can triple a day's traffic, so a bad week raises the median. Growth also raises the lowest day.
-        chain.Agenda.Check(
-            late[Median] <= early[Median] * maxGrowth || late[0] <= early[0] * maxGrowth,
-            () => $"growth from {result}; by day: {string.Join(' ', all.Select(value => (long)value))}");
-        return result;
+        public bool IsLevel(double maxGrowth) => _late[Median] <= _early[Median] * maxGrowth || _late[0] <= _early[0] * maxGrowth;
+
+        public override string ToString() => $"{_early[Median]:N0} to {_late[Median]:N0} {What}";
     }
 
     private sealed record Day(double OfficeDisk, double ShopDisk, double Actors, double Bytes, double HubMessages);
