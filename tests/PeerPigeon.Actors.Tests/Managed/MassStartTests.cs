@@ -31,7 +31,7 @@ public sealed class MassStartTests : ManagedSpec
         Pass(300);
 
         long capacity = 300L * count * bytesPerSecond;
-        Assert.InRange(World.Links.Counters.BytesDelivered - before, 0, capacity / 10);
+        Assert.InRange(World.Links.Counters.BytesDelivered - before, 0, capacity / 1000);
         Assert.Equal(Enumerable.Range(0, count), handled.Distinct().Order());
         Assert.All(shops, shop => Assert.Equal((2, count), (Read(shop, "price"), shop.Mesh.GetMembers().Members.Length)));
     }
