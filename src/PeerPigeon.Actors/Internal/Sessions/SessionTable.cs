@@ -162,7 +162,7 @@ internal sealed class SessionTable(SessionTransport transport)
     private bool IsAuthentic(SessionProtocol.PacketReceived received) =>
         received.Unverified is not { } frame || transport.Mesh.Ports.Verifier.IsVerified(frame);
 
-    // The client may have the key of a session that was evicted, and that a repeated hello has replaced. The welcome shows it that.
+    // The client may still use the key of an evicted session that a repeated hello has replaced. It detects that from the welcome.
     private void OnUndecryptable(Session session, SessionProtocol.PacketReceived received)
     {
         transport.Mesh.Counters.Drop(DropReason.NotOpened);
