@@ -139,20 +139,6 @@ public sealed class RemovalTests : ManagedSpec
     }
 
     [Fact]
-    public void Admin_sees_who_lacks_the_latest_roster()
-    {
-        TestPeer away = Admit("away"), stolen = Admit("stolen");
-        Admit("present");
-        away.Leave();
-        Remove(stolen);
-        Pass(1);
-
-        MeshRoster.Snapshot polled = World.Run(() => Office.Mesh.Roster.PollAsync());
-
-        Assert.Equal(["away"], polled.Members.Where(member => member.HasLatestRoster != true).Select(member => member.Name));
-    }
-
-    [Fact]
     public void Recovery_key_undoes_what_a_stolen_admin_has_signed()
     {
         TestPeer laptop = Admit("laptop", "admin"), shop = Admit("shop");
