@@ -21,7 +21,12 @@ public class DirectMessageTests
             "join", url, "--network", "gaming", "--no-fallback", "--link", "direct", "--max-peers", $"{MaxPeers}")));
         try
         {
-            await Task.WhenAll(peers.Select(peer => peer.LinkedAsync(2)));
+            // Links alone do not show that the overlay is in one piece.
+            await Task.WhenAll(peers.Select(peer => peer.UntilAsync(
+                "all members",
+                lines => lines.Where(line => (string?)line["event"] == "member-joined").DistinctBy(line => (string?)line["peerId"]).Count()
+                    == Peers - 1,
+                TestTimeouts.Mesh)));
             var random = new Random(12);
             var pairs = Enumerable.Range(0, Pairs)
                 .Select(_ => random.Next(Peers))

@@ -24,7 +24,7 @@ public sealed class ForwardedProgramTests : IDisposable
           -o 'Subsystem sftp internal-sftp' -o PidFile=none &
         $postgres/postgres -D data -k '' -h 127.0.0.1 2>/dev/null &
         iperf3 -s -B 127.0.0.1 >/dev/null &
-        until pg_isready -q -h 127.0.0.1; do sleep 0.1; done
+        until pg_isready -q -h 127.0.0.1 && ss -Hltn sport 22 | grep -q . && ss -Hltn sport 5201 | grep -q .; do sleep 0.1; done
         echo ready; wait
         """;
 
