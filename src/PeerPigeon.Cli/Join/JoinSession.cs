@@ -71,12 +71,12 @@ internal sealed class JoinSession
         using MeshCommands commands = new(_mesh, _env.Time);
         using MeshEventLines events = new(_mesh, _env.Time, readsStreams: _arguments.Json);
         using NodeApiEndpoints api = new(_mesh, commands, events, _env.Time, new() { Token = _arguments.HttpToken });
+        TaskCompletionSource connecting = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using NodeApiServer? http = _arguments.Http is { } address
-            ? await NodeApiServer.StartAsync(address, api, ConfigureDashboard, _logging, stopping, CreateNewcomerHub())
+            ? await NodeApiServer.StartAsync(address, api, ConfigureDashboard, _logging, stopping, CreateNewcomerHub(), connecting.Task)
             : null;
 
         TaskCompletionSource quit = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        TaskCompletionSource connecting = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using JsonCommandLoop? script =
             _arguments.Json ? new(new LineReader(_env.In, JsonCommandLoop.MaxLineBytes), commands, events, _env.Time, output) : null;
         // A script can still answer requests after a signal, so its input is read until the session ends.

@@ -38,10 +38,11 @@ internal sealed class NodeApiServer : IAsyncDisposable
     /// <param name="logging">Configures logging.</param>
     /// <param name="stop">Cancels the start.</param>
     /// <param name="newcomers">The bootstrap hub for peers that use this address as their hub, or null for none.</param>
+    /// <param name="connecting">Requests wait for it, so that the first ones do not fail with <c>not_connected</c>.</param>
     /// <exception cref="CliException">The port is taken, or the address is not of this machine.</exception>
     public static async Task<NodeApiServer> StartAsync(
         IPEndPoint address, NodeApiEndpoints api, Action<DashboardOptions> page, Action<ILoggingBuilder> logging, CancellationToken stop,
-        NewcomerHub? newcomers = null)
+        NewcomerHub? newcomers = null, Task? connecting = null)
     {
         WebApplicationBuilder builder = EmbeddedWebHost.CreateSlimBuilder();
         // Environment variables such as ASPNETCORE_URLS are meant for other programs: only --http decides where a peer listens.
@@ -57,6 +58,15 @@ internal sealed class NodeApiServer : IAsyncDisposable
         WebApplication web = builder.Build();
         PeerPigeonNewcomerExtensions.HideQueryTokens(web.Services);
         web.UseForwardedHeaders(Proxies);
+        if (connecting is not null)
+        {
+            web.Use(async (context, next) =>
+            {
+                await connecting.WaitAsync(context.RequestAborted);
+                await next(context);
+            });
+        }
+
         api.MapDescription(web);
         api.Map(web);
         web.MapPeerPigeonDashboard();

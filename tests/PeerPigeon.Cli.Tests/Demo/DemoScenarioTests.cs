@@ -20,7 +20,7 @@ public class DemoScenarioTests
         foreach (DemoPeer peer in _peers)
         {
             FakeMesh mesh = Mesh(peer);
-            mesh.ConnectAsync(new("ws://hub"));
+            _ = mesh.ConnectAsync(new("ws://hub"));
             mesh.Linked.AddRange(
                 Members(peer).Select(other => new MeshPeer(other.Mesh.PeerId, peer.Home, "connected", "outgoing", "direct", 1, null, 0, 0)));
             mesh.OnSend = (text, _) => Task.FromResult(new SentMessage(Deliver(peer, Present(peer), text, direct: false), mesh.NetworkName));

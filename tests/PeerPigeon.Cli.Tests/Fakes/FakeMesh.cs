@@ -116,17 +116,18 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
             ? new MeshException(MeshErrors.NoSignalingUrl, "no hub")
             : new MeshException(MeshErrors.HubUnreachable, "no answer"));
 
-    public Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default)
+    /// <summary>Delays <see cref="ConnectAsync"/>.</summary>
+    public Task Starting { get; set; } = Task.CompletedTask;
+
+    public async Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default)
     {
+        await Starting;
         Calls.Add($"connect {hub?.OriginalString}");
-        Uri? url = hub ?? _status.SignalingUrl;
-        if (url is null)
-            return Task.FromException(new MeshException(MeshErrors.NoSignalingUrl, "no hub"));
+        Uri url = hub ?? _status.SignalingUrl ?? throw new MeshException(MeshErrors.NoSignalingUrl, "no hub");
         Change(MeshStatusChange.Connected, $"connected to {url.OriginalString}", status => status with
         {
             SignalingUrl = url, IsActive = true, Connected = true, Hub = new(true, url, null)
         });
-        return Task.CompletedTask;
     }
 
     public Task DisconnectAsync(CancellationToken cancellationToken = default)

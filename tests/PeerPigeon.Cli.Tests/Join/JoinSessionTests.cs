@@ -1,3 +1,4 @@
+using System.Net;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Commands;
@@ -36,6 +37,23 @@ public sealed class JoinSessionTests : IDisposable
         Assert.Equal("ready", (string?)Screen.Parse(_screen.Lines[0])["event"]);
         Assert.Equal(["connect ws://hub:1", "disconnect"], _mesh.Calls);
         Assert.False((bool)Screen.Parse(_screen.Lines[^1])["status"]!["connected"]!);
+    }
+
+    [Fact]
+    public async Task HTTP_request_right_after_ready_waits_until_the_peer_connects()
+    {
+        TaskCompletionSource starting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _mesh.Starting = starting.Task;
+        Task<bool> session = Start(json: true, new(IPAddress.Loopback, 0));
+        using HttpClient http = new() { BaseAddress = new((string)(await _screen.EventAsync("ready"))["http"]!) };
+
+        Task<string> status = http.GetStringAsync(new Uri("/api/status", UriKind.Relative));
+        await Task.WhenAny(status, Task.Delay(TimeSpan.FromSeconds(1)));
+        starting.SetResult();
+
+        Assert.True((bool)JObject.Parse(await status)["connected"]!);
+        await _stop.CancelAsync();
+        await session.WaitAsync(HangGuard);
     }
 
     [Fact]
@@ -188,10 +206,10 @@ public sealed class JoinSessionTests : IDisposable
     private static MeshMessage Message(string text) =>
         new(Other, new JValue(text), NetworkName.Parse("gaming"), "id", 1, 0, Direct: false, Encrypted: false, Verified: true);
 
-    private Task<bool> Start(bool json)
+    private Task<bool> Start(bool json, IPEndPoint? http = null)
     {
         CliEnvironment env = new() { In = _keyboard.Stream, Out = _screen, Error = TextWriter.Null };
-        JoinArguments arguments = new() { Hub = new("ws://hub:1"), Network = NetworkName.Parse("gaming"), Json = json };
+        JoinArguments arguments = new() { Hub = new("ws://hub:1"), Network = NetworkName.Parse("gaming"), Json = json, Http = http };
         return new JoinSession(_mesh, arguments, env, static _ => { }).RunAsync(_stop.Token);
     }
 }
