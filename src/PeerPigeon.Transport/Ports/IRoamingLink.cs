@@ -14,6 +14,9 @@ internal interface IRoamingLink
     /// <summary>How often it has moved to another path, or recovered on the same one.</summary>
     int PathChanges { get; }
 
+    /// <summary>How much longer than at its best the path's round trip was when it was last measured.</summary>
+    TimeSpan QueueDelay => TimeSpan.Zero;
+
     /// <summary>Why a path that answers checks is avoided, or used with smaller packets; null if none is.</summary>
     LinkDiagnosis? PathFault => null;
 

@@ -64,6 +64,8 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
 
     public int PathChanges => Path?.Changes ?? 0;
 
+    public TimeSpan QueueDelay => Path?.QueueDelay ?? TimeSpan.Zero;
+
     public int MaxFrameBytes { get; }
 
     public long SendLimit => _options.SendLimit;

@@ -279,7 +279,10 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         var roundTrip = TimeSpan.FromMicroseconds(ice.RoundTrip);
         if (_path is not { } path || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes, path.Fault)
             != (ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault))
-            _path = new(ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault);
+        {
+            var queueDelay = TimeSpan.FromMicroseconds(ice.InUse is { } pair ? pair.RoundTrip - pair.LeastRoundTrip : 0);
+            _path = new(ice.IsRelayed, roundTrip, session.IsRecovering, ice.PathChanges, fault) { QueueDelay = queueDelay };
+        }
 
         // Once for each kind, because the other side can report faults too, as often as it likes.
         if (!_hasOpened || fault is null || _warnedRemedies.Contains(fault.Remedy))

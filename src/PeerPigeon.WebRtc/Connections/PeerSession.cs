@@ -9,6 +9,9 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>The number of DTLS datagrams buffered before DTLS starts: the remote peer's first flight can overtake its answer.</summary>
     private const int MaxEarly = 8;
 
+    /// <summary>The round trip, in microseconds, above which a path's silence is attributed to its queue.</summary>
+    private const long SlowRoundTrip = 500_000;
+
     private readonly RtcOptions _options;
     private readonly RandomFill _random;
     private readonly Func<DtlsFingerprint, IRecordLayer> _newRecords;
@@ -24,6 +27,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private long _connectDeadline = WebRtc.Deadline.None;
     private long _closeDeadline = WebRtc.Deadline.None;
     private int _pathChanges;
+    private IcePair? _pair;
     private bool _isStarted;
     private bool _isOver;
 
@@ -263,10 +267,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         if (_isStarted && _options.MonitorsPaths)
             _monitor.Update(now);
         if (_pathChanges != Ice.PathChanges && Ice.IsRoaming)
-        {
-            _pathChanges = Ice.PathChanges;
-            _channels?.Association.OnPathChanged(now);
-        }
+            OnPathChanged(now);
 
         if (Ice.State == IceState.Failed)
             Abort(Ice.Failure ?? "no path to the remote peer");
@@ -276,6 +277,15 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             Abort(WithPathFault("sent data no longer fits the only path"));
         else if (_closeDeadline != WebRtc.Deadline.None && BufferedBytes == 0)
             Abort("closed");
+    }
+
+    // A slow line goes silent because its queue is full. Sending everything again when it recovers would keep it full.
+    private void OnPathChanged(long now)
+    {
+        bool wasQueued = Ice.InUse == _pair && Math.Max(Ice.RoundTrip, _channels?.Association.Statistics.SmoothedRoundTrip ?? 0) > SlowRoundTrip;
+        (_pathChanges, _pair) = (Ice.PathChanges, Ice.InUse);
+        if (!wasQueued)
+            _channels?.Association.OnPathChanged(now);
     }
 
     private void StartDtls(long now)

@@ -16,4 +16,8 @@ internal sealed record Roaming(IPacketRelay? Relay, Action<string, ImmutableArra
 /// <param name="IsRecovering">Whether the connection roams and its checks or data go unanswered, so that it is about to move or to end.</param>
 /// <param name="Changes">How often the connection has moved or recovered.</param>
 /// <param name="Fault">Why a path that answers checks is avoided, or used with smaller packets.</param>
-internal sealed record PathStatus(bool IsRelayed, TimeSpan RoundTrip, bool IsRecovering, int Changes, PathFault? Fault);
+internal sealed record PathStatus(bool IsRelayed, TimeSpan RoundTrip, bool IsRecovering, int Changes, PathFault? Fault)
+{
+    /// <summary>How much <see cref="RoundTrip"/> exceeds the shortest one of the path.</summary>
+    public TimeSpan QueueDelay { get; init; }
+}

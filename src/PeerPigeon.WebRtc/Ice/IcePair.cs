@@ -68,6 +68,9 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     /// <summary>Smoothed, microseconds; 0 before the first answer.</summary>
     public long RoundTrip { get; private set; }
 
+    /// <summary>The shortest round trip, in microseconds; 0 before the first answer.</summary>
+    public long LeastRoundTrip { get; private set; }
+
     public bool IsUndecided => State is IcePairState.Waiting or IcePairState.InProgress or IcePairState.Frozen;
 
     /// <summary>Whether a relay of either side is on the path. A TURN address that a check revealed has type preference 0.</summary>
@@ -91,7 +94,11 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     }
 
     // Samples come seconds apart, and a busy process only ever inflates them: a lower one is taken at once, a higher one by half.
-    public void Measure(long roundTrip) => RoundTrip = Math.Max(1, RoundTrip == 0 ? roundTrip : Math.Min(roundTrip, (RoundTrip + roundTrip) / 2));
+    public void Measure(long roundTrip)
+    {
+        RoundTrip = Math.Max(1, RoundTrip == 0 ? roundTrip : Math.Min(roundTrip, (RoundTrip + roundTrip) / 2));
+        LeastRoundTrip = LeastRoundTrip == 0 ? RoundTrip : Math.Min(LeastRoundTrip, RoundTrip);
+    }
 
     /// <summary>Resets the retransmission state, so that the pair is checked again.</summary>
     public void Reset(IcePairState state, long firstRetransmit)

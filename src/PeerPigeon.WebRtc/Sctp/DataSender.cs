@@ -67,7 +67,7 @@ internal sealed class DataSender
         if (result.Bytes > 0)
             _path.Congestion.OnAcked(now, result.Bytes, inFlight, _losses.LatestArrived, _sent.Packet);
         if (result.Bytes > 0 || result.Advanced)
-            _timer.OnProgress();
+            _timer.OnProgress(now, isAmbiguous: result is { Bytes: > 0, RoundTrip: 0 });
         else if (_sent.PeerWindow < _options.MaxPacketBytes)
             _timer.OnZeroWindow();
         _abandoned.Advance();
@@ -89,7 +89,7 @@ internal sealed class DataSender
         _sent.MarkAllLost();
         _path.Reset();
         _abandoned.Retransmit();
-        _timer.OnProgress();
+        _timer.OnProgress(now, isAmbiguous: false);
         _timer.Arm(now);
     }
 

@@ -6,9 +6,14 @@ internal sealed class RetransmissionTimer(
 {
     private const int MaxPromptAcks = 16;
 
+    // After a loss, a fast path delivers new data, and so a sample, well within this time.
+    private const long SampleTime = 500_000;
+
     private bool _hasProbed;
     private bool _isProbePending;
     private int _timeouts;
+    private int _backoff;
+    private long _unmeasuredSince = WebRtc.Deadline.None;
     private int _promptAcks;
 
     public long Deadline { get; private set; } = WebRtc.Deadline.None;
@@ -31,7 +36,7 @@ internal sealed class RetransmissionTimer(
         bool probe = !_hasProbed && sent.InFlight.Count > 0 && path.RoundTrip.Smoothed > 0;
         long wait = probe
             ? Math.Max(options.ProbeMin, (2 * path.RoundTrip.Smoothed) + (sent.PacketsInFlight <= 1 ? PeerAckDelay : 0))
-            : Math.Min(options.RtoMax, path.RoundTrip.Timeout << Math.Min(10, _timeouts));
+            : Math.Min(options.DataRtoMax, path.RoundTrip.Timeout << Math.Min(10, _backoff));
         Deadline = now + wait;
     }
 
@@ -49,6 +54,7 @@ internal sealed class RetransmissionTimer(
         }
 
         statistics.Timeouts++;
+        (_backoff, _unmeasuredSince) = (_backoff + 1, Math.Min(_unmeasuredSince, now));
         if (++_timeouts > options.MaxRetransmissions)
         {
             context.End($"nothing was acknowledged after {options.MaxRetransmissions} retransmission timeouts");
@@ -74,15 +80,24 @@ internal sealed class RetransmissionTimer(
         return isPending;
     }
 
-    /// <summary>A SACK acknowledged something.</summary>
-    public void OnProgress()
+    /// <summary>A SACK acknowledged something, or the path has changed.</summary>
+    /// <remarks>
+    /// The backoff outlasts acknowledgements that yield no round trip (Karn's algorithm). Behind a queue that is longer than the timeout, every
+    /// packet would otherwise be retransmitted, and none would ever be measured.
+    /// </remarks>
+    /// <param name="now">Microseconds.</param>
+    /// <param name="isAmbiguous">Whether it acknowledged data, and does not show which transmission arrived.</param>
+    public void OnProgress(long now, bool isAmbiguous)
     {
         _timeouts = 0;
-        _hasProbed = false;
+        if (!isAmbiguous)
+            _unmeasuredSince = WebRtc.Deadline.None;
+        if (now - SampleTime < _unmeasuredSince)
+            (_backoff, _hasProbed) = (0, false);
     }
 
     /// <summary>A SACK showed a live peer with a zero window, which may last indefinitely.</summary>
-    public void OnZeroWindow() => _timeouts = Math.Min(_timeouts, options.MaxRetransmissions / 2);
+    public void OnZeroWindow() => _backoff = _timeouts = Math.Min(_timeouts, options.MaxRetransmissions / 2);
 
     /// <summary>A browser that acknowledges lone packets at once, many in a row, need not be given time to do it.</summary>
     /// <param name="roundTrip">The round trip of the only packet in flight; 0 if there were several, or it was not measured.</param>

@@ -25,6 +25,6 @@ internal sealed class RttEstimator(SctpOptions options)
             Smoothed = ((7 * Smoothed) + rtt) / 8;
         }
 
-        Timeout = Math.Clamp(Smoothed + (4 * _variation), options.RtoMin, options.RtoMax);
+        Timeout = Math.Clamp(Smoothed + (4 * _variation), options.RtoMin, options.DataRtoMax);
     }
 }

@@ -80,9 +80,13 @@ internal sealed record SctpOptions
     /// </remarks>
     public long RtoMin { get; init; } = 40_000;
 
-    /// <summary>Microseconds, longest retransmission timeout. Default 2 s.</summary>
+    /// <summary>Microseconds, longest retransmission timeout of control chunks. Default 2 s.</summary>
     /// <remarks>RFC 9260 section 16 says 60 s; ICE and <see cref="SilenceLimit"/> end a dead connection long before.</remarks>
     public long RtoMax { get; init; } = 2_000_000;
+
+    /// <summary>Microseconds, longest retransmission timeout of data. A slow line needs more than <see cref="RtoMax"/>.</summary>
+    /// <remarks>Two retransmissions must fit into <see cref="SilenceLimit"/>.</remarks>
+    public long DataRtoMax => Math.Max(RtoMax, SilenceLimit / 3);
 
     /// <summary>Microseconds, least wait before a tail loss probe. Default 5 ms, above the noise of a busy machine.</summary>
     public long ProbeMin { get; init; } = 5_000;

@@ -45,6 +45,31 @@ public sealed class RoamingTests
     }
 
     [Fact]
+    public void Slow_path_that_recovers_from_silence_does_not_send_its_data_again()
+    {
+        const int Messages = 400, Bytes = 1_000;
+        RoamingWire wire = Open();
+        (wire.HasRelay, wire.BitsPerSecond) = (false, 64_000);
+        wire.Pass(10 * Second);
+        long before = wire.IpBytes;
+        int changes = wire.A.Session.Ice.PathChanges;
+
+        for (var i = 0; i < Messages; i++)
+            wire.A.Send(Bytes);
+        while (wire.B.Received.Count < Messages)
+        {
+            Assert.Null(wire.A.Closed);
+            wire.Pass(5 * Second);
+            wire.A.Occupy(3 * Second);
+            wire.B.Occupy(3 * Second);
+        }
+
+        Assert.NotEqual(changes, wire.A.Session.Ice.PathChanges);
+        Assert.Equal(2 * DirectDelay, wire.A.Session.Ice.InUse!.LeastRoundTrip);
+        Assert.InRange((wire.IpBytes - before) / (double)(Messages * Bytes), 1, 1.6);
+    }
+
+    [Fact]
     public void A_new_address_is_used_within_two_seconds_without_a_relay()
     {
         RoamingWire wire = Open();

@@ -166,6 +166,9 @@ internal sealed class RoamingWire
             Other.Session.Ice.AddRemote(second);
         }
 
+        /// <summary>Queues the traffic of other links on this end's line.</summary>
+        public void Occupy(long micros) => _lineFreeAt = Math.Max(_lineFreeAt, wire.Now) + micros;
+
         /// <summary>Moves to another address, and notifies the session.</summary>
         public void Move()
         {

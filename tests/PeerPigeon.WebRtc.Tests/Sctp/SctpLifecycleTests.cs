@@ -132,6 +132,7 @@ public sealed class SctpLifecycleTests
 
         Assert.True(wire.RunUntil(() => wire.Left.Association.BufferedBytes == 0, 60 * Second), wire.Left.Failure);
         int[] arrived = [.. wire.Right.Messages.Select(m => BinaryPrimitives.ReadInt32BigEndian(m.Bytes))];
+        Assert.Null(wire.Left.Failure);
         Assert.True(wire.Left.Association.Statistics.MessagesAbandoned > 20);
         Assert.Equal(100, arrived.Count(i => i % 3 == 0));
         for (ushort stream = 0; stream < 2; stream++)

@@ -27,6 +27,9 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
     /// <summary>The longest random delay on the return path. It keeps flows from locking into phase, and does not reorder.</summary>
     public long Jitter { get; init; } = 500;
 
+    /// <summary>The bytes that have passed the buffer, with headers and duplicates.</summary>
+    public long BytesCarried { get; private set; }
+
     /// <summary>The share of packets that the buffer dropped during the last measurement.</summary>
     public double DropRate => _drops / (double)_packets;
 
@@ -56,6 +59,7 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
             return false;
         }
 
+        BytesCarried += bytes;
         _busyUntil = Now + QueueDelay + (long)(bytes * 8 / mbit);
         arrival = _busyUntil + (RoundTrip / 2);
         return true;

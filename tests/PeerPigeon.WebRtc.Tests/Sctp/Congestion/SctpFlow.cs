@@ -35,9 +35,9 @@ internal sealed class SctpFlow : IFlow
     }
 
     /// <summary>Sends one small message, as a link does before a transfer.</summary>
-    public void SendMessage()
+    public void SendMessage(int bytes = 100)
     {
-        _sender.Association.TrySend(_line.Now, 1, 53, Message.AsMemory(0, 100));
+        _sender.Association.TrySend(_line.Now, 1, 53, Message.AsMemory(0, bytes));
         Pump();
     }
 
