@@ -101,7 +101,8 @@ public sealed class MeshRoster
     public Snapshot GetSnapshot() => Describe(upToDate: null);
 
     /// <summary>
-    /// The same, with <see cref="Member.HasLatestRoster"/> if this peer is an admin. It asks the members, and waits up to three seconds.
+    /// The same, with <see cref="Member.HasLatestRoster"/> if this peer is an admin. It asks the members, and waits until all have answered, or
+    /// none has for three seconds, but at most 20 seconds. On slow lines, a second call reaches the members that the first did not.
     /// </summary>
     public async Task<Snapshot> PollAsync(CancellationToken cancellationToken = default) => Network.Roster.IsAdmin(Network.Self)
         ? Describe((await _calls.AskAsync<RosterProtocol.Polled>(new RosterProtocol.PollMembers(), cancellationToken)).UpToDate)

@@ -14,7 +14,7 @@ internal sealed partial class NodeApiEndpoints
         {
             Query =
             [
-                ("poll", "boolean", "At an admin, ask the members whether they have the latest roster. That takes up to 3 s."),
+                ("poll", "boolean", "At an admin, ask the members whether they have the latest roster. That takes up to 20 s."),
                 ("history", "boolean", "Also list all statements."),
             ],
             Responses = [(200, typeof(RosterBody), Json)],

@@ -54,7 +54,7 @@ public sealed class RosterPollTests : ManagedSpec
         Task<MeshRoster.Snapshot> later = BeginPoll();
 
         Assert.Equal(["silent"], Unconfirmed(later));
-        Assert.True(earlier.IsCompletedSuccessfully);
+        Assert.Equal(["silent"], Unconfirmed(earlier));
     }
 
     [Fact]

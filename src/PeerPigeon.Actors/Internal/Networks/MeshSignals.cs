@@ -61,7 +61,7 @@ internal sealed class MeshSignals(
     public void Send(RosterProtocol.Signal signal)
     {
         if (signal.ThroughMesh)
-            router.Tell(new Unicast(signal.Peer, UnicastKind.Signal, signal.Message.ToJson()));
+            router.Tell(new Unicast(signal.Peer, UnicastKind.Signal, signal.Message.ToJson()) { NeedsSearch = signal.NeedsSearch });
         else
             signals.Send(signal.Peer, SignalKind.Answer, signal.Message.ToJson());
     }

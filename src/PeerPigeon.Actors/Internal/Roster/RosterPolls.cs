@@ -4,27 +4,38 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Finds out which members have the latest roster. It asks only when an admin wants to know, so that a change costs no replies.</summary>
+/// <remarks>The answers pace the polls, as in TCP's slow start. Sent all at once, they would congest slow neighbours.</remarks>
 internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<RosterProtocol.Signal> send, IActorClock clock)
 {
-    private const int PollsPerRound = 32;
-    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromSeconds(3);
+    private const int MinWindow = 4, MaxWindow = 64;
+
+    // A member that has missed the first poll may have no route.
+    private const int SearchingPass = 2;
+
+    private static readonly TimeSpan QuietTimeout = TimeSpan.FromSeconds(3), MaxWait = TimeSpan.FromSeconds(20);
 
     // A poll can be lost, and a member that receives it before the latest statement does not answer.
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<PeerIdentity, int> _seen = [];
     private readonly Queue<PeerId> _unasked = [];
-    private readonly HashSet<PeerIdentity> _awaited = [];
+    private readonly Dictionary<PeerIdentity, TimeSpan> _awaited = [];
     private readonly List<IActorRef> _callers = [];
     private RosterMessage.Poll? _poll;
+    private TimeSpan _progressAt;
+    private int _window;
+    private int _pass;
 
     public void Start(IActorRef caller)
     {
         _callers.Add(caller);
-        if (_callers.Count == 1)
-            AskUnconfirmed();
-        if (_callers.Count > 0)
-            clock.Once(caller, Timeout + (Round * (_unasked.Count / PollsPerRound)), () => Reply(caller));
+        _progressAt = clock.Monotonic;
+        ScheduleReply(caller, _progressAt + MaxWait);
+        if (_callers.Count > 1)
+            return;
+        (_window, _pass) = (MinWindow, 0);
+        BeginPass();
+        SendPolls();
     }
 
     public void OnPoll(PeerId from, RosterMessage.Poll poll)
@@ -35,13 +46,13 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
 
     public void OnSeen(PeerId from, RosterMessage.Seen seen)
     {
-        if (_poll is null || seen.Revision > _poll.Revision)
+        if (_poll is null || seen.Revision > _poll.Revision || seen.Revision <= _seen.GetValueOrDefault(from))
             return;
-        _seen[from] = Math.Max(_seen.GetValueOrDefault(from), seen.Revision);
-
-        // The roster or the members may have changed meanwhile.
-        if (seen.Revision == _poll.Revision && _awaited.Remove(from) && _awaited.Count == 0)
-            AskUnconfirmed();
+        (_seen[from], _progressAt) = (seen.Revision, clock.Monotonic);
+        if (_awaited.Remove(from, out TimeSpan sentAt) && _progressAt - sentAt < Retry / 2)
+            _window = Math.Min(_window + 1, MaxWindow);
+        if (_callers.Count > 0)
+            SendPolls();
     }
 
     public void Finish()
@@ -50,32 +61,51 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
             Reply(caller);
     }
 
-    private void AskUnconfirmed()
+    private void BeginPass()
     {
+        _pass++;
         _poll = network.Read(journal => new RosterMessage.Poll(journal.Graph.Heads, journal.Graph.Nodes.Count));
-        _awaited.Clear();
-        _unasked.Clear();
 
         // A neighbour can send messages before its first announcement makes it a member.
         NetworkName home = view.Status.OriginalNetworkName;
-        IEnumerable<PeerId> present = (view.MembersOf(home)?.Members.Select(member => member.Id) ?? []).Concat(view.LinksOf(home).Entries.Keys);
-        foreach (PeerId member in present)
+        IEnumerable<PeerId> present = view.LinksOf(home).Entries.Keys.Union(view.MembersOf(home)?.Members.Select(member => member.Id) ?? []);
+        foreach (PeerId member in present.Where(member => network.Roster.IsMember(member) && _seen.GetValueOrDefault(member) < _poll.Revision))
+            _unasked.Enqueue(member);
+    }
+
+    private void SendPolls()
+    {
+        TimeSpan now = clock.Monotonic;
+        foreach ((PeerIdentity member, _) in _awaited.Where(poll => now - poll.Value >= Retry).ToArray())
         {
-            if (network.Roster.IsMember(member) && _seen.GetValueOrDefault(member) < _poll.Revision && _awaited.Add(member))
-                _unasked.Enqueue(member);
+            _awaited.Remove(member);
+            _window = Math.Max(_window - 1, MinWindow);
+        }
+
+        // The roster or the members may have changed meanwhile.
+        if (_unasked.Count == 0 && _awaited.Count == 0)
+            BeginPass();
+
+        while (_awaited.Count < _window && _unasked.TryDequeue(out PeerId member))
+        {
+            _awaited[member] = now;
+            _progressAt = _pass == 1 ? now : _progressAt;
+            send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = _pass == SearchingPass });
         }
 
         if (_awaited.Count == 0)
             Finish();
         else
-            SendRound();
+            clock.Once(this, _awaited.Values.Min() + Retry - now, SendPolls);
     }
 
-    private void SendRound()
+    private void ScheduleReply(IActorRef caller, TimeSpan deadline)
     {
-        for (var i = 0; i < PollsPerRound && _unasked.TryDequeue(out PeerId member); i++)
-            send(new(member, _poll!, ThroughMesh: true));
-        clock.Once(this, _unasked.Count > 0 ? Round : Retry, _unasked.Count > 0 ? SendRound : AskUnconfirmed);
+        TimeSpan due = _progressAt + QuietTimeout < deadline ? _progressAt + QuietTimeout : deadline;
+        if (due <= clock.Monotonic)
+            Reply(caller);
+        else
+            clock.Once(caller, due - clock.Monotonic, () => ScheduleReply(caller, deadline));
     }
 
     private void Reply(IActorRef caller)
@@ -88,5 +118,6 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
             return;
         clock.Cancel(this);
         _awaited.Clear();
+        _unasked.Clear();
     }
 }

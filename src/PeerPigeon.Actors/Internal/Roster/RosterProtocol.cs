@@ -34,7 +34,11 @@ internal static class RosterProtocol
     /// <param name="Peer">The other end.</param>
     /// <param name="Message">The content.</param>
     /// <param name="ThroughMesh">Whether members carry it, which authenticates its sender. Otherwise a hub or the LAN does.</param>
-    public sealed record Signal(PeerId Peer, RosterMessage Message, bool ThroughMesh) : IDeadLetterSuppression;
+    public sealed record Signal(PeerId Peer, RosterMessage Message, bool ThroughMesh) : IDeadLetterSuppression
+    {
+        /// <inheritdoc cref="Unicast.NeedsSearch" />
+        public bool NeedsSearch { get; init; }
+    }
 }
 
 /// <summary>Sends an actor <see cref="RosterProtocol.Changed"/> until it is stopped.</summary>
