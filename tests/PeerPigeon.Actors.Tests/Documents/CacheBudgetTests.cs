@@ -32,7 +32,7 @@ public sealed class CacheBudgetTests
     }
 
     private static EntryHead Head(string name, long time) => EntryHead.Of(new(
-        DocumentEntry.Create(DhtKey.Plain(NetworkName.Global, name), RawJson.FromString("value"), PeerId.Parse(new string('a', PeerId.TextLength)), time),
+        DocumentEntry.Create(DhtKey.Plain(NetworkName.Global, name), RawJson.FromString("value"), VirtualActors.Peer(1), time),
         RecordProof.Unsigned));
 
     private EntryHead Write(string name, long time)

@@ -1,6 +1,3 @@
-using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
-
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A probe must not close a link that is moving to another path.</summary>
@@ -10,7 +7,7 @@ public sealed class LinkProbesTests
 
     private readonly LinkBench _bench = new("");
     private readonly LinkProbes _probes;
-    private readonly RoamingLink _link;
+    private readonly FakeRoamingLink _link;
 
     public LinkProbesTests()
     {
@@ -29,8 +26,8 @@ public sealed class LinkProbesTests
         Assert.Single(_bench.Ends);
     }
 
-    [Theory, InlineData(false, 6), InlineData(true, 2)]
-    public void Lenient_probe_waits_six_timeouts_unless_the_neighbour_leaves_the_hub(bool leavesHub, int timeouts)
+    [Theory, InlineData(false, 30), InlineData(true, 2)]
+    public void Lenient_probe_waits_a_minute_unless_the_neighbour_leaves_the_hub(bool leavesHub, int timeouts)
     {
         _probes.Probe(allowsSlowLine: true);
         _bench.Clock.Advance((timeouts - 1) * Timeout);
@@ -39,6 +36,18 @@ public sealed class LinkProbesTests
         _probes.Probe(leavesHub, allowsSlowLine: !leavesHub);
         _bench.Clock.Advance(Timeout);
 
+        Assert.Single(_bench.Ends);
+    }
+
+    [Fact]
+    public void Probe_waits_three_round_trips_of_a_slow_link()
+    {
+        _link.RoundTrip = Timeout;
+        _probes.Probe(hasLeftHub: true);
+
+        _bench.Clock.Advance(2.9 * Timeout);
+        Assert.Empty(_bench.Ends);
+        _bench.Clock.Advance(0.1 * Timeout);
         Assert.Single(_bench.Ends);
     }
 
@@ -78,38 +87,5 @@ public sealed class LinkProbesTests
         _bench.Clock.Advance(3 * Timeout);
 
         Assert.Empty(_bench.Ends);
-    }
-
-    private sealed class RoamingLink(FakeLink link) : ILink, IRoamingLink
-    {
-        public bool IsRecovering { get; set; }
-
-        public bool IsRelayed { get; set; }
-
-        public int PathChanges { get; set; }
-
-        public PeerId Local => link.Local;
-
-        public PeerId Remote => link.Remote;
-
-        public NetworkName Network => link.Network;
-
-        public string Kind => link.Kind;
-
-        public bool IsProven => link.IsProven;
-
-        public long PendingBytes => link.PendingBytes;
-
-        public long BytesIn => link.BytesIn;
-
-        public long BytesOut => link.BytesOut;
-
-        public void OnCandidates(RawJson data) => throw new NotSupportedException();
-
-        public void Start(ILinkReceiver receiver) => link.Start(receiver);
-
-        public SendOutcome TrySend(LinkFrame frame) => link.TrySend(frame);
-
-        public void Close(string reason) => link.Close(reason);
     }
 }

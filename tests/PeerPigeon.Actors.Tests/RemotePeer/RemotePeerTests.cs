@@ -139,8 +139,8 @@ public sealed class RemotePeerTests : IDisposable
         Assert.Null(link.Closed);
         Assert.Equal(2, link.Controls.OfType<LinkControl.Ping>().Count());
 
-        // The first pong is overdue, so the line counts as slow, and the second probe gets six timeouts.
-        Advance(10);
+        // The first pong is overdue, so the line counts as slow, and the second probe gets a minute.
+        Advance(58);
         Assert.Null(link.Closed);
         Advance(1);
 

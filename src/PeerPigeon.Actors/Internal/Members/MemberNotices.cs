@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class MemberNotices(
     MeshContext mesh, MemberList members, OwnPresence own, MemberLinks links, LeafFeeds leaves, RollCalls rollCalls, DirectoryProgress progress,
-    ProfileEncryption profiles, ManagedNetwork? managed, IActorRef router, IActorRef network, IActorClock clock)
+    ProfileEncryption profiles, ManagedNetwork? managed, LinkQueues queues, IActorRef router, IActorRef network, IActorClock clock)
 {
     // Keeps a long lease from extending the time for which a flooded announcement can be replayed.
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
@@ -147,9 +147,13 @@ internal sealed class MemberNotices(
         if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
             router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
 
-        // Leaves join and leave independently, so they do not indicate a merge.
-        if ((isNew || verdict == MemberVerdict.Returned) && !progress.IsServed && !announcement.Notice.Capabilities.Contains(Capabilities.Leaf))
+        // Leaves join and leave independently, and congestion makes members late, so neither indicates a merge.
+        if ((isNew || verdict == MemberVerdict.Returned) && !progress.IsServed && !announcement.Notice.Capabilities.Contains(Capabilities.Leaf)
+            && !queues.IsCongested)
+        {
             own.OnNewMember(announcement.Notice.Sequence, estimate);
+        }
+
         if (verdict == MemberVerdict.Unproven)
             mesh.Counters.Drop(DropReason.MemberUnproven);
         if (!announcement.IsProven || verdict is MemberVerdict.NoRoom or MemberVerdict.Older)

@@ -73,7 +73,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(settings, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
-        _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, managed, router, Context.Parent, _clock);
+        _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, managed, _queues, router, Context.Parent, _clock);
         _watch = RosterWatch.Start(managed, Self);
         _members.Changed += _sync.OnChanged;
         _progress.Completed += _leaves.OnDirectoryComplete;

@@ -14,8 +14,11 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     // More than a transport sends without an acknowledgement from the other side.
     private const long ProofBytes = 8 * 1024;
 
-    // Longer than a router's queue on a slow line, and shorter than the transport's own timeout under traffic.
-    private const int SlowLineTimeouts = 6;
+    // The pong can wait this long behind the other links of a slow line. The transport notices a dead peer sooner by itself.
+    private const int SlowLineTimeouts = 30;
+
+    // The queue of a full line varies widely.
+    private const int RoundTrips = 3;
 
     // A line that has delayed one pong is likely to delay the next.
     private static readonly TimeSpan SlowMemory = TimeSpan.FromMinutes(2);
@@ -82,7 +85,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     {
         _pathChanges = (remote.Link as IRoamingLink)?.PathChanges ?? 0;
         _progress = output.Progress;
-        clock.Once("probe", timeout, OnExpired);
+        clock.Once("probe", remote.Link?.RoundTrip * RoundTrips is { } slow && slow > timeout ? slow : timeout, OnExpired);
     }
 
     // A link that moves to another path delivers the ping and its answer late. If it finds no path, it closes by itself.

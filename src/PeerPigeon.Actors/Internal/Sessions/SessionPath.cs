@@ -38,7 +38,7 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     /// <summary>Whether an overdue packet probably still waits in a local queue, which a retransmission would only lengthen.</summary>
     public bool IsQueued(TimeSpan now)
     {
-        bool isQueued = (IsRouted ? transport.Queues.IsLineQueued : transport.Queues.IsQueued(_link?.Link))
+        bool isQueued = ((IsRouted ? transport.Queues.IsLineQueued : transport.Queues.IsQueued(_link?.Link)) || transport.Queues.IsCongested)
             && now - (_queuedSince ??= now) < LinkQueues.MaxWait;
         if (!isQueued)
             _queuedSince = null;

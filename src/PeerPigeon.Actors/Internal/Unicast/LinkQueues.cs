@@ -15,13 +15,17 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
     private const int MinStandingBytes = 4096;
 
     // More than the queue that a stream keeps to fill its link.
-    private static readonly TimeSpan LongQueue = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongQueue = TimeSpan.FromMilliseconds(250), LongRouterQueue = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200), StallTime = TimeSpan.FromSeconds(2);
+
+    // A flood crosses several queues, so answers stay late for longer than this peer's own queues last.
+    private static readonly TimeSpan CongestionMemory = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<ILink, Sample> _samples = [];
     private DateTimeOffset _sampledAt, _movedAt;
     private DateTimeOffset? _congestedAt;
     private bool? _isLineQueued;
+    private int? _delayedLinks;
 
     /// <summary>Whether most links to neighbours are queued, which points to this peer's own line.</summary>
     public bool IsLineQueued
@@ -33,15 +37,17 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         }
     }
 
-    /// <summary>Whether most links have had a long queue within <see cref="MaxWait"/>, so that a missing answer is probably only late.</summary>
+    /// <summary>Whether a third of the links have had a long queue within the last minute, so that a missing answer is probably only late.</summary>
     /// <remarks>Unlike <see cref="IsLineQueued"/>, it takes two samples to become true, and outlasts the moments in which the queues empty.</remarks>
     public bool IsCongested
     {
         get
         {
-            if (IsLineQueued && 2 * _samples.Values.Count(sample => sample.IsStanding) > neighbours().Count)
+            Update();
+            _delayedLinks ??= neighbours().Entries.Values.Count(entry => IsDelayed(entry.Link));
+            if (3 * _delayedLinks >= Math.Max(1, neighbours().Count))
                 _congestedAt = clock.Now;
-            return (clock.Now - _congestedAt)?.Duration() < MaxWait;
+            return (clock.Now - _congestedAt)?.Duration() < CongestionMemory;
         }
     }
 
@@ -60,12 +66,16 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         return sample.IsLong ?? clock.Now - _movedAt < StallTime;
     }
 
+    // What a link has sent can still wait in a router, which only the round trip shows.
+    private bool IsDelayed(ILink? link) =>
+        (IsQueued(link) && _samples[link!].IsStanding) || (link as IRoamingLink)?.QueueDelay > LongRouterQueue;
+
     private void Update()
     {
         DateTimeOffset now = clock.Now;
         if ((now - _sampledAt).Duration() < Interval)
             return;
-        (_sampledAt, _isLineQueued) = (now, null);
+        (_sampledAt, _isLineQueued, _delayedLinks) = (now, null, null);
         foreach ((ILink link, Sample sample) in _samples)
         {
             long unsent = link.UnsentBytes, moved = link.BytesOut - unsent - sample.Sent;

@@ -195,7 +195,9 @@ internal sealed class DocumentSync : ISyncHost
     {
         if (message.Now is { } now)
         {
-            _clocks.Compare(from, now);
+            // A reading that has waited in queues would look like a slow clock.
+            if (!_context.Transport.IsCongested)
+                _clocks.Compare(from, now);
             ClockReported?.Invoke(from, now);
         }
 

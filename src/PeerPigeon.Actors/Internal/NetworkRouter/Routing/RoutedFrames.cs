@@ -54,8 +54,8 @@ internal sealed class RoutedFrames
     /// <summary>Raised when one of this peer's direct messages has reached its recipient, a legacy neighbour.</summary>
     public event Action<FrameId, PeerId>? Handed;
 
-    /// <summary>Whether the next hops are so slow that a missing answer is probably only late.</summary>
-    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now);
+    /// <summary>Whether the links or the next hops are so slow that a missing answer is probably only late.</summary>
+    public bool IsCongested => _pendingForwards.IsCongested(_clock.Now) || _queues.IsCongested;
 
     /// <summary>Sends a frame of this peer.</summary>
     /// <param name="frame">The frame.</param>

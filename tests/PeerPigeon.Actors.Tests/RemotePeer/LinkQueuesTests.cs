@@ -1,0 +1,44 @@
+using Akka.Actor;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class LinkQueuesTests
+{
+    private readonly LinkBench _bench = new("");
+
+    [Theory]
+    [InlineData(3, 1, 1.5, true)]
+    [InlineData(3, 3, 0.9, false)]
+    [InlineData(4, 1, 1.5, false)]
+    [InlineData(0, 0, 0, false)]
+    public void Queue_in_a_router_is_congestion_if_it_delays_a_third_of_the_links(int count, int delayed, double seconds, bool isCongested)
+    {
+        (LinkQueues queues, FakeRoamingLink[] links) = Open(count);
+
+        Array.ForEach(links[..delayed], link => link.QueueDelay = TimeSpan.FromSeconds(seconds));
+
+        Assert.Equal(isCongested, queues.IsCongested);
+    }
+
+    [Fact]
+    public void Congestion_ends_a_minute_after_the_queue()
+    {
+        (LinkQueues queues, FakeRoamingLink[] links) = Open(1);
+        links[0].QueueDelay = TimeSpan.FromSeconds(2);
+        Assert.True(queues.IsCongested);
+
+        links[0].QueueDelay = TimeSpan.Zero;
+        _bench.Clock.Advance(TimeSpan.FromSeconds(59));
+        Assert.True(queues.IsCongested);
+        _bench.Clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(queues.IsCongested);
+    }
+
+    private (LinkQueues Queues, FakeRoamingLink[] Links) Open(int count)
+    {
+        FakeRoamingLink[] links = [.. Enumerable.Range(0, count).Select(_ => new FakeRoamingLink(_bench.Open()))];
+        LinkTable table = links.Index().Aggregate(
+            LinkTable.Empty, (all, link) => all.Set(new(VirtualActors.Peer(link.Index + 1), ActorRefs.Nobody, link.Item)));
+        return (new(() => table, _bench.Clock), links);
+    }
+}
