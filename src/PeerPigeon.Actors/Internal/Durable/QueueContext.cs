@@ -82,7 +82,7 @@ internal sealed class QueueContext
         if (to == Self)
             Clock.Next(() => Looped?.Invoke(packet));
         else
-            Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn));
+            Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn, IsAnswer: packet is QueuePacket.Answer));
     }
 
     public void Tell(QueueSessions.ICommand command) => View.Queue.Messaging?.Tell(command, ActorRefs.NoSender);

@@ -42,7 +42,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         switch (command)
         {
             case Send m when !network.IsFallback:
-                Choose(m).Add(m.Packet);
+                Choose(m).Add(m.Packet, m.IsAnswer);
                 WatchProgress();
                 break;
             case Learn m: directory.Learn(m.Members); break;
@@ -117,7 +117,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     }
 
     /// <summary>Sends a packet, on the given channel if that is still open.</summary>
-    public sealed record Send(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Packet, Channel? ReplyOn) : ICommand;
+    public sealed record Send(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Packet, Channel? ReplyOn, bool IsAnswer = false) : ICommand;
 
     /// <summary>The member has left or restarted, so later packets need a new session.</summary>
     public sealed record Reset(NetworkName Network, PeerId Peer) : ICommand;
@@ -137,7 +137,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     /// <summary>The packets of one session. Other actors may use only <see cref="Peer"/> and <see cref="OnRead"/>.</summary>
     public sealed class Channel(QueueSessions owner, PeerId peer) : ISessionClient
     {
-        private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [];
+        private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [], _answers = [];
         private long _acknowledged, _countedBytes, _burstBytes, _turnBytes;
 
         public PeerId Peer => peer;
@@ -146,18 +146,18 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
         public long QueuedBytes { get; private set; }
 
-        public bool IsIdle => _packets.Count == 0 && Session.IsDrained;
+        public bool IsIdle => _packets.Count + _answers.Count == 0 && Session.IsDrained;
 
         public bool IsPresent => true;
 
         public bool AwaitsReplies => false;
 
-        public void Add(ReadOnlyMemory<byte> packet)
+        public void Add(ReadOnlyMemory<byte> packet, bool isAnswer)
         {
-            if (_packets.Count >= MaxQueuedPackets)
+            if (_packets.Count + _answers.Count >= MaxQueuedPackets)
                 return;
-            _burstBytes = (IsIdle ? 0 : _burstBytes) + packet.Length;
-            _packets.Enqueue((packet, Session.Now));
+            _burstBytes = (IsIdle ? 0 : _burstBytes) + (isAnswer ? 0 : packet.Length);
+            (isAnswer ? _answers : _packets).Enqueue((packet, Session.Now));
             QueuedBytes += packet.Length + PacketOverhead;
             Session.TransmitSoon();
         }
@@ -182,11 +182,15 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
                 owner._slots.Release(this);
             }
 
-            if (!_packets.TryPeek(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next)
-                || (_burstBytes > SmallBurstBytes && !owner._slots.TryTake(this)))
-                return null;
-            _packets.Dequeue();
-            _turnBytes += next.Packet.Length;
+            // Answers need no slot: they are paced by the member's offers, and it cannot continue without them.
+            if (!_answers.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
+            {
+                if (_packets.Count == 0 || (_burstBytes > SmallBurstBytes && !owner._slots.TryTake(this)))
+                    return null;
+                next = _packets.Dequeue();
+                _turnBytes += next.Packet.Length;
+            }
+
             QueuedBytes -= next.Packet.Length + PacketOverhead;
             return new SessionMessage.QueueData(Session.Now - next.At, next.Packet);
         }
@@ -211,6 +215,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         public void OnClosed()
         {
             _packets.Clear();
+            _answers.Clear();
             owner.OnClosed(this);
         }
 

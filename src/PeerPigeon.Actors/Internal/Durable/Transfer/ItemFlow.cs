@@ -9,6 +9,9 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKey key)
 {
+    // Copies of more items are worth their cost only if the addressee has failed or left, and not if it is merely late.
+    private const int SmallBacklog = 16;
+
     private static readonly TimeSpan TakeTimeout = TimeSpan.FromSeconds(2);
 
     // A custodian that only restarts is not replaced.
@@ -27,7 +30,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private readonly object _replaceTimer = new();
     private PeerId[]? _chosen;      // at a custodian, null if the others are unknown
     private Transfer? _direct;
-    private bool _isDepositDue, _isReplaceDue, _isReplicating, _isAwaited;
+    private bool _isDepositDue, _isReplaceDue, _isReplicating, _isAwaited, _wasAwaited;
 
     public FlowKey Key => key;
 
@@ -37,6 +40,13 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     /// <summary>Whether its messages also travel as documents, because the addressee or all possible custodians are of an older version.</summary>
     public bool UsesDocuments { get; private set; }
+
+    /// <summary>How long custodians have to wait. They would only take the line from an addressee that is getting the items itself.</summary>
+    public TimeSpan CustodianDelay => _wasAwaited ? TimeSpan.Zero
+        : _items.Count > SmallBacklog && (_direct is null ? context.Members.IsJoining : !_direct.IsFailing) ? LinkQueues.MaxWait
+        : _direct is null ? TimeSpan.Zero
+        : context.Members.IsCongested ? LinkQueues.MaxWait
+        : _direct.TakingUntil + TakeTimeout - Now;
 
     private bool IsOwn => key.From == context.Self;
 
@@ -107,10 +117,11 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>Gives the custodians all items now, because the application waits for copies.</summary>
     public void DepositAll()
     {
-        _isAwaited = true;
+        _isAwaited = _wasAwaited = true;
         Deposit([.. _taken, .. _untaken]);
         ReviewCustodians(isUrgent: true);
         _isAwaited = false;
+        ResumeCustodians();
     }
 
     public void OnPresence(PeerId member)
@@ -148,6 +159,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
         ReviewCustodians(isUrgent: false);
         ScheduleDeposit();
+        ResumeCustodians();
     }
 
     public QueueItem? FirstFor(Transfer transfer) => transfer.IsDirect ? _items.Min : Deposits.FirstOrDefault();
@@ -187,7 +199,13 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             Review();
         }
+        else if (transfer.IsDirect)
+        {
+            ResumeCustodians();
+        }
     }
+
+    private void ResumeCustodians() => _custodians.ForEach(custodian => custodian.OnDelayChanged());
 
     private bool IsDeposited(QueueItem item) => !_untaken.Contains(item) && !_taken.Contains(item);
 

@@ -19,6 +19,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private readonly Queue<(QueueItem Item, bool NeedsOffer)> _unsent = [];
     private readonly Queue<QueueItem> _wanted = [];
     private readonly Queue<(QueueItem Item, int Bytes)> _pending = [];      // without bytes, it was an offer
+    private readonly object _delayTimer = new();
     private long _round, _sent, _bytes;
     private int _offers;
     private TimeSpan _activeAt = context.Clock.Monotonic, _quietSince = context.Clock.Monotonic, _timerAt = TimeSpan.MaxValue;
@@ -76,6 +77,13 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     {
         if (_failingSince is not null && _pausedUntil > Now + MinRetry)
             Restart(MinRetry);
+    }
+
+    /// <summary>The <see cref="ItemFlow.CustodianDelay"/> may have ended early.</summary>
+    public void OnDelayChanged()
+    {
+        if (context.Clock.IsRunning(_delayTimer))
+            PumpSoon();
     }
 
     public void OnSessionLost()
@@ -137,6 +145,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         _isStopped = true;
         forwarder.EndRound(_round);
         context.Clock.Cancel(this);
+        context.Clock.Cancel(_delayTimer);
     }
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
@@ -188,6 +197,11 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         if (_isOutOfOrder)
             Restart(TimeSpan.Zero);
+        TimeSpan delay = IsDirect || _unsent.Count == 0 ? TimeSpan.Zero : flow.CustodianDelay;
+        if (delay > TimeSpan.Zero)
+            context.Clock.Once(_delayTimer, delay, Pump);
+        else
+            context.Clock.Cancel(_delayTimer);
         try
         {
             // Until a failing member stores an item again, it is sent one at a time.
@@ -195,7 +209,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             {
                 if (_wanted.TryDequeue(out QueueItem? wanted))
                     Send(wanted, withBody: true);
-                else if (_unsent.TryDequeue(out (QueueItem Item, bool NeedsOffer) next))
+                else if (delay <= TimeSpan.Zero && _unsent.TryDequeue(out (QueueItem Item, bool NeedsOffer) next))
                     Send(next.Item, withBody: next.Item.Key.IsNotice || (!next.NeedsOffer && _offers == 0));      // a body must not overtake an offer
                 else
                     break;
@@ -251,6 +265,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private void Check()
     {
         _activeAt = Now;
+        if (context.Clock.IsRunning(_delayTimer))
+            return;
         if (_missing.Count > 0 || !context.Members.IsPresent(target))
             Fail();
         else if ((_checked = flow.FirstFor(this)) is { } item)
