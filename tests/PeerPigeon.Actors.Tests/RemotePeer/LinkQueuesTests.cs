@@ -7,9 +7,11 @@ public sealed class LinkQueuesTests
     private readonly LinkBench _bench = new("");
 
     [Theory]
-    [InlineData(3, 1, 1.5, true)]
+    [InlineData(3, 2, 1.5, true)]
+    [InlineData(6, 2, 1.5, true)]
+    [InlineData(3, 1, 1.5, false)]
     [InlineData(3, 3, 0.9, false)]
-    [InlineData(4, 1, 1.5, false)]
+    [InlineData(7, 2, 1.5, false)]
     [InlineData(0, 0, 0, false)]
     public void Queue_in_a_router_is_congestion_if_it_delays_a_third_of_the_links(int count, int delayed, double seconds, bool isCongested)
     {

@@ -19,7 +19,7 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
 
     private readonly Dictionary<PeerIdentity, int> _seen = [];
     private readonly Queue<PeerId> _unasked = [];
-    private readonly Dictionary<PeerIdentity, TimeSpan> _awaited = [];
+    private readonly Dictionary<PeerIdentity, TimeSpan> _awaited = [], _askedAt = [];
     private readonly List<IActorRef> _callers = [];
     private RosterMessage.Poll? _poll;
     private TimeSpan _progressAt;
@@ -69,7 +69,10 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
         // A neighbour can send messages before its first announcement makes it a member.
         NetworkName home = view.Status.OriginalNetworkName;
         IEnumerable<PeerId> present = view.LinksOf(home).Entries.Keys.Union(view.MembersOf(home)?.Members.Select(member => member.Id) ?? []);
-        foreach (PeerId member in present.Where(member => network.Roster.IsMember(member) && _seen.GetValueOrDefault(member) < _poll.Revision))
+        present = present.Where(member => network.Roster.IsMember(member) && _seen.GetValueOrDefault(member) < _poll.Revision);
+
+        // Otherwise the same silent members could use up the time of every call.
+        foreach (PeerId member in present.OrderBy(member => _askedAt.GetValueOrDefault(member)))
             _unasked.Enqueue(member);
     }
 
@@ -88,7 +91,7 @@ internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<
 
         while (_awaited.Count < _window && _unasked.TryDequeue(out PeerId member))
         {
-            _awaited[member] = now;
+            _awaited[member] = _askedAt[member] = now;
             _progressAt = _pass == 1 ? now : _progressAt;
             send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = _pass == SearchingPass });
         }

@@ -35,14 +35,14 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     /// <summary>Whether the session may send data. Otherwise it transmits again when it may.</summary>
     public bool TryEnter() => !IsRouted || transport.Window.TryEnter(session);
 
-    /// <summary>Whether an overdue packet probably still waits in a local queue, which a retransmission would only lengthen.</summary>
+    /// <summary>Whether an overdue packet probably still waits in a queue, which a retransmission would only lengthen.</summary>
     public bool IsQueued(TimeSpan now)
     {
-        bool isQueued = ((IsRouted ? transport.Queues.IsLineQueued : transport.Queues.IsQueued(_link?.Link)) || transport.Queues.IsCongested)
-            && now - (_queuedSince ??= now) < LinkQueues.MaxWait;
-        if (!isQueued)
-            _queuedSince = null;
-        return isQueued;
+        LinkQueues queues = transport.Queues;
+        if (IsRouted ? queues.IsLineQueued || queues.IsLineDelayed : queues.IsQueued(_link?.Link) || queues.IsDelayed(_link?.Link))
+            return now - (_queuedSince ??= now) < LinkQueues.MaxWait;
+        _queuedSince = null;
+        return false;
     }
 
     /// <summary>Sends a packet.</summary>
@@ -51,6 +51,8 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     /// <param name="retry">How often it has timed out.</param>
     public void Send(SessionPacket packet, long? number, int retry)
     {
+        if (retry > 0)
+            _queuedSince = null;
         if (_link is not null && retry == 0 && session.Tunnels.AllowsBinaryFrames && packet.Type != SessionPacketType.Hello)
             _link.Actor.Tell(new RemotePeerProtocol.SendPacket(packet.ToBinary()));
         else

@@ -37,15 +37,24 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         }
     }
 
-    /// <summary>Whether a third of the links have had a long queue within the last minute, so that a missing answer is probably only late.</summary>
-    /// <remarks>Unlike <see cref="IsLineQueued"/>, it takes two samples to become true, and outlasts the moments in which the queues empty.</remarks>
-    public bool IsCongested
+    /// <summary>Whether a third of the links have a long queue now. One of several is not enough, because it points to that neighbour.</summary>
+    public bool IsLineDelayed
     {
         get
         {
             Update();
             _delayedLinks ??= neighbours().Entries.Values.Count(entry => IsDelayed(entry.Link));
-            if (3 * _delayedLinks >= Math.Max(1, neighbours().Count))
+            return _delayedLinks >= Math.Clamp(neighbours().Count, 1, 2) && 3 * _delayedLinks >= neighbours().Count;
+        }
+    }
+
+    /// <summary>Whether the line has been delayed within the last minute, so that a missing answer is probably only late.</summary>
+    /// <remarks>Unlike <see cref="IsLineQueued"/>, it takes two samples to become true, and outlasts the moments in which the queues empty.</remarks>
+    public bool IsCongested
+    {
+        get
+        {
+            if (IsLineDelayed)
                 _congestedAt = clock.Now;
             return (clock.Now - _congestedAt)?.Duration() < CongestionMemory;
         }
@@ -66,8 +75,8 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         return sample.IsLong ?? clock.Now - _movedAt < StallTime;
     }
 
-    // What a link has sent can still wait in a router, which only the round trip shows.
-    private bool IsDelayed(ILink? link) =>
+    /// <summary>Whether a link has a standing queue, here or in a router, where only the round trip shows it.</summary>
+    public bool IsDelayed(ILink? link) =>
         (IsQueued(link) && _samples[link!].IsStanding) || (link as IRoamingLink)?.QueueDelay > LongRouterQueue;
 
     private void Update()

@@ -43,12 +43,14 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     /// <summary>How long custodians have to wait. They would only take the line from an addressee that is getting the items itself.</summary>
     public TimeSpan CustodianDelay => _wasAwaited ? TimeSpan.Zero
-        : _items.Count > SmallBacklog && (_direct is null ? context.Members.IsJoining : !_direct.IsFailing) ? LinkQueues.MaxWait
-        : _direct is null ? TimeSpan.Zero
-        : context.Members.IsCongested ? LinkQueues.MaxWait
-        : _direct.TakingUntil + TakeTimeout - Now;
+        : DefersCopies ? TakeTimeout
+        : _direct?.TakingUntil + TakeTimeout - Now ?? TimeSpan.Zero;
 
     private bool IsOwn => key.From == context.Self;
+
+    private bool DefersCopies => _direct is null
+        ? _items.Count > SmallBacklog && context.Members.IsJoining
+        : context.Members.IsCongested || (_items.Count > SmallBacklog && _direct is { IsComplete: false, IsFailing: false });
 
     private bool HasDeposits => _items.Count > _untaken.Count + _taken.Count;
 
@@ -121,7 +123,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         Deposit([.. _taken, .. _untaken]);
         ReviewCustodians(isUrgent: true);
         _isAwaited = false;
-        ResumeCustodians();
+        _custodians.ForEach(custodian => custodian.OnDelayChanged());
     }
 
     public void OnPresence(PeerId member)
@@ -159,7 +161,6 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
         ReviewCustodians(isUrgent: false);
         ScheduleDeposit();
-        ResumeCustodians();
     }
 
     public QueueItem? FirstFor(Transfer transfer) => transfer.IsDirect ? _items.Min : Deposits.FirstOrDefault();
@@ -199,13 +200,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             Review();
         }
-        else if (transfer.IsDirect)
-        {
-            ResumeCustodians();
-        }
     }
-
-    private void ResumeCustodians() => _custodians.ForEach(custodian => custodian.OnDelayChanged());
 
     private bool IsDeposited(QueueItem item) => !_untaken.Contains(item) && !_taken.Contains(item);
 
@@ -228,7 +223,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     {
         if (key.To == context.Self)
             return;
-        if (_untaken.Min is { } first && DepositTime(first) <= Now)
+        bool isDue = _untaken.Min is { } first && DepositTime(first) <= Now, isDeferred = isDue && DefersCopies;
+        if (isDue && !isDeferred)
             Deposit([.. _untaken.TakeWhile(item => DepositTime(item) <= Now)]);
 
         // An absent addressee may return from a backup, and must not get later messages without the ones that it has lost.
@@ -237,7 +233,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         if (_isDepositDue || _untaken.Min is not { } next)
             return;
         _isDepositDue = true;
-        context.Clock.Once(this, DepositTime(next) - Now, () =>
+        context.Clock.Once(this, isDeferred ? TakeTimeout : DepositTime(next) - Now, () =>
         {
             _isDepositDue = false;
             ScheduleDeposit();

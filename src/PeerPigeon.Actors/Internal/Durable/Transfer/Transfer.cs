@@ -32,6 +32,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     public bool IsDirect => target == flow.Key.To;
 
+    public bool IsComplete => _missing.Count == 0;
+
     /// <summary>Whether it has been refused or unanswered for a while.</summary>
     public bool IsFailing => Now - _failingSince >= 2 * MinRetry;
 
