@@ -36,6 +36,22 @@ public sealed class LinkQueuesTests
         Assert.False(queues.IsCongested);
     }
 
+    [Fact]
+    public void One_delayed_link_of_three_prolongs_congestion()
+    {
+        (LinkQueues queues, FakeRoamingLink[] links) = Open(3);
+        links[0].QueueDelay = links[1].QueueDelay = TimeSpan.FromSeconds(2);
+        Assert.True(queues.IsCongested);
+
+        links[1].QueueDelay = TimeSpan.Zero;
+
+        for (var i = 0; i < 3; i++)
+        {
+            _bench.Clock.Advance(TimeSpan.FromSeconds(30));
+            Assert.True(queues.IsCongested);
+        }
+    }
+
     private (LinkQueues Queues, FakeRoamingLink[] Links) Open(int count)
     {
         FakeRoamingLink[] links = [.. Enumerable.Range(0, count).Select(_ => new FakeRoamingLink(_bench.Open()))];

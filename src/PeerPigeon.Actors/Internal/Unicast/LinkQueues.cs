@@ -37,14 +37,16 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         }
     }
 
-    /// <summary>Whether a third of the links have a long queue now. One of several is not enough, because it points to that neighbour.</summary>
+    /// <summary>Whether a third of the links have a long queue now.</summary>
+    /// <remarks>One link of several points to that neighbour. It can therefore prolong congestion, but not start it.</remarks>
     public bool IsLineDelayed
     {
         get
         {
             Update();
             _delayedLinks ??= neighbours().Entries.Values.Count(entry => IsDelayed(entry.Link));
-            return _delayedLinks >= Math.Clamp(neighbours().Count, 1, 2) && 3 * _delayedLinks >= neighbours().Count;
+            int links = neighbours().Count, least = WasCongested ? 1 : Math.Clamp(links, 1, 2);
+            return _delayedLinks >= least && 3 * _delayedLinks >= links;
         }
     }
 
@@ -56,9 +58,11 @@ internal sealed class LinkQueues(Func<LinkTable> neighbours, IActorClock clock)
         {
             if (IsLineDelayed)
                 _congestedAt = clock.Now;
-            return (clock.Now - _congestedAt)?.Duration() < CongestionMemory;
+            return WasCongested;
         }
     }
+
+    private bool WasCongested => (clock.Now - _congestedAt)?.Duration() < CongestionMemory;
 
     public long BytesFrom(Protocol.PeerId neighbour) => neighbours().Find(neighbour)?.Link?.BytesIn ?? 0;
 
