@@ -47,7 +47,16 @@ public sealed class AccessibilityTests(Chromium chromium)
         await stage.JoinAsync("gaming");
         await using BrowserPage look = await chromium.OpenAsync("about:blank", width);
         await look.Page.AddInitScriptAsync(
-            "window.shift = 0; new PerformanceObserver(list => { for (const entry of list.getEntries()) if (!entry.hadRecentInput) window.shift += entry.value; }).observe({ type: 'layout-shift', buffered: true });");
+            """
+            window.shift = 0;
+            window.moved = [];
+            new PerformanceObserver(list => {
+              for (const entry of list.getEntries().filter(entry => !entry.hadRecentInput)) {
+                window.shift += entry.value;
+                window.moved.push(...entry.sources.map(s => `${s.node?.nodeName}.${s.node?.className} ${s.previousRect.y}->${s.currentRect.y}`));
+              }
+            }).observe({ type: 'layout-shift', buffered: true });
+            """);
         await look.Page.GotoAsync($"{stage.Url}/network");
         await look.AliveAsync();
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
@@ -57,7 +66,8 @@ public sealed class AccessibilityTests(Chromium chromium)
         await friend.DisposeAsync();
         await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
         double shift = await look.Page.EvaluateAsync<double>("() => window.shift");
-        Assert.True(shift < 0.1, $"the layout shifted by {shift}");
+        string moved = await look.Page.EvaluateAsync<string>("() => window.moved.join(', ')");
+        Assert.True(shift < 0.1, $"the layout shifted by {shift}: {moved}");
     }
 
     // Empty if there are no violations; otherwise each violation, its location and its fix.
