@@ -48,6 +48,7 @@ public sealed class JoinSessionTests : IDisposable
         using HttpClient http = new() { BaseAddress = new((string)(await _screen.EventAsync("ready"))["http"]!) };
 
         Task<string> status = http.GetStringAsync(new Uri("/api/status", UriKind.Relative));
+        // Gives a premature reply time to arrive. On a slow machine the test can miss one, but it cannot fail wrongly.
         await Task.WhenAny(status, Task.Delay(TimeSpan.FromSeconds(1)));
         starting.SetResult();
 
