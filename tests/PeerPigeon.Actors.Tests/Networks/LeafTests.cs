@@ -277,6 +277,30 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
     }
 
     [Fact]
+    public void Leaves_that_were_in_the_overlay_become_idle_when_their_server_returns()
+    {
+        TestPeer server = AddServers(1)[0];
+        TestPeer[] leaves = AddLeaves(8);
+        long before = StepsOfAnIdleHour();
+
+        server.Leave();
+        Pass(120);
+        Assert.All(leaves, leaf => Assert.NotEmpty(LinksOf(leaf)));
+        server.Start();
+
+        Assert.InRange(StepsOfAnIdleHour(), 1, before * 1.2);
+        Assert.All(leaves, leaf => Assert.Equal([server.Id], LinksOf(leaf)));
+
+        long StepsOfAnIdleHour()
+        {
+            Pass(600);
+            long start = World.Runtime.Steps;
+            Pass(3600);
+            return World.Runtime.Steps - start;
+        }
+    }
+
+    [Fact]
     public void Ordinary_member_serves_a_limited_number_of_leaves_and_the_others_join_the_overlay()
     {
         TestPeer member = Add("till");

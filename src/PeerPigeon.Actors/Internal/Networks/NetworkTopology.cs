@@ -98,8 +98,11 @@ internal sealed class NetworkTopology
 
         ImmutableArray<TopologyEffect> effects = _uplinks.Decide(
             SeeksUplinks, peer => State.Attempts.ContainsKey(peer) || KnownPeers.IsBanned(State, peer, now), isRelayed, _random, now);
-        if (_uplinks.Links.Count > 0)
+
+        // A leaf with an uplink leaves the overlay. The overlay's policy then runs again, or its last deadlines would stay overdue forever.
+        if (_uplinks.Links.Count > 0 && !(State.Links.IsEmpty && State.Attempts.IsEmpty && State.Handovers.IsEmpty))
         {
+            State = State with { Handovers = [] };
             return
             [
                 .. effects, .. State.Links.Keys.Select(peer => new TopologyEffect.Close(peer, LinkReasons.Leaf, Notify: !State.Links[peer].IsOurs)),
