@@ -33,7 +33,8 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
         "A backlog of durable messages",
         """
         Messages of about 100 bytes are enqueued for an absent addressee, with `dht.store.sync = normal`. It then connects, and the time runs from its
-        first message to its last. Memory is the managed heap after a collection: the sender's with the full backlog, and the addressee's halfway.
+        first message to its last. A round ends when the sender has every receipt. Memory is the managed heap after a collection: the sender's with
+        the full backlog, and the addressee's halfway.
         """,
         run => RunAsync(run, benchmark => benchmark.DrainAsync()));
 
@@ -89,6 +90,7 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
         ResultTable table = run.AddTable("Measurement", (columns[1], columns[0]));
         await CallAsync(sender, QueueClient.Send, 2 * sizes[0]);
         await CallAsync(receiver, QueueClient.Expect, 2 * sizes[0]);
+        await CallAsync(sender, QueueClient.Receipts);
         for (var round = 0; round < run.Rounds; round++)
         {
             foreach ((int size, string column) in sizes.Zip(columns))
@@ -105,6 +107,9 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
                 double receiverHeap = await CallAsync(receiver, QueueClient.Heap);
                 await CallAsync(receiver, QueueClient.Expect, (size / 2) - 1);
                 table.Add("Handled messages/s", column, size / watch.Elapsed.TotalSeconds);
+                watch.Restart();
+                await CallAsync(sender, QueueClient.Receipts);
+                table.Add("From the last message to the last receipt, ms", column, watch.Elapsed.TotalMilliseconds);
                 table.Add("Sender's memory, MB", column, senderHeap / 1e6);
                 table.Add("Addressee's memory, MB", column, receiverHeap / 1e6);
             }

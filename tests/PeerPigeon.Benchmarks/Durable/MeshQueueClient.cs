@@ -52,4 +52,10 @@ internal sealed class MeshQueueClient : QueueClient
         new(_mesh.EnqueueAsync(isWork ? To.Any : To.Name(Receiver), Topic, message, TimeSpan.FromHours(1)));
 
     protected override Task SetConnectedAsync(bool isConnected) => isConnected ? _mesh.ConnectAsync() : _mesh.DisconnectAsync();
+
+    protected override async Task WaitForReceiptsAsync()
+    {
+        while ((await _mesh.Queue.GetUsageAsync()).Outgoing.Any(queue => queue.Waiting > 0))
+            await Task.Delay(5);
+    }
 }

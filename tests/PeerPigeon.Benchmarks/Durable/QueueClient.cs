@@ -9,6 +9,7 @@ internal abstract class QueueClient : IAsyncDisposable
 
     /// <summary>The commands. Each has a number as its argument, and is answered with a number.</summary>
     public const string Send = "send", SendWork = "work", Expect = "expect", Heap = "heap", Connect = "connect", Disconnect = "disconnect";
+    public const string Receipts = "receipts";
 
     private const int Callers = 64;
 
@@ -33,6 +34,7 @@ internal abstract class QueueClient : IAsyncDisposable
                 Send or SendWork => Parallel.ForAsync(
                     0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers }, (_, _) => client.EnqueueAsync(Message, words[0] == SendWork)),
                 Expect => client.ExpectAsync(count),
+                Receipts => client.WaitForReceiptsAsync(),
                 Connect or Disconnect => client.SetConnectedAsync(words[0] == Connect),
                 _ => Task.CompletedTask,
             });
@@ -48,6 +50,9 @@ internal abstract class QueueClient : IAsyncDisposable
     protected abstract ValueTask EnqueueAsync(Sample message, bool isWork);
 
     protected virtual Task SetConnectedAsync(bool isConnected) => throw new NotSupportedException();
+
+    /// <summary>Completes when no message that this process has enqueued is waiting any more.</summary>
+    protected virtual Task WaitForReceiptsAsync() => throw new NotSupportedException();
 
     protected void OnHandled() => Interlocked.Increment(ref _handled);
 

@@ -6,8 +6,8 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>Runs the end-to-end benchmarks and writes <c>docs/benchmarks.md</c>.</summary>
 internal static class BenchmarkPage
 {
-    // Several times the normal duration of a section; only a hang takes this long.
-    private static readonly TimeSpan SectionTimeout = TimeSpan.FromMinutes(5);
+    // Several times the duration of the longest section on a slow machine; only a hang takes this long.
+    private static readonly TimeSpan SectionTimeout = TimeSpan.FromMinutes(15);
 
     public static IReadOnlyList<Section> Sections { get; } =
     [
