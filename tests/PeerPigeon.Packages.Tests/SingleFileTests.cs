@@ -23,7 +23,7 @@ public sealed class SingleFileTests : IDisposable
             Repository.Root,
             [
                 "publish", "src/PeerPigeon.Cli", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "false",
-                "-p:PublishSingleFile=true", "-p:RunAnalyzers=false",      // they ran in the build, and take most of its time
+                "-p:PublishSingleFile=true",
                 "--artifacts-path", Path.Combine(_root, "artifacts"), "-o", Path.GetDirectoryName(program)!, "-v", "quiet", .. source,
             ]);
         Assert.Equal([program], Directory.EnumerateFileSystemEntries(Path.GetDirectoryName(program)!));

@@ -43,7 +43,7 @@ dotnet restore "$copy/src/PeerPigeon.Cli" -v q
 missed=0
 for name in "${names[@]}"; do
   patch -d "$copy" -p1 -s <"tests/mutants/$name.patch"
-  dotnet build "$copy/src/PeerPigeon.Cli" -c Release --no-restore -v q -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
+  dotnet build "$copy/src/PeerPigeon.Cli" -c Release --no-restore -v q -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
   caught=
   for scenario in $(scenarios "$name"); do
     for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
