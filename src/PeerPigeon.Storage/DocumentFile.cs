@@ -88,21 +88,7 @@ internal sealed class DocumentFile : IDisposable
     }
 
     /// <inheritdoc cref="IDocumentStorage.ListNetworksAsync" />
-    public IReadOnlyList<NetworkName> ListNetworks()
-    {
-        // One index lookup for each name, instead of a scan.
-        using SqliteCommand next = _connection.Command("SELECT min(network) FROM entries WHERE network > $network", "$network");
-        List<NetworkName> found = [];
-        next.Parameters[0].Value = "";
-        while (next.ExecuteScalar() is string text && !text.Equals(next.Parameters[0].Value))
-        {
-            if (NetworkName.TryParse(text, out NetworkName name, out _))
-                found.Add(name);
-            next.Parameters[0].Value = text;
-        }
-
-        return found;
-    }
+    public IReadOnlyList<NetworkName> ListNetworks() => _connection.ListNetworks("entries");
 
     /// <summary>Reads one row; null if it is missing or damaged. A damaged one is removed.</summary>
     public StoredEntry? Read(NetworkName network, ulong number, out bool isDamaged)

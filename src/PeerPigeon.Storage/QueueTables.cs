@@ -24,6 +24,8 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
         }
     }
 
+    public IReadOnlyList<NetworkName> ListNetworks() => Exist ? connection.ListNetworks(Heads) : [];
+
     public IReadOnlyList<QueueRow> Load(NetworkName network)
     {
         List<QueueRow> found = [];

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Data.Sqlite;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
@@ -20,6 +21,23 @@ internal static class SqliteCommands
     {
         using SqliteCommand command = connection.Command(text);
         command.ExecuteNonQuery();
+    }
+
+    /// <summary>The distinct values in the <c>network</c> column of a table.</summary>
+    public static IReadOnlyList<NetworkName> ListNetworks(this SqliteConnection connection, string table)
+    {
+        // One index lookup for each name, instead of a scan.
+        using SqliteCommand next = connection.Command($"SELECT min(network) FROM {table} WHERE network > $network", "$network");
+        List<NetworkName> found = [];
+        next.Parameters[0].Value = "";
+        while (next.ExecuteScalar() is string text && !text.Equals(next.Parameters[0].Value))
+        {
+            if (NetworkName.TryParse(text, out NetworkName name, out _))
+                found.Add(name);
+            next.Parameters[0].Value = text;
+        }
+
+        return found;
     }
 
     /// <summary>Merges the log into the file, so that the next commits reuse the log instead of growing it. A full disk may prevent that.</summary>

@@ -71,6 +71,8 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         return found;
     });
 
+    async ValueTask<IReadOnlyList<NetworkName>> IQueueStorage.ListQueuesAsync() => await UseAsync(file => Reading(file.Queue.ListNetworks));
+
     async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) =>
         await UseAsync(file => Reading(() => file.Queue.Load(network)));
 

@@ -82,6 +82,12 @@ public sealed record MeshStatus
     /// </summary>
     public int? LanPeerCount { get; init; }
 
+    /// <summary>
+    /// The number of durable messages from or to this peer, including dead letters, that it has stored in each of its former home networks. They
+    /// wait until the peer returns to that network.
+    /// </summary>
+    public IReadOnlyDictionary<string, int> WaitingInOtherNetworks { get; init; } = ImmutableDictionary<string, int>.Empty;
+
     /// <summary>The TCP ports that this peer exposes or forwards.</summary>
     public ImmutableArray<Port> Ports { get; init; } = [];
 

@@ -42,6 +42,7 @@ internal static partial class MeshJson
         ["dtls"] = status.Dtls,
         ["onDemandLinkCount"] = status.OnDemandLinkCount,
         ["lanPeerCount"] = status.LanPeerCount,
+        ["waitingInOtherNetworks"] = new JObject(status.WaitingInOtherNetworks.Select(network => new JProperty(network.Key, network.Value))),
         ["ports"] = new JArray(status.Ports.Select(Of)),
         ["traffic"] = new JObject
         {

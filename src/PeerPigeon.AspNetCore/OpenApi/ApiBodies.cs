@@ -31,6 +31,7 @@ internal sealed record StatusBody(
     [property: Description("The DTLS implementation for WebRTC links: openssl or managed; null if WebRTC is not used.")] string? Dtls,
     [property: Description("Open links for busy sessions and streams. They are not included in connectedCount.")] int OnDemandLinkCount,
     [property: Description("Members that this peer reaches through LAN discovery; null if that is off.")] int? LanPeerCount,
+    [property: Description("Durable messages that wait in former home networks, by network.")] Dictionary<string, int> WaitingInOtherNetworks,
     [property: Description("The TCP ports that this peer exposes or forwards.")] PortBody[] Ports,
     [property: Description("Bytes since the peer started, by purpose.")] TrafficBody Traffic,
     [property: Description("The fallback state.")] FallbackBody Fallback,

@@ -277,6 +277,8 @@ internal sealed class TextCommands
         _show($"{_mesh.LabelOf(status.PeerId)} in {Printable.Of(status.NetworkName.Value)}, {hub}, "
             + $"{links}{(status.OnDemandLinkCount > 0 ? $", {status.OnDemandLinkCount} more on demand" : "")}, peers known: {status.DiscoveredCount}"
             + (status.LanPeerCount is { } lanPeers ? $", found in the LAN: {lanPeers}" : ""));
+        foreach ((string network, int waiting) in status.WaitingInOtherNetworks)
+            _show($"waiting for a return to {Printable.Of(network)}: {Counted.Of(waiting, "durable message")}");
         if (status.Tags.Count > 0)
             _show($"Tags: {string.Join(", ", ListedMember.Format(status.Tags))}");
         _show($"The network is {status.Privacy}.");

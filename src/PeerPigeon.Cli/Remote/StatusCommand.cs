@@ -74,6 +74,8 @@ internal static class StatusCommand
             ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
             .. status["traffic"] is JObject traffic ? [("sent", Traffic(traffic, "sent")), ("received", Traffic(traffic, "received"))]
                 : Array.Empty<(string, string)>(),
+            .. (status["waitingInOtherNetworks"] as JObject ?? []).Properties().Select(network => ("waiting", env.Colors.Warning(
+                $"durable messages in {Printable.Of(network.Name)}: {NodeJson.Number(network.Value)}. To deliver them, return to that network"))),
             .. NodeJson.Objects(status["ports"]).Select(Port),
             .. unlinked.Take(MaxUnreachable).Select(peer => ("no link", env.Colors.Warning(
                 $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),

@@ -5,6 +5,9 @@ namespace PeerPigeon.Core;
 /// <summary>The rows of durable messages in a document storage. A row has a small head that is loaded at startup, and may have a body.</summary>
 internal interface IQueueStorage
 {
+    /// <summary>The networks that have rows; empty if the storage cannot list them.</summary>
+    ValueTask<IReadOnlyList<NetworkName>> ListQueuesAsync() => new([]);
+
     /// <summary>All rows of a network, without their bodies. The head of a damaged row is empty.</summary>
     ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network);
 

@@ -110,6 +110,9 @@ public static class Capabilities
     /// <summary>Its home network is managed, and it enforces the roster.</summary>
     internal const string Roster = "roster/1";
 
+    /// <summary>Its home is "global". Without this, a member of that network may be in fallback, whatever else it declares.</summary>
+    internal const string Resident = "resident/1";
+
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,

@@ -109,6 +109,8 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
     private sealed class Session(VirtualDisk disk, Action<TimeSpan, Action> schedule, int run) : IIndexedDocumentStorage, IQueueStorage
     {
+        public ValueTask<IReadOnlyList<NetworkName>> ListQueuesAsync() => new([.. disk._queue.Keys.Select(row => row.Network).Distinct().Order()]);
+
         public ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network) => new(disk.ReadQueue(network));
 
         public byte[]? ReadQueueBody(NetworkName network, long number) =>

@@ -44,6 +44,9 @@ public sealed class InMemoryNetwork
     /// <summary>Counters of traffic and injected faults.</summary>
     public InMemoryNetworkCounters Counters { get; } = new();
 
+    /// <summary>Observes every frame that a link accepts.</summary>
+    internal Action<MemoryLink, LinkFrame>? Tap { get; set; }
+
     internal MemoryClock Clock { get; }
 
     internal MemoryScheduler MemoryScheduler { get; }

@@ -122,6 +122,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliveryTarget<MemoryIte
 
             Interlocked.Increment(ref counters.Sent);
             _bytesOut += frame.Payload.Length;
+            _network.Tap?.Invoke(this, frame);
             if (_network.Blocks(Local, Remote))
             {
                 Interlocked.Increment(ref counters.Partitioned);

@@ -7,11 +7,17 @@ internal sealed class Listener : MinimalActorRef
 {
     public List<object> Messages { get; } = [];
 
+    public Action<object>? Received { get; init; }
+
     public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / "listener";
 
     public override IActorRefProvider Provider => throw new NotSupportedException("no actor system is behind it");
 
     public T Only<T>() => Assert.Single(Messages.OfType<T>());
 
-    protected override void TellInternal(object message, IActorRef sender) => Messages.Add(message);
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        Messages.Add(message);
+        Received?.Invoke(message);
+    }
 }

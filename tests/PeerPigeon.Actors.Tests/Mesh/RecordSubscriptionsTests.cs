@@ -11,29 +11,37 @@ public sealed class RecordSubscriptionsTests
 
     public RecordSubscriptionsTests()
     {
-        Assert.True(_subscriptions.TryAdd(Anywhere, homeOnly: false, maxCount: 2));
-        Assert.True(_subscriptions.TryAdd(AtHome, homeOnly: true, maxCount: 2));
+        Assert.NotNull(_subscriptions.TryAdd(Anywhere, homeOnly: false, Team, maxCount: 2));
+        Assert.NotNull(_subscriptions.TryAdd(AtHome, homeOnly: true, Team, maxCount: 2));
     }
+
+    private static MeshStatus InFallback =>
+        new() { PeerId = default, OriginalNetworkName = Team, IsInFallbackMode = true, AllowGlobalFallback = true };
 
     [Fact]
     public void Subscription_follows_the_active_network_unless_it_is_home_only() => Assert.Equal(
-        [new(Team, new DhtProtocol.Unsubscribe(1)), new(NetworkName.Global, Anywhere)], _subscriptions.Move(Team, NetworkName.Global));
+        [new(Team, new DhtProtocol.Unsubscribe(1)), new(NetworkName.Global, Anywhere)], _subscriptions.Follow(InFallback).Select(WithoutState));
 
     [Fact]
     public void Starting_dht_is_given_the_subscriptions_of_its_network()
     {
-        Assert.Equal([new(Team, AtHome)], _subscriptions.For(Team, active: NetworkName.Global, home: Team));
-        Assert.Equal([new(NetworkName.Global, Anywhere)], _subscriptions.For(NetworkName.Global, active: NetworkName.Global, home: Team));
+        _subscriptions.Follow(InFallback);
+
+        Assert.Equal([new(Team, AtHome)], _subscriptions.In(Team).Select(WithoutState));
+        Assert.Equal([new(NetworkName.Global, Anywhere)], _subscriptions.In(NetworkName.Global).Select(WithoutState));
     }
 
     [Fact]
     public void A_subscription_beyond_the_limit_is_refused_until_another_ends()
     {
         var third = new DhtProtocol.Subscribe(3, "third", DhtGetOptions.Default, static _ => { });
-        Assert.False(_subscriptions.TryAdd(third, homeOnly: false, maxCount: 2));
+        Assert.Null(_subscriptions.TryAdd(third, homeOnly: false, Team, maxCount: 2));
 
-        _subscriptions.End(new(1), active: Team, home: Team);
+        _subscriptions.End(new(1));
 
-        Assert.True(_subscriptions.TryAdd(third, homeOnly: false, maxCount: 2));
+        Assert.NotNull(_subscriptions.TryAdd(third, homeOnly: false, Team, maxCount: 2));
     }
+
+    private static NetworkProtocol.ToDht WithoutState(NetworkProtocol.ToDht sent) =>
+        sent.Command is DhtProtocol.Subscribe subscribe ? sent with { Command = subscribe with { State = null } } : sent;
 }

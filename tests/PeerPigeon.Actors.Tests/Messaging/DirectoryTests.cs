@@ -73,7 +73,7 @@ public sealed class DirectoryTests() : MessagingSpec("peerpigeon.members { ring 
         Fails(MeshErrors.NoHandler, () => Ask(stranger, edge.Id));
         Assert.Equal("edge", Ask(stranger, edge.Id, "public"));
         Assert.Null(Assert.Single(stranger.Mesh.FindMembers(To.All)).Name);
-        Fails(MeshErrors.HomeAway, () => Publish(edge, "n", 0));
+        Fails(MeshErrors.HomeAway, () => Publish(edge, "for-others", 0));
         Fails(MeshErrors.HomeAway, () => Ask(edge, To.Any, "help"));
         Assert.Null(Ask(edge, To.Any, "help", new() { InGlobal = true }));
         Assert.Equal((0, 0, 1), (started.Count, home.Count, open.Count));

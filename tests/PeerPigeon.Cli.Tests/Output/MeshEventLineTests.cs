@@ -81,7 +81,8 @@ public sealed class MeshEventLineTests : IDisposable
         Assert.Equal(
             ["peerId", "connected", "signalingUrl", "networkName", "originalNetworkName", "isInFallbackMode", "allowGlobalFallback", "connectedCount", "totalPeerCount",
                 "minPeers", "maxPeers", "discoveredCount", "autoConnect", "autoDiscovery", "evictionStrategy", "xorRouting", "name", "tags",
-                "nodeType", "isPrivate", "privacy", "dtls", "onDemandLinkCount", "lanPeerCount", "ports", "traffic", "fallback", "hub", "unreachablePeers"],
+                "nodeType", "isPrivate", "privacy", "dtls", "onDemandLinkCount", "lanPeerCount", "waitingInOtherNetworks",
+                "ports", "traffic", "fallback", "hub", "unreachablePeers"],
             status.Properties().Select(property => property.Name));
         Assert.Equal(
             ["state", "homePeers", "unreachableHomePeers", "since", "nextCheck"], ((JObject)status["fallback"]!).Properties().Select(property => property.Name));

@@ -45,11 +45,12 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
 
     private async Task<T> ReadOrWaitAsync<T>(StorageProtocol.ICommand command, Func<T, Finding> judge, CancellationToken stop)
     {
+        StorageCalls home = storage.InCurrentNetwork();
         TimeSpan waited = TimeSpan.Zero;
         while (true)
         {
             bool wasPending = IsPending;
-            T result = await storage.AskAsync<T>(command, stop);
+            T result = await home.AskAsync<T>(command, stop);
             Finding finding = judge(result);
             if (finding == Finding.Complete || !(wasPending || IsPending) || !MayWait(finding))
                 return result;

@@ -13,7 +13,10 @@ internal sealed record MeshChanges(long Number, (long Number, NetworkName Name)?
 {
     public static MeshChanges None { get; } = new(0, Network: null, AllowsFallback: null);
 
-    public MeshChanges With(NetworkName network) => this with { Number = Number + 1, Network = (Number + 1, network) };
+    /// <summary>How often the application has set the home network.</summary>
+    public long Switches { get; private init; }
+
+    public MeshChanges With(NetworkName network) => this with { Number = Number + 1, Network = (Number + 1, network), Switches = Switches + 1 };
 
     public MeshChanges With(bool allowsFallback) => this with { Number = Number + 1, AllowsFallback = (Number + 1, allowsFallback) };
 

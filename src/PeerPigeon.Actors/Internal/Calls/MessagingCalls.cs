@@ -284,12 +284,9 @@ internal sealed class MessagingCalls
         cancellationToken.ThrowIfCancellationRequested();
         if (_view.Ending.Ended.IsCancellationRequested)
             throw MeshCalls.HasEnded();
-        MeshStatus status = _view.Status;
-        if (!status.IsActive && !_isConnecting())
+        if (!_view.Status.IsActive && !_isConnecting())
             throw new MeshException(MeshErrors.NotConnected, "the mesh is disconnected; connect first");
-        call.Network = !status.IsInFallbackMode || options.InGlobal ? status.NetworkName : throw new MeshException(
-            MeshErrors.HomeAway,
-            $"the peer is in 'global' because '{status.OriginalNetworkName}' is empty; try again after it has returned, or enqueue the message");
+        call.Network = NetworkRules.NetworkOf(call, options, _view);
         if (call.Network.IsPrivate && _view.Managed is { } managed)
             Authorize(call, managed);
         Send(call);

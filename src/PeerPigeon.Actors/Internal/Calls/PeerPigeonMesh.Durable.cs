@@ -46,14 +46,15 @@ public sealed partial class PeerPigeonMesh
     // A peer that is still joining may be about to learn of the addressee or the message, so such a call gets a second try.
     private async Task<T> AskQueuesAsync<T>(ICommand command, CancellationToken cancellationToken)
     {
+        MeshProtocol.UseStorage call = new(command) { Network = command is Enqueue ? OriginalNetworkName : null };
         try
         {
-            return await _calls.PublishAsync<T>(new MeshProtocol.UseStorage(command), cancellationToken);
+            return await _calls.PublishAsync<T>(call, cancellationToken);
         }
         catch (MeshException error) when (error.Code is MeshErrors.UnknownPeer or MeshErrors.NotFound && Volatile.Read(ref _isActive))
         {
             await WaitForJoinAsync();
-            return await _calls.PublishAsync<T>(new MeshProtocol.UseStorage(command), cancellationToken);
+            return await _calls.PublishAsync<T>(call, cancellationToken);
         }
 
         async Task WaitForJoinAsync()

@@ -21,8 +21,8 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         ArgumentNullException.ThrowIfNull(value);
         options ??= DhtPutOptions.Default;
         RawJson json = ApplicationJson.Write(value);
-        HiddenRecords? hidden = Hidden(options.InGlobal);
-        string name = hidden?.Hide(key) ?? key;
+        Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
+        (string name, HiddenRecords? hidden) = target;
         bool isFrozen = options.Space == RecordSpace.Frozen || name.StartsWith('!');
         if (isFrozen && !options.Readers.IsDefaultOrEmpty)
             throw new MeshException(MeshErrors.BadKey, "a frozen record cannot have readers: their keys expire, and it could not be re-encrypted; use an owned key");
@@ -30,7 +30,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
             json = (isFrozen ? await FindSameCiphertextAsync(hidden!, name, json, options, cancellationToken) : null)
                 ?? await SealAsync(hidden, name, json, options, cancellationToken);
         return Result(await MeshActivities.TraceAsync("peerpigeon.dht.put", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
-            new MeshProtocol.UseDht(new DhtProtocol.Put(name, json, options), options.HomeOnly || hidden is not null), cancellationToken),
+            target.Use(new DhtProtocol.Put(name, json, options)), cancellationToken),
             static _ => "written"), hidden, key);
     }
 
@@ -38,10 +38,10 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
     {
         ArgumentNullException.ThrowIfNull(key);
         options ??= DhtGetOptions.Default;
-        HiddenRecords? hidden = Hidden(options.InGlobal);
-        string name = hidden?.Hide(key) ?? key;
+        Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
+        (string name, HiddenRecords? hidden) = target;
         DhtProtocol.Got got = await MeshActivities.TraceAsync("peerpigeon.dht.get", view, () => calls.PublishAsync<DhtProtocol.Got>(
-            new MeshProtocol.UseDht(new DhtProtocol.Get(name, options), options.HomeOnly || hidden is not null), cancellationToken),
+            target.Use(new DhtProtocol.Get(name, options)), cancellationToken),
             static got => got.Record is null ? "nothing" : "found");
         return DhtValue.From(got.Record) is { } found ? Open(found, key, hidden) : null;
     }
@@ -50,10 +50,10 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
     {
         ArgumentNullException.ThrowIfNull(key);
         options ??= DhtGetOptions.Default;
-        HiddenRecords? hidden = Hidden(options.InGlobal);
-        string name = hidden?.Hide(key) ?? key;
+        Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
+        (string name, HiddenRecords? hidden) = target;
         return Result(await MeshActivities.TraceAsync("peerpigeon.dht.delete", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
-            new MeshProtocol.UseDht(new DhtProtocol.Delete(name, options), options.HomeOnly || hidden is not null), cancellationToken),
+            target.Use(new DhtProtocol.Delete(name, options)), cancellationToken),
             static _ => "deleted"), hidden, key);
     }
 
@@ -63,22 +63,15 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(changed);
         options ??= DhtGetOptions.Default;
-        HiddenRecords? hidden = Hidden(options.InGlobal);
-        string name = hidden?.Hide(key) ?? key;
-        Action<DhtChange> callback = changed;
-        changed = change =>
+        Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
+        DhtProtocol.Subscribe subscribe = new(Interlocked.Increment(ref _watches), target.Name, options, OnChanged)
         {
-            // The home network may have changed since, to another one with the same key.
-            if (TryOpen(change, key, Hidden(options.InGlobal), out DhtChange? read))
-                callback(read);
+            NameIn = network => HiddenIn(network)?.Hide(key) ?? key,
         };
-        long watch = Interlocked.Increment(ref _watches);
-        var subscription = new Subscription(calls, watch);
+        var subscription = new Subscription(calls, subscribe.Watch);
         try
         {
-            await calls.PublishAsync<MeshProtocol.Done>(
-                new MeshProtocol.UseDht(new DhtProtocol.Subscribe(watch, name, options, changed), options.HomeOnly || hidden is not null),
-                cancellationToken);
+            await calls.PublishAsync<MeshProtocol.Done>(new MeshProtocol.UseDht(subscribe, target.HomeOnly), cancellationToken);
         }
         catch
         {
@@ -87,6 +80,12 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         }
 
         return subscription;
+
+        void OnChanged(DhtChange change)
+        {
+            if (TryOpen(change, key, HiddenIn(change.Value?.NetworkName ?? view.Status.OriginalNetworkName), out DhtChange? read))
+                changed(read);
+        }
     }
 
     private static DhtPutResult Result(DhtProtocol.PutDone done, HiddenRecords? hidden, string key) =>
@@ -145,12 +144,27 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
 
     private static string LabelOf(string name) => DhtKey.TryName(NetworkName.Global, name, out DhtKey? key, out _) ? key.Label : name;
 
-    // Records in "global" are not encrypted, so that network is used only on request.
-    private HiddenRecords? Hidden(bool inGlobal) => inGlobal && view.Status.IsInFallbackMode
-        ? null
-        : view.Status.OriginalNetworkName is var home && view.Networks?.Find(home) is { } cipher
-            ? new(cipher, home)
-            : null;
+    private HiddenRecords? HiddenIn(NetworkName network) => view.Networks?.Find(network) is { } cipher ? new(cipher, network) : null;
+
+    private Target TargetOf(string key, bool homeOnly, bool inGlobal)
+    {
+        MeshStatus status = view.Status;
+        InFallback rule = NetworkRules.ForRecord(homeOnly, inGlobal, status);
+        NetworkName network = NetworkRules.Select(rule, status);
+        HiddenRecords? hidden = HiddenIn(network);
+        return new(hidden?.Hide(key) ?? key, hidden) { HomeOnly = rule == InFallback.Fails, Network = view.Networks is null ? null : network };
+    }
+
+    /// <summary>A key as the network of a call stores it, and the encryption of that network.</summary>
+    private readonly record struct Target(string Name, HiddenRecords? Hidden)
+    {
+        public bool HomeOnly { get; init; }
+
+        /// <inheritdoc cref="MeshProtocol.UseDht.Network" />
+        public NetworkName? Network { get; init; }
+
+        public MeshProtocol.UseDht Use(DhtProtocol.ICommand command) => new(command, HomeOnly) { Network = Network };
+    }
 
     private sealed class Subscription(MeshCalls calls, long watch) : IAsyncDisposable
     {

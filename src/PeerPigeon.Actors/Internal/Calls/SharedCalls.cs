@@ -20,13 +20,14 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
     public Task ClearAsync(CancellationToken cancellationToken = default) =>
         AskAsync<StorageProtocol.Changed>(new StorageProtocol.Clear(kind, name), cancellationToken);
 
-    public IAsyncEnumerable<T> SubscribeAsync(CancellationToken cancellationToken = default)
-    {
-        // Subscribe now, not when enumeration starts.
-        SharedFeed feed = new(storage.Scope, kind, name);
-        storage.Feeds.Add(feed);
-        return ReadAsync(feed, cancellationToken);
-    }
+    public IAsyncEnumerable<T> SubscribeAsync(CancellationToken cancellationToken = default) =>
+        ReadAsync(AddFeed(), startsWithState: false, cancellationToken);
+
+    public IAsyncEnumerable<T> WatchAsync(CancellationToken cancellationToken = default) =>
+        ReadAsync(AddFeed(), startsWithState: true, cancellationToken);
+
+    /// <inheritdoc cref="StorageCalls.InCurrentNetwork" />
+    protected StorageCalls InCurrentNetwork() => storage.InCurrentNetwork();
 
     /// <summary>
     /// Creates the function that reads the value for one subscription. It takes the places of the changed items, or null if any may have changed.
@@ -46,10 +47,11 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         (T value, bool isFirst) = (empty, true);
         return async (places, stop) =>
         {
-            (places, isFirst) = (isFirst ? null : places, false);
+            places = isFirst ? null : places;
             ImmutableArray<StorageProtocol.Item> added = places is null
                 ? (await ReadAllAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name), static items => items.All.IsEmpty, stop)).All
                 : await ItemsAsync(places, stop);
+            isFirst = false;
             List<StorageProtocol.Item> removed = [];
             foreach (ulong place in places ?? [.. known.Keys])
             {
@@ -72,16 +74,40 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
     protected async Task<bool> SetAsync(string item, RawJson value, CancellationToken stop) =>
         (await AskAsync<StorageProtocol.Changed>(new StorageProtocol.SetItem(kind, name, item, value), stop)).Existed;
 
-    private async IAsyncEnumerable<T> ReadAsync(SharedFeed feed, [EnumeratorCancellation] CancellationToken stop)
+    // A subscription begins at the call, not when enumeration starts.
+    private SharedFeed AddFeed()
+    {
+        SharedFeed feed = new(storage.Scope, kind, name) { Switches = storage.Switches };
+        storage.Feeds.Add(feed);
+        return feed;
+    }
+
+    private async IAsyncEnumerable<T> ReadAsync(SharedFeed feed, bool startsWithState, [EnumeratorCancellation] CancellationToken stop)
     {
         storage.Feeds.Hold(feed);
+        if (startsWithState)
+            feed.Invalidate();
         using CancellationTokenRegistration ending = storage.OnShutdown(feed.Complete);
         try
         {
             await storage.RequireKeptAsync(stop);
             Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> read = Follow();
+            long switches = storage.Switches;
             while (await feed.WaitAsync(stop))
-                yield return await read(feed.Take(), stop);
+            {
+                IReadOnlyCollection<ulong>? places = feed.Take();
+                if (await Watches.UntilCaughtUpAsync(() => read(places, stop)) is not (true, var value))
+                    break;
+                if (switches == storage.Switches)
+                {
+                    yield return value;
+                    continue;
+                }
+
+                // The value may be of the former network, or have items of both.
+                switches = storage.Switches;
+                feed.Invalidate();
+            }
         }
         finally
         {
@@ -138,13 +164,13 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
     {
         ArgumentNullException.ThrowIfNull(element);
         RawJson value = ApplicationJson.Write(element);
-        return !await SetAsync(await ItemOfAsync(value, cancellationToken), value, cancellationToken);
+        return !await ChangeAsync(value, value, cancellationToken);
     }
 
     public async Task<bool> RemoveAsync(JToken element, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(element);
-        return await SetAsync(await ItemOfAsync(ApplicationJson.Write(element), cancellationToken), default, cancellationToken);
+        return await ChangeAsync(ApplicationJson.Write(element), default, cancellationToken);
     }
 
     public override Task<ImmutableArray<JToken>> GetAsync(CancellationToken cancellationToken = default) => Follow()(null, cancellationToken);
@@ -163,6 +189,12 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
                 return [.. elements.Values];
             },
             []);
+    }
+
+    private async Task<bool> ChangeAsync(RawJson element, RawJson value, CancellationToken stop)
+    {
+        SharedSet home = new(InCurrentNetwork(), Name);
+        return await home.SetAsync(await home.ItemOfAsync(element, stop), value, stop);
     }
 
     // An element's item name is its canonical hash, so that the order of an object's fields does not matter.

@@ -14,7 +14,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     /// <summary>The bucket that the calls refer to.</summary>
     internal BucketName Scope { get; } = bucket ?? BucketName.Default;
 
-    public NetworkName NetworkName => view.Status.OriginalNetworkName;
+    public NetworkName NetworkName => BoundTo ?? view.Status.OriginalNetworkName;
 
     public int PendingCount => State?.PendingCount ?? 0;
 
@@ -24,6 +24,11 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     internal BucketState? State => view.Documents.Find(Id);
 
     internal CatchUpReads Reads => field ??= new(this, calls, view);
+
+    /// <inheritdoc cref="MeshView.Switches" />
+    internal long Switches => view.Switches;
+
+    private NetworkName? BoundTo { get; init; }
 
     private ulong Id => Scope.IsDefault ? BucketName.DefaultId : Scope.IdIn(view.Networks?.Find(NetworkName));
 
@@ -81,7 +86,8 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
         string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        Document? before = await GetAsync(name, options: null, cancellationToken);
+        StorageCalls home = InCurrentNetwork();
+        Document? before = await home.GetAsync(name, options: null, cancellationToken);
         if (change(before?.Value.DeepClone()) is not { } value)
             return new(before, IsConflict: false);
         try
@@ -90,11 +96,11 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
             StoreOptions guarded = before is null
                 ? (options ?? StoreOptions.Default) with { IfVersion = "" }
                 : new() { IfVersion = before.Version, TimeToLive = options?.TimeToLive };
-            return new(await StoreAsync(name, value, guarded, cancellationToken), IsConflict: false);
+            return new(await home.StoreAsync(name, value, guarded, cancellationToken), IsConflict: false);
         }
         catch (MeshException error) when (error.Code == MeshErrors.Conflict)
         {
-            return new(await GetAsync(name, options: null, cancellationToken), IsConflict: true);
+            return new(await home.GetAsync(name, options: null, cancellationToken), IsConflict: true);
         }
     }
 
@@ -129,14 +135,14 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
 
     public ISharedCounter Counter(string name) => new SharedCounter(this, Checked(name));
 
-    public IAsyncEnumerable<DocumentChange> SubscribeAsync(string prefix = "", CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(prefix);
-        // Subscribe now, not when enumeration starts, or writes in between would be missed.
-        DocumentFeed feed = new(Scope, prefix);
-        Feeds.Add(feed);
-        return ReadAsync(feed, cancellationToken);
-    }
+    public IAsyncEnumerable<DocumentChange> SubscribeAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        ReadAsync(AddFeed(prefix), startsWithState: false, cancellationToken);
+
+    public IAsyncEnumerable<DocumentChange> WatchAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        ReadAsync(AddFeed(prefix), startsWithState: true, cancellationToken);
+
+    /// <summary>Returns the same bucket for a call of several steps, each of which fails once the home network has changed.</summary>
+    internal StorageCalls InCurrentNetwork() => BoundTo is null ? new(calls, view, messaging, Scope) { BoundTo = NetworkName } : this;
 
     /// <summary>The subscribers to document changes.</summary>
     internal DocumentFeeds Feeds => view.DocumentFeeds;
@@ -154,23 +160,59 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
             throw buckets.NotKept(Scope);
     }
 
-    private async IAsyncEnumerable<DocumentChange> ReadAsync(DocumentFeed feed, [EnumeratorCancellation] CancellationToken stop)
+    // A subscription begins at the call, not when enumeration starts, or writes in between would be missed.
+    private DocumentFeed AddFeed(string prefix)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        DocumentFeed feed = new(Scope, prefix) { Switches = Switches };
+        Feeds.Add(feed);
+        return feed;
+    }
+
+    private async IAsyncEnumerable<DocumentChange> ReadAsync(DocumentFeed feed, bool startsWithState, [EnumeratorCancellation] CancellationToken stop)
     {
         Feeds.Hold(feed);
+        if (startsWithState)
+            feed.Invalidate();
         using CancellationTokenRegistration ending = OnShutdown(feed.Complete);
         try
         {
             await RequireKeptAsync(stop);
-            await foreach (DocumentChange change in feed.ReadAsync(stop))
+            while (await feed.WaitAsync(stop))
             {
-                Bind(change.Document);
-                yield return change;
+                while (feed.TryTake(out DocumentChange? change))
+                {
+                    if (change is null)
+                    {
+                        await foreach (DocumentChange existing in ListExistingAsync(feed, stop))
+                            yield return existing;
+                    }
+                    else if (Bind(change.Document) is not { } document || document.NetworkName == NetworkName)
+                    {
+                        yield return change;
+                    }
+                }
             }
         }
         finally
         {
             Feeds.Remove(feed);
         }
+    }
+
+    // A switch ends the listing, and the feed then asks for another.
+    private async IAsyncEnumerable<DocumentChange> ListExistingAsync(DocumentFeed feed, [EnumeratorCancellation] CancellationToken stop)
+    {
+        long switches = Switches;
+        await foreach (DocumentChange existing in Watches.Existing(this, feed.Prefix, stop))
+        {
+            if (feed.NeedsListing || switches != Switches)
+                break;
+            yield return existing;
+        }
+
+        if (switches != Switches)
+            feed.Invalidate();
     }
 
     private static TimeSpan Checked(TimeSpan timeout)
@@ -189,9 +231,10 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     private async Task<Document> SetReaderAsync(string name, PeerId reader, bool mayRead, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(name);
+        StorageCalls home = InCurrentNetwork();
         if (mayRead)
             await messaging.LearnAsync(reader, stop);
-        return (await FindAsync(new StorageProtocol.SetReader(name, reader, mayRead), stop))!;
+        return (await home.FindAsync(new StorageProtocol.SetReader(name, reader, mayRead), stop))!;
     }
 
     private async Task<Document?> FindAsync(StorageProtocol.ICommand command, CancellationToken stop) =>
@@ -207,5 +250,5 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     internal Task<T> AskAsync<T>(StorageProtocol.ICommand command, CancellationToken stop) => AskAsync<T>(command, id: null, stop);
 
     private Task<T> AskAsync<T>(StorageProtocol.ICommand command, ulong? id, CancellationToken stop) =>
-        calls.PublishAsync<T>(new MeshProtocol.UseStorage(command) { Bucket = Scope, BucketId = id }, stop);
+        calls.PublishAsync<T>(new MeshProtocol.UseStorage(command) { Network = BoundTo, Bucket = Scope, BucketId = id }, stop);
 }

@@ -13,6 +13,14 @@ internal static class Watches
     public static async IAsyncEnumerable<DocumentChange> Documents(
         IMeshStorage storage, string prefix, IAsyncEnumerable<DocumentChange> changes, [EnumeratorCancellation] CancellationToken stop)
     {
+        await foreach (DocumentChange existing in Existing(storage, prefix, stop))
+            yield return existing;
+        await foreach (DocumentChange change in changes.WithCancellation(stop))
+            yield return change;
+    }
+
+    public static async IAsyncEnumerable<DocumentChange> Existing(IMeshStorage storage, string prefix, [EnumeratorCancellation] CancellationToken stop)
+    {
         for (DocumentQuery? query = new() { Prefix = prefix, Limit = PageSize }; query is not null;)
         {
             if (await UntilCaughtUpAsync(() => storage.ListAsync(query, stop)) is not (true, { } page))
@@ -25,9 +33,6 @@ internal static class Watches
 
             query = page.Next is null ? null : query with { After = page.Next };
         }
-
-        await foreach (DocumentChange change in changes.WithCancellation(stop))
-            yield return change;
     }
 
     public static async IAsyncEnumerable<T> Value<T>(
@@ -39,8 +44,8 @@ internal static class Watches
             yield return change;
     }
 
-    // A watch has no deadline, so it outlasts a download that takes longer than a read waits.
-    private static async Task<(bool IsRead, T Value)> UntilCaughtUpAsync<T>(Func<Task<T>> read)
+    /// <summary>A watch has no deadline, so it outlasts a switch, and a download that takes longer than a read waits.</summary>
+    public static async Task<(bool IsRead, T Value)> UntilCaughtUpAsync<T>(Func<Task<T>> read)
     {
         while (true)
         {
@@ -48,7 +53,7 @@ internal static class Watches
             {
                 return (true, await read());
             }
-            catch (MeshException refused) when (refused.IsCatchingUp)
+            catch (MeshException refused) when (refused.IsCatchingUp || refused.Code == MeshErrors.NetworkChanged)
             {
                 // Read again.
             }

@@ -26,7 +26,14 @@ public static partial class DhtProtocol
     /// <param name="Name">The key.</param>
     /// <param name="Options">The options that determine the full key.</param>
     /// <param name="Changed">Receives the new value, or null if the record was deleted. Called on the actor's thread.</param>
-    public sealed record Subscribe(long Watch, string Name, DhtGetOptions Options, Action<DhtChange> Changed) : ICommand;
+    public sealed record Subscribe(long Watch, string Name, DhtGetOptions Options, Action<DhtChange> Changed) : ICommand
+    {
+        /// <summary>The key in each network, because a private network hides it; null for <see cref="Name"/> everywhere.</summary>
+        internal Func<NetworkName, string>? NameIn { get; init; }
+
+        /// <summary>The state of a subscription that outlives the DHT actor.</summary>
+        internal RecordWatch? State { get; init; }
+    }
 
     /// <summary>End a subscription. It is not answered.</summary>
     public sealed record Unsubscribe(long Watch) : ICommand;

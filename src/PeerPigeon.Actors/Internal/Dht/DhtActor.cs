@@ -191,6 +191,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     {
         _members.OnMembers(changed.Members);
         _replication.OnMembers();
+        _watched.OnMembers(changed.Members.Length);
     }
 
     private void OnShardLost(IActorRef shard)

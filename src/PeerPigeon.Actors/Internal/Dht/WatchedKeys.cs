@@ -18,6 +18,7 @@ internal sealed class WatchedKeys(
     ILoggingAdapter log)
 {
     private readonly SortedDictionary<long, Watched> _watched = [];
+    private bool _hasMembers;
 
     /// <summary>Subscribes to a key's changes; replies with <see cref="MeshProtocol.Done"/>.</summary>
     public void Subscribe(Subscribe subscribe, IActorRef replyTo)
@@ -43,10 +44,10 @@ internal sealed class WatchedKeys(
             return;
         }
 
-        var watched = new Watched(key, subscribe.Changed);
+        var watched = new Watched(key, subscribe.State ?? new(key.Network, subscribe.Changed));
         _watched[subscribe.Watch] = watched;
         replyTo.Tell(new MeshProtocol.Done());
-        Renew(watched, isFirst: true);
+        Renew(watched);
         if (!clock.IsRunning("watches"))
             clock.Every("watches", settings.WatchLease / 2, RenewAll);
     }
@@ -80,17 +81,25 @@ internal sealed class WatchedKeys(
         foreach (Watched watched in _watched.Values)
         {
             if (watched.Key.Equals(record.Record.Key))
-                Observe(watched, record, quietly: false);
+                Observe(watched, record, isLookup: false);
         }
+    }
+
+    /// <summary>A subscription that began before the first member was known has no lease yet.</summary>
+    public void OnMembers(int count)
+    {
+        if (count > 0 && !_hasMembers)
+            RenewAll();
+        _hasMembers = count > 0;
     }
 
     private void RenewAll()
     {
         foreach (Watched watched in _watched.Values)
-            Renew(watched, isFirst: false);
+            Renew(watched);
     }
 
-    private void Renew(Watched watched, bool isFirst)
+    private void Renew(Watched watched)
     {
         if (watched.IsRenewing)
             return;
@@ -100,8 +109,7 @@ internal sealed class WatchedKeys(
             watched.IsRenewing = false;
             if (watched.IsCancelled)
                 return;
-            if (search.Best is { } best)
-                Observe(watched, best, quietly: isFirst);
+            Observe(watched, search.Best, isLookup: true);
             foreach (PeerId holder in search.Lookup.Nearest(DhtSettings.Replicas + 1))
                 Lease(watched.Key, holder);
         });
@@ -117,17 +125,11 @@ internal sealed class WatchedKeys(
         },
         static () => { });
 
-    private void Observe(Watched watched, ProvenRecord record, bool quietly)
+    private void Observe(Watched watched, ProvenRecord? record, bool isLookup)
     {
-        if (watched.Last is { } last && RecordOrder.Compare(record, last) <= 0)
-            return;
-        bool isSame = watched.Last is { } seen && seen.Record.IsTombstone == record.Record.IsTombstone && seen.Record.Value == record.Record.Value;
-        watched.Last = record;
-        if (quietly || isSame)
-            return;
         try
         {
-            watched.Changed(new(record.Record.Key.Name, DhtValue.From(record)));
+            watched.State.Observe(record, isLookup);
         }
         catch (Exception error)
         {
@@ -135,10 +137,8 @@ internal sealed class WatchedKeys(
         }
     }
 
-    private sealed record Watched(DhtKey Key, Action<DhtChange> Changed)
+    private sealed record Watched(DhtKey Key, RecordWatch State)
     {
-        public ProvenRecord? Last { get; set; }
-
         public bool IsRenewing { get; set; }
 
         public bool IsCancelled { get; set; }

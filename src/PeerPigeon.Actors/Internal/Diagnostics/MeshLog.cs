@@ -274,6 +274,12 @@ public static class MeshLog
         new(1710, nameof(DurableMessageFailed)), LogLevel.WarningLevel,
         "Durable message {MessageId} failed: {Reason}");
 
+    /// <summary>The state directory has durable messages of a network that is no longer this peer's home.</summary>
+    /// <remarks>Check the network's name and key. To deliver or cancel the messages, return to that network. Do not enqueue them again.</remarks>
+    public static readonly LogLine MessagesInOtherNetwork = new(
+        new(1711, nameof(MessagesInOtherNetwork)), LogLevel.WarningLevel,
+        "{Count} durable messages wait in network '{Network}', and are not delivered until this peer returns to it");
+
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>
     public static readonly LogLine MediatorCommandFailed = new(
@@ -340,7 +346,7 @@ public static class MeshLog
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
-        DurableMessageFailed,
+        DurableMessageFailed, MessagesInOtherNetwork,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, ConnectionFailed,

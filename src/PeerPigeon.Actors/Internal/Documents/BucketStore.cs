@@ -213,10 +213,10 @@ internal sealed class BucketStore
     }
 
     /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
-    public void End(string reason)
+    public void End(string reason, string code = MeshErrors.Internal)
     {
         (_isStopped, _suppressEvents) = (true, true);
-        MeshProtocol.Refused refused = new(MeshErrors.Internal, $"{reason}; try again");
+        MeshProtocol.Refused refused = new(code, $"{reason}; try again");
         _context.View.DocumentFeeds.Remove(_legacyFeed);
         _writeQueue.Refuse(refused);
         _expiry.End();
@@ -290,7 +290,7 @@ internal sealed class BucketStore
     }
 
     // A document may arrive before the bucket's name.
-    private IEnumerable<IDocumentFeed> Feeds => _context.View.DocumentFeeds.Where(feed => Bucket.Name is { } name
+    private IEnumerable<IDocumentFeed> Feeds => _context.FeedsOf(Bucket.Home).Where(feed => Bucket.Name is { } name
         ? feed.Bucket == name
         : feed.Bucket.IdIn(_context.Mesh.Ports.Networks?.Find(Bucket.Home)) == Bucket.Id);
 

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
 namespace PeerPigeon.Actors;
@@ -6,16 +5,34 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Buffers document changes for one subscriber. Only the latest change of each document is kept, which bounds the memory a slow subscriber needs.
 /// </summary>
+/// <remarks>
+/// After a switch, the subscriber first takes a deletion for each document of the former network, and then lists the new network, so that it never
+/// has documents of both.
+/// </remarks>
 /// <param name="bucket">The bucket.</param>
 /// <param name="prefix">The name prefix to match, without the owner.</param>
 internal sealed class DocumentFeed(BucketName bucket, string prefix) : IDocumentFeed
 {
     private readonly Lock _gate = new();
+    private readonly Channel<bool> _changed =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
     private readonly Dictionary<string, DocumentChange> _waiting = new(StringComparer.Ordinal);
-    private readonly Channel<string> _order = Channel.CreateUnbounded<string>();      // each name once
+    private readonly Queue<string> _order = [];      // each waiting name once
+    private readonly SortedSet<string> _withdrawn = new(StringComparer.Ordinal);
+    private volatile bool _needsListing;
+    private bool _isComplete;
 
     /// <inheritdoc />
     public BucketName Bucket => bucket;
+
+    /// <inheritdoc />
+    public long Switches { get; init; }
+
+    public string Prefix => prefix;
+
+    /// <summary>Whether a new listing is due, which makes a running one obsolete.</summary>
+    public bool NeedsListing => _needsListing;
 
     /// <inheritdoc />
     public void Notify(string label, Lazy<DocumentChange> change)
@@ -24,31 +41,68 @@ internal sealed class DocumentFeed(BucketName bucket, string prefix) : IDocument
             Add(change.Value);
     }
 
-    private void Add(DocumentChange change)
+    /// <inheritdoc />
+    public void Reset(DocumentTable? former)
     {
         lock (_gate)
         {
-            if (!_waiting.ContainsKey(change.Name))
-                _order.Writer.TryWrite(change.Name);
-            _waiting[change.Name] = change;
+            _withdrawn.UnionWith(_order.Concat(former?.Index.From(prefix, after: null).Select(listed => listed.Name) ?? []));
+            _waiting.Clear();
+            _order.Clear();
+            Invalidate();
+        }
+    }
+
+    /// <summary>Makes the subscriber list the existing documents.</summary>
+    public void Invalidate()
+    {
+        lock (_gate)
+        {
+            _needsListing = true;
+            _changed.Writer.TryWrite(true);
         }
     }
 
     /// <summary>Ends the reader's loop after the changes that are waiting.</summary>
-    public void Complete() => _order.Writer.TryComplete();
-
-    /// <summary>The changes, until <paramref name="stop"/>.</summary>
-    public async IAsyncEnumerable<DocumentChange> ReadAsync([EnumeratorCancellation] CancellationToken stop)
+    public void Complete()
     {
-        while (await _order.Reader.WaitToReadAsync(stop))
+        lock (_gate)
+            _isComplete = true;
+        _changed.Writer.TryComplete();
+    }
+
+    /// <summary>Waits for a change.</summary>
+    /// <returns>False if the feed is complete.</returns>
+    public ValueTask<bool> WaitAsync(CancellationToken stop) => _changed.Reader.WaitToReadAsync(stop);
+
+    /// <summary>Takes the next step of the subscriber.</summary>
+    /// <param name="change">The change to report, or null to list the existing documents.</param>
+    public bool TryTake(out DocumentChange? change)
+    {
+        lock (_gate)
         {
-            while (_order.Reader.TryRead(out string? name))
-            {
-                DocumentChange? change;
-                lock (_gate)
-                    _waiting.Remove(name, out change);
-                yield return change!;
-            }
+            _changed.Reader.TryRead(out _);
+            change = null;
+            if (_withdrawn.Min is { } withdrawn && _withdrawn.Remove(withdrawn))
+                change = new(withdrawn, Document: null, IsDeleted: true);
+            else if (_needsListing)
+                _needsListing = false;
+            else
+                return _order.TryDequeue(out string? name) && _waiting.Remove(name, out change);
+            return true;
+        }
+    }
+
+    private void Add(DocumentChange change)
+    {
+        lock (_gate)
+        {
+            if (_isComplete)
+                return;
+            if (!_waiting.ContainsKey(change.Name))
+                _order.Enqueue(change.Name);
+            _waiting[change.Name] = change;
+            _changed.Writer.TryWrite(true);
         }
     }
 }

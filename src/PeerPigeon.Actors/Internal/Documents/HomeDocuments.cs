@@ -48,6 +48,9 @@ internal sealed class HomeDocuments
     /// <summary>The stores that take part in replication.</summary>
     public IReadOnlyList<BucketStore> Active => [.. Buckets.All.Where(store => store.IsActive)];
 
+    /// <summary>Whether documents or durable messages are being written to the disk.</summary>
+    public bool IsCommitting => Buckets.All.Any(store => store.IsCommitting) || Queues.IsCommitting;
+
     /// <summary>Starts to replicate, after all stores have been loaded.</summary>
     public void Start()
     {
@@ -161,12 +164,19 @@ internal sealed class HomeDocuments
             _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
     }
 
+    /// <summary>Notifies the subscribers that this is no longer the home network.</summary>
+    public void ResetFeeds()
+    {
+        foreach (IDocumentFeed feed in _context.FeedsOf(Network))
+            feed.Reset(Buckets.Find(Buckets.IdOf(feed.Bucket))?.Table);
+    }
+
     /// <inheritdoc cref="BucketStore.End" />
-    public void End(string reason)
+    public void End(string reason, string code = MeshErrors.Internal)
     {
         _clock.Stop();
         foreach (BucketStore store in Buckets.All.ToArray())
-            store.End(reason);
+            store.End(reason, code);
     }
 
     // Ids are short enough for a member to find a permitted name with the same id, so the names have to match too.

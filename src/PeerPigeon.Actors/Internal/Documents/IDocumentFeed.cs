@@ -8,6 +8,15 @@ internal interface IDocumentFeed
     /// <summary>The bucket whose changes it receives.</summary>
     BucketName Bucket => BucketName.Default;
 
+    /// <summary>The value of <see cref="MeshView.Switches"/> when it was created.</summary>
+    long Switches => 0;
+
+    /// <summary>The home network has changed, so the subscriber has to read everything again.</summary>
+    /// <param name="former">The bucket's table in the former network, if it had one.</param>
+    void Reset(DocumentTable? former)
+    {
+    }
+
     /// <summary>A document has changed.</summary>
     /// <param name="label">Its name without owner.</param>
     /// <param name="change">The new state, loaded only on demand.</param>

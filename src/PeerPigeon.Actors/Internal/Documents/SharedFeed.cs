@@ -22,6 +22,22 @@ internal sealed class SharedFeed(BucketName bucket, DocumentKind kind, string na
     public BucketName Bucket => bucket;
 
     /// <inheritdoc />
+    public long Switches { get; init; }
+
+    /// <inheritdoc />
+    public void Reset(DocumentTable? former) => Invalidate();
+
+    /// <summary>Makes the subscriber read all items.</summary>
+    public void Invalidate()
+    {
+        lock (_gate)
+        {
+            _places = null;
+            _changed.Writer.TryWrite(true);
+        }
+    }
+
+    /// <inheritdoc />
     public void Notify(DocumentKind changed, Func<string, bool> isNamed, ulong place)
     {
         if (changed != kind || !isNamed(name))
@@ -41,7 +57,7 @@ internal sealed class SharedFeed(BucketName bucket, DocumentKind kind, string na
     /// <returns>False if the feed is complete.</returns>
     public ValueTask<bool> WaitAsync(CancellationToken stop) => _changed.Reader.WaitToReadAsync(stop);
 
-    /// <returns>The places of the items that have changed; null: too many.</returns>
+    /// <returns>The places of the items that have changed; null if any may have.</returns>
     public IReadOnlyCollection<ulong>? Take()
     {
         lock (_gate)

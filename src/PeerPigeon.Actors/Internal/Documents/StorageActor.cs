@@ -17,11 +17,14 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private readonly StorageContext _context;
     private readonly RequestRateLimiter _rateLimiter;
+    private readonly V040Visitors _visitors;
     private readonly RosterWatch? _watch;
     private readonly bool _startedAsNewcomer;
     private int? _keysAtStart;       // null once the roster has been compared
     private bool _isLoaded;
     private bool _isListed;
+    private bool _knowsOtherQueues;
+    private bool _isSwitching;      // waits for the commits of the former home network
     private string? _fault;
     private IActorRef? _awaitingCommits;
     private HomeDocuments _home;
@@ -33,7 +36,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);
         _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
-        _home = new(_context, view.Status.OriginalNetworkName);
+        _home = new(_context, memory.Home);
+        _visitors = new(_context, (member, probe) => _home.Default.Sync.Send(member, probe), OnMembers);
     }
 
     /// <inheritdoc />
@@ -43,9 +47,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     public IStash Stash { get; set; } = null!;
 
     /// <summary>Creates the props for this actor.</summary>
-    public static Props Props(MeshContext mesh, MeshView view)
+    public static Props Props(MeshContext mesh, MeshView view, NetworkName home)
     {
-        StorageMemory memory = new() { IgnoresV030 = mesh.Ports.Managed is not null };
+        StorageMemory memory = new() { Home = home, IgnoresV030 = mesh.Ports.Managed is not null };
         return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, memory));
     }
 
@@ -85,6 +89,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         switch (message)
         {
+            case not (DocumentCommits.Committed or ActorClock.Due) when _isSwitching: Stash.Stash(); break;
             case Loaded m: OnLoaded(m); break;
             case MeshProtocol.UseStorage { Command: AwaitCatchUp } m when !_isLoaded && IsOpen(m.Bucket): OnCall(m); break;
             case MeshProtocol.UseStorage when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
@@ -92,6 +97,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MeshProtocol.UseStorage when _context.Memory.AwaitsKeys && _context.Mesh.Ports.Managed!.Admission.Error is null: AwaitKeys(); break;
             case MeshProtocol.UseStorage m: OnCall(m); break;
             case RosterProtocol.Changed: IfLoaded(OnRosterChanged); break;
+            case MoveHome when _isLoaded && _home.IsCommitting: _isSwitching = true; Stash.Stash(); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
@@ -99,13 +105,13 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
             case SessionProtocol.OnDemandLinks m: _context.Memory.OnDemandLinks = m.Links; break;
-            case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
-            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
+            case LinkTable m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
+            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case QueueSessions.Received m: OnQueuePacket(m); break;
             case QueueSessions.Sending m: IfLoaded(() => Array.ForEach(m.Peers, _home.Queues.OnSending)); break;
             case QueueSessions.Closed m: IfLoaded(() => _home.Queues.OnSessionLost(m.Peer)); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;
-            case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.OnMessage(m)); break;
+            case DocumentMessageReceived m when m.Network == _home.Network: _visitors.OnReceived(m.From); IfLoaded(() => _home.OnMessage(m)); break;
             case LegacyStored m when m.Record.Network == _home.Network && _home.Default.Bucket.IsKept:
                 IfLoaded(() => _home.Default.Legacy.OnStore(m.Record)); break;
             case LegacyLinked m when m.Network == _home.Network: IfLoaded(_home.Default.OnLegacyLinked); break;
@@ -116,6 +122,12 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         }
 
         _home.PublishCounts();
+        if (_isSwitching && !_home.IsCommitting)
+        {
+            _isSwitching = false;
+            Stash.UnstashAll();
+        }
+
         if (_awaitingCommits is not null && !(_isLoaded && _home.Buckets.All.Any(store => store.IsCommitting)))
         {
             _awaitingCommits.Tell(new Done());
@@ -165,6 +177,12 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
             if (!home.Queues.IsLoaded)
                 return Await(home.Queues.LoadAsync(), home.Queues.Restore);
+            if (!_knowsOtherQueues)
+            {
+                return Await(_context.View.Queue.OtherNetworks.ReloadAsync(storage, home.Network, _context.Log), found =>
+                    (_context.View.Queue.OtherNetworks, _knowsOtherQueues) = (found, true));
+            }
+
             (_isLoaded, _context.Memory.AwaitsKeys) = (true, _startedAsNewcomer && _keysAtStart is not null && HasUnreadable());
             home.Start();
             Stash.UnstashAll();
@@ -215,9 +233,12 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         if (home == _home.Network)
             return;
-        RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again"));
+        MeshException changed = NetworkRules.Changed(_home.Network);
+        RefuseStashed(new(changed.Code, changed.Message));
+        _home.ResetFeeds();
+        _visitors.Clear();
         _context.Memory.Clear();
-        Reload(home, "the mesh has changed its home network");
+        Reload(_context.Memory.Home = home, $"the peer has left network '{_home.Network}'", changed.Code);
     }
 
     // The documents of an adopted network, or of a peer that has lost its roster, were loaded before their keys arrived.
@@ -244,10 +265,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             new(MeshErrors.NotConnected, $"waiting for a member of '{_home.Network}' to send the keys of the documents"))));
     }
 
-    private void Reload(NetworkName home, string reason)
+    private void Reload(NetworkName home, string reason, string code = MeshErrors.Internal)
     {
-        _home.End(reason);
-        (_isLoaded, _isListed) = (false, false);
+        _home.End(reason, code);
+        (_isLoaded, _isListed, _knowsOtherQueues) = (false, false, false);
         _home = new(_context, home);
         Load();
     }
@@ -291,7 +312,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void RefuseStashed(MeshProtocol.Refused refused)
     {
         foreach (Envelope call in Stash.ClearStash())
-            call.Sender.Tell(refused);
+            Calls.Refuse(call.Message, call.Sender, refused.Code, refused.Message);
     }
 
     private void OnFindForLegacyPeer(FindForLegacyPeer find)

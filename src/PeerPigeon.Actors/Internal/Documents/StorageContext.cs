@@ -28,6 +28,10 @@ internal sealed record StorageContext(
     /// <summary>Shared by all buckets; null unless the network is managed.</summary>
     public LateWrites? LateWrites { get; init; }
 
+    /// <summary>The subscribers to a home network. Those that began after the application left it must not learn of its last changes.</summary>
+    public IEnumerable<IDocumentFeed> FeedsOf(NetworkName home) =>
+        View.DocumentFeeds.Where(feed => home == View.Status.OriginalNetworkName || feed.Switches < View.Switches);
+
     /// <summary>Whether a member may prune the documents of departed ones.</summary>
     public bool IsOperator(PeerId member) => Mesh.Settings.Documents.Operators.Contains(member) || Mesh.Ports.Managed?.Roster.IsAdmin(member) == true;
 }

@@ -11,6 +11,9 @@ internal sealed class StorageMemory
 {
     private Dictionary<PeerIdentity, Keeper>? _keepers;
 
+    /// <summary>The network of the documents.</summary>
+    public NetworkName Home { get; set; }
+
     /// <summary>Set in a managed network, where only a malicious member would announce an older version.</summary>
     public bool IgnoresV030 { get; init; }
 

@@ -51,6 +51,8 @@ internal sealed class DurableQueues
 
     public bool IsLoaded { get; private set; }
 
+    public bool IsCommitting => _context.Journal.IsCommitting;
+
     public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => _context.Journal.LoadAsync();
 
     public void Restore(IReadOnlyList<QueueRow> rows) => (_rows, IsLoaded) = (rows, true);

@@ -11,6 +11,9 @@ internal sealed class QueueView
     /// <summary>Why an operator should look at the queues: a quota is nearly reached, or there are dead letters. Otherwise null.</summary>
     internal volatile string? Warning;
 
+    /// <summary>Replaced whenever a home network is loaded.</summary>
+    internal volatile OtherNetworkQueues OtherNetworks = new();
+
     /// <summary>The two actors that exchange queue packets. The mesh actor sets them.</summary>
     internal volatile IActorRef? Storage, Messaging;
 

@@ -93,9 +93,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         {
             _state = FallbackState.Start(Now);
             Assessed assessed = Assess(_facts.Count(Now, out _), check: null);
-            // The command to suspend home may still be on its way through the mesh, so the one to resume it takes the same path.
             if (_memory.IsInGlobal)
-                ReturnHome(LinkReasons.InternalFault, assessed, new NetworkProtocol.JoinNetwork(Home));
+                ReturnHome(LinkReasons.InternalFault, assessed);
             else if (!Home.IsGlobal)
                 LeaveGlobal(atOnce: false);     // it may have been joined already
             Connect(watched);
@@ -222,8 +221,10 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private void LeaveGlobal(bool atOnce) => _networks.Tell(new NetworkProtocol.LeaveNetwork(NetworkName.Global, atOnce, _globalRouter));
 
     // The home router notifies the global router after its last escalated message. The global router then leaves "global".
-    private void ReturnHome(string reason, Assessed assessed, params ReadOnlySpan<NetworkProtocol.ICommand> first) => Switch(
-        Home, $"back home in '{Home}': {reason}", assessed, [.. first, new NetworkProtocol.ToRouter(Home, new NetworkRouterProtocol.ReturnHome())]);
+    // The command to suspend home may still be on its way through the mesh, so the one to resume it takes the same path.
+    private void ReturnHome(string reason, Assessed assessed) => Switch(
+        Home, $"back home in '{Home}': {reason}", assessed,
+        [new NetworkProtocol.JoinNetwork(Home), new NetworkProtocol.ToRouter(Home, new NetworkRouterProtocol.ReturnHome())]);
 
     // The mesh actor changes the active network and forwards the commands in one step, so no message falls between the two.
     private void Switch(NetworkName network, string reason, Assessed assessed, ImmutableArray<NetworkProtocol.ICommand> commands)

@@ -28,8 +28,10 @@ public static partial class MembersProtocol
     /// <summary>The hub reports that a peer's session has ended.</summary>
     internal sealed record LeftHub(PeerId Peer);
 
-    /// <inheritdoc cref="DirectoryProgress.Expected" />
-    internal sealed record Expect(int? Members);
+    /// <summary>What the hub knows of the network.</summary>
+    /// <param name="Members">See <see cref="DirectoryProgress.Expected"/>.</param>
+    /// <param name="Counts">Its latest counts, with the members that are in fallback; null if it has sent none.</param>
+    internal sealed record Expect(int? Members, NetworkCountsData? Counts = null);
 
     /// <summary>Announces that this peer is leaving; answered with <see cref="Departed"/>.</summary>
     public sealed record Depart;

@@ -93,7 +93,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case Doubt m: OnUnresponsive(m.Peer); break;
             case LeftHub m when !_uplinks.IsServed: _lost.AddOffHub(m.Peer); break;
             case LeftHub: break;
-            case Expect m: _progress.Expected = m.Members; break;
+            case Expect m: _progress.Expected = m.Members; _mesh.Messaging?.Tell(new MessagingProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
             case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart: OnDepart(); break;

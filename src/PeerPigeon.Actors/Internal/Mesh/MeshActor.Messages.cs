@@ -61,11 +61,18 @@ public static class MeshProtocol
     /// <summary>Runs a DHT command in the active network.</summary>
     /// <param name="Command">The command.</param>
     /// <param name="HomeOnly">Whether the active network must be home.</param>
-    public sealed record UseDht(DhtProtocol.ICommand Command, bool HomeOnly) : ICommand;
+    public sealed record UseDht(DhtProtocol.ICommand Command, bool HomeOnly) : ICommand
+    {
+        /// <summary>The network for which the key and value were prepared; null if they are the same in every network.</summary>
+        internal NetworkName? Network { get; init; }
+    }
 
     /// <summary>Runs a document storage command.</summary>
     internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand
     {
+        /// <summary>The home network in which the call began; null for the current one.</summary>
+        public NetworkName? Network { get; init; }
+
         public BucketName Bucket { get; init; } = BucketName.Default;
 
         /// <summary>Selects a store by id instead, whether or not its name is known and it is still kept.</summary>

@@ -62,7 +62,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _report = new(view, _handlers, _log);
         _deliveries = new(mesh, view, retained.Bridged ??= new(mesh, Now), _log);
         _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
-        _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, view.Status.OriginalNetworkName) ?? StorageActor.Props(mesh, view), "storage");
+        NetworkName home = Status.OriginalNetworkName;
+        _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, home) ?? StorageActor.Props(mesh, view, home), "storage");
         _messaging = Context.ActorOf(MessagingActor.Props(mesh, view), "messaging");
         (view.Queue.Storage, view.Queue.Messaging) = (_storage, _messaging);
         IActorRef? roster = mesh.Ports.Managed is { } managed ? Context.ActorOf(RosterActor.Props(mesh, managed, view), "roster") : null;
@@ -80,28 +81,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         {
             case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender, Now); break;
             case MessagingProtocol.ICommand: _messaging.Forward(message); break;
-            case UseStorage: _storage.Forward(message); break;
             case RosterProtocol.Administer or RosterProtocol.PollMembers: _mesh.Roster!.Forward(message); break;
             case NetworkProtocol.ToRouter m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.ToDht m: _dispatch.Send(m, Sender); break;
             case NetworkProtocol.Located m: _dispatch.OnLocated(m); break;
-            case ICommand m when MustWait(m): Stash.Stash(); break;
-            case SendDirect m: OnSendDirect(m); break;
-            case ICommand m when SendRefusals.OfPolicy(m, _mesh.ManagedIn(Status.NetworkName)) is { } refused: Sender.Tell(refused); break;
-            case UseDht m: OnUseDht(m); break;
+            case ICommand when MustWait: Stash.Stash(); break;
             case ListNetworks: OnListNetworks(); break;
             case ConnectMesh m: OnConnect(m); break;
             case DisconnectMesh: OnDisconnect(); break;
             case ChangeNetwork m: OnChangeNetwork(m); break;
             case AllowFallback m: OnAllowFallback(m); break;
-            case ICommand m when SendRefusals.Of(m, Status, IsConnected) is { } refused: Sender.Tell(refused); break;
-            case SendBroadcast { Options.Group: { } group } m: OnSendToGroup(m, group); break;
-            case SendBroadcast m: Publish(new NetworkRouterProtocol.PublishBroadcast(Subtypes.Chat, RawJson.FromString(m.Content), m.Options)); break;
-            case SendJson m: Publish(new NetworkRouterProtocol.PublishDirect(m.To, m.Content, m.Options)); break;
-            case TellOn m: Publish(new NetworkRouterProtocol.PublishBroadcast(m.Subtype, m.Content, SendOptions.Default, m.Trail)); break;
-            case SendBytes m: _networks.Forward(new NetworkProtocol.SendBinaryTo(Status.NetworkName, m.To, m.Bytes)); break;
-            case MeetNewcomers m: _networks.Forward(new NetworkProtocol.MeetNewcomers(Status.OriginalNetworkName, m.Hub)); break;
-            case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(m.Network ?? Status.NetworkName, m.To, m.Stream)); break;
+            case UseDht { Command: DhtProtocol.Unsubscribe m }: SendAll(_subscriptions.End(m)); break;
+            case ICommand m: OnCall(m); break;
             case FallbackProtocol.Assessed m when IsConnected: OnAssessed(m); break;
             case FallbackProtocol.Assessed: break;
             case FallbackProtocol.Switched m: OnSwitched(m); break;
@@ -143,6 +134,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private MeshStatus Status => _report.Status;
 
     private bool IsConnected => Status.IsActive && !_leaving;
+
+    // Commands wait, in order, until the supervisor has confirmed whether the global network may be used.
+    private bool MustWait => _isRecovering || _allowConfirmed < _allowRequested;
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, bool unlisted)
@@ -196,14 +190,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             return;
         NetworkName home = Status.OriginalNetworkName;
         JoinHome();
-        _report.Change(MeshStatusChange.Network, $"restarting in '{home}': internal error", AtHome(Status) with { Connected = false });
+        Move($"restarting in '{home}': internal error", AtHome(Status) with { Connected = false });
         Watch(Status.SignalingUrl);
     }
-
-    // Sends are stashed until the supervisor confirms whether the global network may be used.
-    private bool MustWait(ICommand command) =>
-        _isRecovering
-            || (_allowConfirmed < _allowRequested && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
 
     private void OnMissed(MessagesMissed missed)
     {
@@ -212,15 +201,38 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _handlers.Enqueue(() => _view.Raise(missed));
     }
 
-    private void OnSendDirect(SendDirect command)
+    private void OnCall(ICommand call)
     {
         try
         {
-            OnReceive(new SendJson(command.To, ApplicationJson.Write(command.Content), command.Options));
+            if (call is SendDirect direct)
+                call = new SendJson(direct.To, ApplicationJson.Write(direct.Content), direct.Options);
+            Route(call, NetworkRules.NetworkOf(call, Status));
         }
         catch (MeshException error)
         {
             Sender.Tell(new Refused(error.Code, error.Message));
+        }
+    }
+
+    private void Route(ICommand call, NetworkName network)
+    {
+        switch (call)
+        {
+            case UseStorage: _storage.Forward(call); break;
+            case var _ when (SendRefusals.OfPolicy(call, _mesh.ManagedIn(network)) ?? SendRefusals.Of(call, Status, IsConnected)) is { } refused:
+                Sender.Tell(refused);
+                break;
+            case UseDht { Command: DhtProtocol.Subscribe subscribe } m: OnSubscribe(subscribe, m.HomeOnly, network); break;
+            case UseDht m: _dispatch.Send(new NetworkProtocol.ToDht(network, m.Command), Sender); break;
+            case SendBroadcast { Options.Group: { } group } m: OnSendToGroup(m, group); break;
+            case SendBroadcast m: Publish(new NetworkRouterProtocol.PublishBroadcast(Subtypes.Chat, RawJson.FromString(m.Content), m.Options)); break;
+            case SendJson m: Publish(new NetworkRouterProtocol.PublishDirect(m.To, m.Content, m.Options)); break;
+            case TellOn m: Publish(new NetworkRouterProtocol.PublishBroadcast(m.Subtype, m.Content, SendOptions.Default, m.Trail)); break;
+            case SendBytes m: _networks.Forward(new NetworkProtocol.SendBinaryTo(network, m.To, m.Bytes)); break;
+            case MeetNewcomers m: _networks.Forward(new NetworkProtocol.MeetNewcomers(network, m.Hub)); break;
+            case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(network, m.To, m.Stream)); break;
+            default: Unhandled(call); break;
         }
     }
 
@@ -237,7 +249,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         Publish(new NetworkRouterProtocol.PublishBroadcast(Subtypes.Encrypted, content, command.Options));
     }
 
-    // Messages always go through the home router, because only it knows whether traffic is escalated.
+    // Messages always enter at the home router, which escalates them in order with those that wait in its outbox.
     private void Publish(NetworkRouterProtocol.IPublication publication) =>
         _dispatch.Send(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication), Sender);
 
@@ -268,31 +280,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (IsConnected && network == Status.OriginalNetworkName)
             _dispatch.Synchronize(network);
         NotifyStorage(network, new StorageProtocol.RouterStarted());
-        SendAll(_subscriptions.For(network, Status.NetworkName, Status.OriginalNetworkName));
+        SendAll(_subscriptions.In(network));
     }
 
-    private void OnUseDht(UseDht use)
+    private void OnSubscribe(DhtProtocol.Subscribe subscribe, bool homeOnly, NetworkName network)
     {
-        NetworkName network = Status.NetworkName, home = Status.OriginalNetworkName;
-        if (use.Command is DhtProtocol.Unsubscribe ended)
-            SendAll(_subscriptions.End(ended, network, home));      // also while disconnected, or the next connection would restore the subscription
-        else if (!IsConnected)
-            Sender.Tell(new Refused(MeshErrors.NotConnected, "the mesh is disconnected; connect first"));
-        else if (use.HomeOnly && network != home)
-            Sender.Tell(
-                new Refused(
-                    MeshErrors.HomeAway,
-                    $"the peer is in '{network}' because '{home}' is empty; wait until it is home, or allow the active network"));
-        else if (use.Command is DhtProtocol.Subscribe subscribe)
-            OnSubscribe(subscribe with { Changed = _handlers.WrapSubscriber(subscribe.Changed) }, use.HomeOnly);
-        else
-            _dispatch.Send(new NetworkProtocol.ToDht(network, use.Command), Sender);
-    }
-
-    private void OnSubscribe(DhtProtocol.Subscribe subscribe, bool homeOnly)
-    {
-        if (_subscriptions.TryAdd(subscribe, homeOnly, _mesh.Settings.Dht.Watches))
-            _dispatch.Send(new NetworkProtocol.ToDht(Status.NetworkName, subscribe), Sender);
+        subscribe = subscribe with { Changed = _handlers.WrapSubscriber(subscribe.Changed) };
+        if (_subscriptions.TryAdd(subscribe, homeOnly, network, _mesh.Settings.Dht.Watches) is { } command)
+            _dispatch.Send(command, Sender);
         else
             Sender.Tell(
                 new Refused(MeshErrors.Busy, $"{_mesh.Settings.Dht.Watches} keys (dht.watches) are already watched; end some subscriptions first"));
@@ -404,7 +399,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _leaving = false;
         MeshStatus gone = AtHome(Status) with { IsActive = false };
         if (Status.IsInFallbackMode)
-            _report.Change(MeshStatusChange.Network, $"back home in '{gone.NetworkName}': disconnected", gone);
+            Move($"back home in '{gone.NetworkName}': disconnected", gone);
         _report.Change(MeshStatusChange.Disconnected, "disconnected", gone with { Connected = false });
         foreach (IActorRef asker in _disconnectCallers)
             asker.Tell(new Done());
@@ -426,11 +421,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             return;
         }
 
-        _report.Change(
-            MeshStatusChange.Network,
-            $"home network is now '{command.Network}'",
-            Status with { NetworkName = command.Network, OriginalNetworkName = command.Network });
-        _storage.Tell(new StorageProtocol.MoveHome(command.Network));
+        Move($"home network is now '{command.Network}'", Status with { NetworkName = command.Network, OriginalNetworkName = command.Network });
         _view.CompleteChange(command.Number);
         Sender.Tell(new Done());
     }
@@ -459,14 +450,27 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (!IsConnected)
             return;
-        NetworkName before = Status.NetworkName;
+
+        // The supervisor decided this before it knew that fallback is forbidden, and is about to leave "global" again.
+        if (switched.Network != Status.OriginalNetworkName && !Status.AllowGlobalFallback)
+            return;
         foreach (NetworkProtocol.ICommand command in switched.Then)
             _networks.Tell(command);
         // Messages that are accepted from here on must reach the home router behind these commands.
         _dispatch.Synchronize(Status.OriginalNetworkName);
-        if (before != switched.Network)
-            SendAll(_subscriptions.Move(before, switched.Network));
-        _report.On(switched);
+        if (switched.Network == Status.NetworkName)
+            _report.On(switched.Assessed);
+        else
+            Move(switched.Reason, _report.With(switched));
+    }
+
+    // Every change of the home or active network passes here, and reaches the features ahead of any later call.
+    private void Move(string reason, MeshStatus next)
+    {
+        if (next.OriginalNetworkName != Status.OriginalNetworkName)
+            _storage.Tell(new StorageProtocol.MoveHome(next.OriginalNetworkName));
+        _report.Change(MeshStatusChange.Network, reason, next);
+        SendAll(_subscriptions.Follow(Status));
     }
 
     // The caller's token cancels only the wait. The request ends with its own timeout.

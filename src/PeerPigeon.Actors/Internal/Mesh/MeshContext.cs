@@ -32,7 +32,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     internal IActorRef? Roster { get; init; }
 
     /// <summary>Whether the actors with this context serve "global" as the fallback of another home network.</summary>
-    internal bool IsFallbackNetwork { get; init; }
+    internal bool IsFallbackNetwork { get; private init; }
 
     /// <summary>Whether the peer has a state directory, real or simulated.</summary>
     internal bool HasState => Ports.Documents is not Core.MemoryDocumentStorage;
@@ -44,7 +44,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     public static string Agent { get; } = $"peerpigeon-actors/{ProductVersion.Text}";
 
     /// <summary>The capabilities that this mesh announces.</summary>
-    public ImmutableArray<string> Capabilities { get; } = ImmutableArray.Create<string>(
+    public ImmutableArray<string> Capabilities { get; private init; } = ImmutableArray.Create<string>(
     [
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
@@ -84,6 +84,13 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The roster of a network; null unless it is the managed home network.</summary>
     /// <remarks>A name that was read from a frame does not show whether it is private, and a managed peer joins no other named network.</remarks>
     internal ManagedNetwork? ManagedIn(NetworkName network) => network.IsGlobal ? null : Ports.Managed;
+
+    /// <summary>Returns a copy for the actors of one network, with the capabilities that the peer serves there.</summary>
+    internal MeshContext In(NetworkName network, NetworkName home) => this with
+    {
+        IsFallbackNetwork = network != home,
+        Capabilities = Ports.StandIn is null ? NetworkRules.CapabilitiesIn(network, isFallback: network != home, Capabilities) : Capabilities,
+    };
 
     /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>
     internal MeshContext WithOwnFaultFlag() => this with { Fault = new(Fault) };

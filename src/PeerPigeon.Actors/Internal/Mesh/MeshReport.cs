@@ -89,11 +89,12 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void On(FallbackProtocol.Assessed assessed) =>
         Change(MeshStatusChange.Peers, $"'{Status.OriginalNetworkName}': {Describe(assessed.Status)}", With(assessed));
 
-    public void On(FallbackProtocol.Switched switched) => Change(MeshStatusChange.Network, switched.Reason, With(switched.Assessed) with
+    /// <summary>The status after a fallback or a return.</summary>
+    public MeshStatus With(FallbackProtocol.Switched switched) => With(switched.Assessed) with
     {
         NetworkName = switched.Network,
         IsInFallbackMode = switched.Network != Status.OriginalNetworkName,
-    });
+    };
 
     /// <summary>Reports that members know this peer's key and reject its unsigned messages.</summary>
     public void ReportMissingKey()

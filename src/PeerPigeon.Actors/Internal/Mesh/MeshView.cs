@@ -58,6 +58,9 @@ public sealed class MeshView
     /// <summary>The latest status, including the application's pending changes.</summary>
     public MeshStatus Status => Volatile.Read(ref _changes).Apply(Volatile.Read(ref _status));
 
+    /// <inheritdoc cref="MeshChanges.Switches" />
+    internal long Switches => Volatile.Read(ref _changes).Switches;
+
     /// <summary>The open links.</summary>
     public ImmutableArray<MeshPeer> Peers =>
         [.. _links.SelectMany(links => links.Entries.Values, (links, entry) => Describe(entry, entry.Link!, links.Network))];
@@ -129,7 +132,13 @@ public sealed class MeshView
 
     /// <summary>Adds the figures that change without an event to a status for the application.</summary>
     internal MeshStatus WithCounters(MeshStatus status) => _counters is { } counters
-        ? status with { Traffic = counters.Traffic.Totals, OnDemandLinkCount = counters.OnDemandLinks.Open.Count, Ports = Ports?.Status ?? [] }
+        ? status with
+        {
+            Traffic = counters.Traffic.Totals,
+            OnDemandLinkCount = counters.OnDemandLinks.Open.Count,
+            Ports = Ports?.Status ?? [],
+            WaitingInOtherNetworks = Queue.OtherNetworks.Waiting,
+        }
         : status;
 
     /// <summary>Null in a simulation.</summary>

@@ -1,54 +1,48 @@
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.NetworkProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>
-/// The application's record subscriptions. Each follows the active network, unless it is home-only. They are replayed to a DHT actor that starts or
-/// restarts.
-/// </summary>
+/// <summary>The application's record subscriptions. Each is in one network at a time, and is replayed when the DHT of that network starts.</summary>
 internal sealed class RecordSubscriptions
 {
     private readonly SortedDictionary<long, Subscription> _all = [];
 
     /// <summary>Adds a subscription.</summary>
-    /// <param name="subscribe">What is watched.</param>
-    /// <param name="homeOnly">Whether it stays with home.</param>
-    /// <param name="maxCount">The maximum number of subscriptions (<c>peerpigeon.dht.watches</c>).</param>
-    /// <returns>False: there are too many.</returns>
-    public bool TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, int maxCount) =>
-        _all.Count < maxCount && _all.TryAdd(subscribe.Watch, new(subscribe, homeOnly));
+    /// <returns>The command for its network; null if there are <paramref name="maxCount"/> subscriptions already.</returns>
+    public ToDht? TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, NetworkName network, int maxCount)
+    {
+        Subscription added = new(subscribe, homeOnly ? InFallback.StaysHome : InFallback.Follows, new(network, subscribe.Changed));
+        return _all.Count < maxCount && _all.TryAdd(subscribe.Watch, added) ? added.Start : null;
+    }
 
     /// <summary>Removes a subscription.</summary>
-    /// <returns>Commands for the networks that may hold it.</returns>
-    public NetworkProtocol.ToDht[] End(DhtProtocol.Unsubscribe ended, NetworkName active, NetworkName home)
-    {
-        _all.Remove(ended.Watch);
-        return active == home ? [new(active, ended)] : [new(active, ended), new(home, ended)];
-    }
+    public ToDht[] End(DhtProtocol.Unsubscribe ended) => _all.Remove(ended.Watch, out Subscription? removed) ? [removed.Stop] : [];
 
-    /// <summary>Moves the subscriptions to the new active network.</summary>
-    /// <returns>Commands for the two networks.</returns>
-    public IEnumerable<NetworkProtocol.ToDht> Move(NetworkName from, NetworkName to)
+    /// <summary>Moves each subscription to the network in which it would begin now.</summary>
+    public List<ToDht> Follow(MeshStatus status)
     {
-        foreach ((DhtProtocol.Subscribe subscribe, bool homeOnly) in _all.Values)
+        List<ToDht> commands = [];
+        foreach (Subscription subscription in _all.Values)
         {
-            if (homeOnly)
+            NetworkName network = NetworkRules.Select(subscription.Rule, status);
+            if (network == subscription.State.Network)
                 continue;
-            yield return new(from, new DhtProtocol.Unsubscribe(subscribe.Watch));
-            yield return new(to, subscribe);
+            commands.Add(subscription.Stop);
+            subscription.State.MoveTo(network);
+            commands.Add(subscription.Start);
         }
+
+        return commands;
     }
 
-    /// <summary>Replays the subscriptions to a DHT actor that started or restarted.</summary>
-    /// <returns>Commands for that network.</returns>
-    public IEnumerable<NetworkProtocol.ToDht> For(NetworkName started, NetworkName active, NetworkName home)
+    /// <summary>The commands for a DHT actor that has started or restarted.</summary>
+    public IEnumerable<ToDht> In(NetworkName network) => _all.Values.Where(one => one.State.Network == network).Select(one => one.Start);
+
+    private sealed record Subscription(DhtProtocol.Subscribe Request, InFallback Rule, RecordWatch State)
     {
-        foreach ((DhtProtocol.Subscribe subscribe, bool homeOnly) in _all.Values)
-        {
-            if (started == (homeOnly ? home : active))
-                yield return new(started, subscribe);
-        }
-    }
+        public ToDht Start => new(State.Network, Request with { Name = Request.NameIn?.Invoke(State.Network) ?? Request.Name, State = State });
 
-    private sealed record Subscription(DhtProtocol.Subscribe Subscribe, bool HomeOnly);
+        public ToDht Stop => new(State.Network, new DhtProtocol.Unsubscribe(Request.Watch));
+    }
 }

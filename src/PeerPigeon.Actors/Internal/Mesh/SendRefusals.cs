@@ -20,8 +20,6 @@ internal static class SendRefusals
             new(
                 MeshErrors.TooLarge,
                 $"{m.Bytes.Length} bytes exceed the frame limit of {ProtocolLimits.Default.MaxFrameBytes} bytes; split them, or send a stream"),
-        SendBytes or SendStream when status is { IsInFallbackMode: true, OriginalNetworkName.IsPrivate: true } =>
-            new(MeshErrors.HomeAway, $"no other member is in the private network '{status.OriginalNetworkName}'; try again when a member returns"),
         TellOn m when m.To != status.OriginalNetworkName =>
             new(MeshErrors.NotConnected, $"the mesh is now in network '{status.OriginalNetworkName}', not in '{m.To}'"),
         _ when !isConnected => new(MeshErrors.NotConnected, "the mesh is disconnected; connect first"),

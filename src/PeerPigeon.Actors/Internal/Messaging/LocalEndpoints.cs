@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The subscriptions and handlers that one network can reach. It announces them, and dispatches incoming messages to them.</summary>
-/// <remarks>This is where networks are isolated: the fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>
+/// <remarks>The fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>
 internal sealed class LocalEndpoints(NetworkContext network, MeshView view, ServiceDirectory directory) : ISessionAcceptor
 {
     private readonly TunnelAcceptor _tunnels = new(network, view.Endpoints);
@@ -34,7 +34,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         bool wasDraining = IsDraining;
         _snapshot = view.Endpoints.Current;
         network.IsLeaving &= IsDraining;
-        _reachable = [.. _snapshot.Endpoints.Where(one => (!network.IsFallback || one.Options.InGlobal) && !(IsDraining && one.SharesWork))];
+        _reachable = [.. _snapshot.Endpoints.Where(one => NetworkRules.Exposes(one, network.IsFallback) && !(IsDraining && one.SharesWork))];
         Subscriptions = new(network, directory, [.. _reachable.OfType<Subscription>()]);
         _handlers = new(_reachable.OfType<RequestHandler>().Select(handler => (handler.Pattern, handler)));
         WarnOfOpenNetwork();

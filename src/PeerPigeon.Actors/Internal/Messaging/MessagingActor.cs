@@ -83,6 +83,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case CancelAsk m: Find(m.Call.Network)?.Cancel(m.Call); break;
             case EndpointsChanged: OnEndpointsChanged(); break;
             case MembersProtocol.MembersChanged m: Find(m.Network)?.OnMembers(m); break;
+            case Counted m: Find(m.Network)?.OnCounted(m.Expected); break;
             case RosterProtocol.Changed: _networks.ForEach(network => network.OnRosterChanged()); break;
             case LinkTable m: Find(m.Network)?.OnLinks(m); break;
             case NetworkStarted m: OnStarted(m); break;
@@ -157,14 +158,21 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         WatchFlush(round: 1, Progress());
     }
 
-    private void WatchFlush(int round, long progress) => _clock.Once("flush", FlushTimeout, () =>
+    // A subscriber that arrives during one round gets the whole of the next one.
+    private void WatchFlush(int round, long progress)
     {
-        if (_flushes.Count > 0 && _flushes.TrueForAll(flush => flush.ExtendsOnProgress) && round < MaxFlushRounds
-            && Progress() is var now && now != progress)
-            WatchFlush(round + 1, now);
-        else
-            CompleteFlushes();
-    });
+        bool hasAwaited = _networks.Exists(network => network.AwaitsSubscribers);
+        _clock.Once("flush", FlushTimeout, () =>
+        {
+            long now = Progress();
+            bool mayDeliver = _networks.Exists(network => network.AwaitsSubscribers || (hasAwaited && !network.AreQueuesFlushed));
+            bool hasProgressed = now != progress && _flushes.TrueForAll(flush => flush.ExtendsOnProgress);
+            if (_flushes.Count > 0 && round < MaxFlushRounds && (mayDeliver || hasProgressed))
+                WatchFlush(round + 1, now);
+            else
+                CompleteFlushes();
+        });
+    }
 
     private long Progress() => _networks.Sum(network => network.FlushProgress);
 

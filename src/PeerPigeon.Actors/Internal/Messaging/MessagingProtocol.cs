@@ -67,7 +67,7 @@ internal static class MessagingProtocol
     /// <summary>Completes when no further handler will start.</summary>
     public sealed class Drain : ShutdownStep;
 
-    /// <summary>Completes when all reachable members have acknowledged their messages, or after two seconds.</summary>
+    /// <summary>Completes when all reachable members have acknowledged their messages, or two seconds after the last expected one arrived.</summary>
     /// <param name="extendsOnProgress">Whether the two seconds start again as long as data is being acknowledged.</param>
     public sealed class Flush(bool extendsOnProgress) : ShutdownStep
     {
@@ -84,6 +84,9 @@ internal static class MessagingProtocol
     /// <summary>From a network's members actor, each time it starts. <paramref name="Owner"/> is the network actor.</summary>
     public sealed record NetworkStarted(NetworkName Network, bool IsFallback, IActorRef Router, IActorRef Members, IActorRef Owner)
         : IDeadLetterSuppression;
+
+    /// <summary>From a network's members actor: the hub's count has changed.</summary>
+    public sealed record Counted(NetworkName Network, MembersProtocol.Expect Expected) : IDeadLetterSuppression;
 
     /// <summary>To a network's members actor: announce this profile from now on.</summary>
     public sealed record SetProfile(MemberProfile Profile) : IDeadLetterSuppression;

@@ -41,7 +41,13 @@ internal sealed class NetworkMessaging
 
     public QueueSessions Queues => _endpoints.Queues;
 
-    public bool IsFlushed => _publisher.IsFlushed && _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed;
+    public bool IsFlushed => _publisher.IsFlushed && !AwaitsSubscribers && AreQueuesFlushed;
+
+    /// <summary>Whether publications wait for members that are returning, or that this peer is still linking with.</summary>
+    public bool AwaitsSubscribers => _publisher.HasUndelivered && !_network.IsFallback && (_directory.Expected.AreReturning
+        || (_directory.IsPending && (!_view.IsHubLost || _view.ExpectsLanPeers || _network.Links.Count > 0)));
+
+    public bool AreQueuesFlushed => _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed;
 
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
     public long FlushProgress => Sessions.Servers.Sum(session => session.Acknowledged)
@@ -59,6 +65,12 @@ internal sealed class NetworkMessaging
     public void OnEndpointsChanged() => _endpoints.Refresh(mustAnnounce: false);
 
     public void OnMembers(MembersProtocol.MembersChanged changed) => _directory.Update(changed);
+
+    public void OnCounted(MembersProtocol.Expect expected)
+    {
+        _directory.Expected.OnCounted(expected);
+        Review();
+    }
 
     public void OnLinks(LinkTable links)
     {

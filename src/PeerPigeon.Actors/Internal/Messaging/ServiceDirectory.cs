@@ -41,6 +41,13 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public DirectoryErrors Errors => field ??= new(network, this);
 
+    public ExpectedMembers Expected { get; } = new(network);
+
+    /// <summary>Whether the network may have members that this peer does not know yet.</summary>
+    public bool MayLackMembers => Expected.AreAway || !(IsComplete || Expected.AreAllKnown);
+
+    public bool IsPending => _state == DirectoryState.Pending;
+
     public bool IsDisconnected => _state == DirectoryState.Disconnected;
 
     public bool IsComplete => _state == DirectoryState.Complete;
@@ -70,8 +77,8 @@ internal sealed class ServiceDirectory(NetworkContext network)
     /// <summary>Whether all reachable subscribers of a topic are known. A leaf begins to learn them.</summary>
     public DirectoryState LearnSubscribers(string topic) => IsLeaf ? Learn(new MemberSelector { Subscribes = topic }) : _state;
 
-    /// <summary>Until when a call that found no member should wait, because an announcement may be on its way.</summary>
-    public TimeSpan GraceUntil(TimeSpan calledAt) => Later(calledAt + AnnouncementTime, _exchangingUntil);
+    /// <summary>Until when a call that found no member should wait, because an announcement or a member may be on its way.</summary>
+    public TimeSpan GraceUntil(TimeSpan calledAt) => Later(Later(calledAt + AnnouncementTime, _exchangingUntil), Expected.ReturningUntil);
 
     public MemberQueue? Find(PeerId id) => _members.GetValueOrDefault(id);
 
@@ -156,6 +163,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
     {
         (_facts, _state, _coverage) = (changed.Members, changed.Directory, changed.Coverage);
         IsPartial = changed.Estimate > _facts.Length + 1;
+        Expected.OnMembers(_facts);
         ApplyFacts();
     }
 
@@ -197,6 +205,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
 
     public void OnTick()
     {
+        Expected.Review();
         PeerIdentity[] unannounced = [.. _introduced.Where(entry => network.IsDue(entry.Value.Until)).Select(entry => entry.Key)];
         Array.ForEach(unannounced, id => _introduced.Remove(id));
         if (unannounced.Length > 0)

@@ -19,8 +19,14 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private readonly OrderedDictionary<(string Group, string Pattern), GroupQueue> _groups = [];
     private long _recentBytes;
     private long _lastOffer;
+    private long _undelivered;      // published since all members were last known
 
     public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased);
+
+    /// <summary>Whether it keeps publications that a member which is not known yet may subscribe to.</summary>
+    public bool HasUndelivered => Undelivered > 0 && _recent.Count > 0;
+
+    private long Undelivered => directory.Expected.SeemsAlone ? 0 : _undelivered;
 
     public void Publish(Publication publication)
     {
@@ -38,10 +44,11 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             Offer(publication, interest, isReplay: false);
 
         // A leaf always knows the servers, but may not know the other subscribers.
-        if (directory.LearnSubscribers(topic) == DirectoryState.Pending && (subscribers.Length == 0 || directory.IsLeaf))
+        if (ExpectsSubscribers(topic) && (subscribers.Length == 0 || directory.IsLeaf))
             _unclaimed.Enqueue(publication);
         else
             publication.Unhold();
+        _undelivered++;
         _recent.Enqueue(publication);
         _recentBytes += publication.Payload.Cost;
         Trim(publication.PublishedAt);
@@ -73,11 +80,14 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     /// <summary>Stops waiting for subscribers to become known, and for members of groups.</summary>
     public void Stop()
     {
+        network.Context.ReportDropped("unknown subscribers", Undelivered, "this peer left the network before it had reached all members");
         while (_unclaimed.TryDequeue(out Publication? publication))
             publication.Unhold();
         foreach (GroupQueue group in _groups.Values)
             group.Discard("this peer left the network before a member took them");
     }
+
+    private bool ExpectsSubscribers(string topic) => directory.LearnSubscribers(topic) == DirectoryState.Pending || directory.Expected.AreReturning;
 
     private IEnumerable<Publication> Recent(string pattern) => _recent.Where(publication => Topics.Matches(pattern, publication.Payload.Topic));
 
@@ -125,10 +135,14 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private void Trim(TimeSpan now)
     {
         while (_unclaimed.TryPeek(out Publication? first)
-            && (directory.LearnSubscribers(first.Payload.Topic) != DirectoryState.Pending || network.IsDue(first.PublishedAt + ReplayAge)))
+            && (!ExpectsSubscribers(first.Payload.Topic) || network.IsDue(first.PublishedAt + ReplayAge)))
         {
             _unclaimed.Dequeue().Unhold();
         }
+
+        // A leaf learns the subscribers of each topic separately.
+        if (!directory.MayLackMembers && (_unclaimed.Count == 0 || directory.Expected.AreAllKnown))
+            _undelivered = 0;
 
         if (network.IsStranded)
         {
@@ -137,7 +151,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         }
 
         // Until the subscribers are known, the replay is their backlog.
-        (long maxBytes, TimeSpan maxAge) = _unclaimed.Count > 0 || !directory.IsComplete
+        (long maxBytes, TimeSpan maxAge) = _unclaimed.Count > 0 || !directory.IsComplete || directory.Expected.AreReturning
             ? (network.Context.Settings.BacklogBytes, network.Context.Settings.BacklogAge)
             : (ReplayBytes, ReplayAge);
         while (_recent.TryPeek(out Publication? oldest) && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + maxAge <= now))

@@ -100,10 +100,6 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             case RouteFrame m when _managed is not null && !IsAmongMembers(m.Frame, _managed.Roster): Drop(DropReason.Forbidden, m.Inbound); break;
             case RouteFrame m when _neighbours.Find(m.Via) is { IsGraylisted: true }: OnGraylistedFrame(m); break;
             case RouteFrame m: OnRoute(m); break;
-            case PublishBroadcast { Bridge: null, Options.InGlobal: false } or PublishDirect { Options.InGlobal: false }
-                when _globalRouter is not null && _network.IsPrivate:
-                Sender.Tell(StaysHome());
-                break;
             case PublishBroadcast { Bridge: null } m when _globalRouter is { } router: router.Forward(new GlobalRouterProtocol.Escalated(m)); break;
             case PublishDirect m when _globalRouter is { } router: router.Forward(new GlobalRouterProtocol.Escalated(m)); break;
             case IPublication m: Publish(m, Sender); break;
@@ -193,14 +189,9 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     {
         _broadcasts.Flush();
         _globalRouter = escalate.GlobalRouter;
-        if (_network.IsPrivate)
-            return;
         foreach ((IPublication command, IActorRef replyTo) in _waiting.TakeCarried())
             _globalRouter.Tell(new GlobalRouterProtocol.Escalated(command), replyTo);
     }
-
-    private PublishFailed StaysHome() => new(
-        MeshErrors.HomeAway, $"no other member is in the private network '{_network}', and messages are not sent outside it; try again when a member returns");
 
     private void OnReturnHome()
     {

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The router's outbox: queues the application's publications while the network has no link.</summary>
 /// <param name="mesh">Provides the outbox's size and age limits.</param>
-/// <param name="network">The network, for error messages.</param>
+/// <param name="network">The network.</param>
 /// <param name="clock">Schedules expiry.</param>
 internal sealed class WaitingPublications(MeshContext mesh, NetworkName network, IActorClock clock)
 {
@@ -36,8 +36,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
     /// <summary>Removes and returns the publications that may be carried over to another network.</summary>
     /// <remarks>None of them has been sent on a link. Carrying over requires the publisher's consent and keeps the original deadline.</remarks>
     public IEnumerable<(IPublication Command, IActorRef Asker)> TakeCarried() =>
-        _outbox.TakeWhere(waiting =>
-                waiting.Command is not PublishBroadcast { Bridge: not null } && (mesh.Settings.Fallback.CarryOver || waiting.Command.Options.Carry))
+        _outbox.TakeWhere(waiting => NetworkRules.IsCarried(waiting.Command, network, mesh.Settings.Fallback))
             .Select(taken => (taken.Item.Command switch
             {
                 PublishBroadcast broadcast => broadcast with { WaitsUntil = taken.Until },

@@ -7,13 +7,13 @@ namespace PeerPigeon.Actors;
 internal sealed class HubReports(NetworkTopology topology, IActorRef members)
 {
     private bool _hasHub = true;
-    private int? _active;
-    private int? _reported;
+    private NetworkCountsData? _counts;
+    private MembersProtocol.Expect _reported = new(Members: null);
 
     /// <summary>A member's hub knows only newcomers, so its count is not that of the network.</summary>
     public void OnHub(NetworkProtocol.HubAvailability hub)
     {
-        (_hasHub, _active) = (hub is { IsGone: false, IsMember: false }, null);
+        (_hasHub, _counts) = (hub is { IsGone: false, IsMember: false }, null);
         Report();
     }
 
@@ -22,7 +22,7 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members)
     {
         if (message is { Kind: SignalKind.NetworkCounts, FromSystem: true }
             && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _))
-            topology.OnCount((_active = counts.Active).Value);
+            topology.OnCount((_counts = counts).Active);
         else if (message.Kind == SignalKind.PeerDisconnected && PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _))
             members.Tell(new MembersProtocol.LeftHub(gone.PeerId));
         if (message.Kind is SignalKind.NetworkCounts or SignalKind.PeerDiscovered or SignalKind.PeerDisconnected or SignalKind.Goodbye)
@@ -30,16 +30,16 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members)
     }
 
     /// <summary>Repeats the count for a members actor that restarts.</summary>
-    public void Repeat() => members.Tell(new MembersProtocol.Expect(_reported));
+    public void Repeat() => members.Tell(_reported);
 
     // Legacy peers are counted by the hub, but never announce themselves. A hub without counts shows only that a peer is alone.
     private void Report()
     {
         bool[] areNative = [.. topology.State.Known.Values.Where(known => !known.IsAbsent).Select(known => known.Traits.IsOurs)];
         int? expected = !_hasHub ? null
-            : _active is { } active ? active - areNative.Count(isNative => !isNative)
+            : _counts?.Active is { } active ? active - areNative.Count(isNative => !isNative)
             : areNative.Contains(true) ? null : 1;
-        if (expected != _reported)
-            members.Tell(new MembersProtocol.Expect(_reported = expected));
+        if (expected != _reported.Members || !ReferenceEquals(_counts, _reported.Counts))
+            members.Tell(_reported = new(expected, _counts));
     }
 }

@@ -92,7 +92,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         {
             // No new actor is created while the previous one is stopping, so the memory is never shared.
             NetworkMemory memory = _memories.Of(join.Network, () => new(_mesh.Settings.Router, MonotonicTime.Of(Context.System.Scheduler).Now));
-            MeshContext mesh = _mesh with { IsFallbackNetwork = join.Network != (_home ?? join.Network) };
+            MeshContext mesh = _mesh.In(join.Network, _home ?? join.Network);
             _networks[join.Network] = network = Context.Watch(Context.ActorOf(
                 NetworkActor.Props(mesh, join.Network, Context.Parent, _signaling, memory), Uri.EscapeDataString(join.Network.Value)));
             network.Tell(_hub);

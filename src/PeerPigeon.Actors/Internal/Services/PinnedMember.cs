@@ -1,16 +1,17 @@
+using System.Collections.Concurrent;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>
 /// The target of a forwarded port. Outside a managed network a name is only a claim, so it stays with the id that had it first: the one in the
-/// <see cref="AddressBook"/>, or else the first of this run.
+/// <see cref="AddressBook"/>, or else the first of this run. Each home network has its own pin.
 /// </summary>
 internal sealed class PinnedMember
 {
     private readonly IPeerPigeonMesh _mesh;
     private readonly Func<Task<PeerId?>>? _findStored;
-    private object? _id;
+    private readonly ConcurrentDictionary<NetworkName, PeerId> _pins = [];
 
     public PinnedMember(PeerPigeonMesh mesh, MeshView view, To named)
     {
@@ -23,18 +24,20 @@ internal sealed class PinnedMember
 
     public To Named { get; }
 
+    private PeerId? Pinned => _pins.TryGetValue(_mesh.OriginalNetworkName, out PeerId id) ? id : null;
+
     /// <exception cref="MeshException">No member has had the name yet, or several have.</exception>
     public async ValueTask<To> ResolveAsync() =>
-        _findStored is null ? Named : _id is PeerId id ? id : await PinAsync(() => _mesh.ResolveAsync(Named));
+        _findStored is null ? Named : Pinned is PeerId id ? id : await PinAsync(() => _mesh.ResolveAsync(Named));
 
-    public string Explain(MeshException error) => _id is PeerId id && _mesh.FindMembers(Named).Any(member => member.PeerId != id)
+    public string Explain(MeshException error) => Pinned is PeerId id && _mesh.FindMembers(Named).Any(member => member.PeerId != id)
         ? $"{error.Message}. Another id now claims the name ({MeshErrors.NameChanged}); if you have replaced that member, forward to its id, or "
             + "restart this peer. With a state directory, first enqueue one message for it with --accept-changed-id or CallOptions.AcceptChangedId"
         : error.Message;
 
     private async Task ObserveAsync()
     {
-        if (_id is not null || _mesh.IsUsingGlobalFallback || _mesh.FindMembers(Named) is not [{ Verified: true, NetworkName.IsGlobal: false } only])
+        if (Pinned is not null || _mesh.IsUsingGlobalFallback || _mesh.FindMembers(Named) is not [{ Verified: true, NetworkName.IsGlobal: false } only])
             return;
         try
         {
@@ -48,7 +51,8 @@ internal sealed class PinnedMember
 
     private async Task<PeerId> PinAsync(Func<Task<PeerId>> findPresent)
     {
+        NetworkName home = _mesh.OriginalNetworkName;
         PeerId id = await _findStored!() ?? await findPresent();
-        return Interlocked.CompareExchange(ref _id, id, null) is PeerId first ? first : id;
+        return home == _mesh.OriginalNetworkName ? _pins.GetOrAdd(home, id) : throw NetworkRules.Changed(home);
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -37,10 +38,11 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         _announced = wanted.Network;
         bool isAway = wanted.Network != wanted.Home;
         bool counts = Hub?.Capabilities.Contains(Capabilities.Counts) ?? false;
+        ImmutableArray<string> served = mesh.In(wanted.Network, wanted.Home).Capabilities;
         var data = new AnnounceData(mesh.Self)
         {
             Agent = MeshContext.Agent,
-            Capabilities = counts && TakesCoarseCounts ? [.. mesh.Capabilities, Capabilities.CoarseCounts] : mesh.Capabilities,
+            Capabilities = counts && TakesCoarseCounts ? [.. served, Capabilities.CoarseCounts] : served,
             Unlisted = wanted.Unlisted,
             // A native hub uses this only for counting; a 1.1.3 hub would reveal it to all peers.
             HomeNetwork = isAway && Hub is not null ? wanted.Home : null,

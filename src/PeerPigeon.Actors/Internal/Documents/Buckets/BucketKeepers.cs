@@ -61,6 +61,8 @@ internal sealed class BucketKeepers(StorageContext context, NetworkName home)
         }
         else if (!isOnlyKeeper || _indexed.IsEmpty)
             context.Clock.Cancel(this);
+        else if (context.Memory.Holders.IsEmpty)
+            store.Sync.CatchUp.OnAlone();
         else if (store.Bucket.State.CatchUp == CatchUpState.Pending && !context.Clock.IsRunning(this))
             context.Clock.Once(this, QueueExchange, store.Sync.CatchUp.OnAlone);
     }

@@ -40,7 +40,9 @@ internal sealed class Receivers
     {
         _isUsed = true;
         Refresh();
-        if (Registry.IsStopping || (isWork && _snapshot!.IsDraining))
+
+        // After a switch, whatever a handler stored or sent would go to the new network.
+        if (Registry.IsStopping || _context.Network != _context.View.Status.OriginalNetworkName || (isWork && _snapshot!.IsDraining))
             return null;
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));

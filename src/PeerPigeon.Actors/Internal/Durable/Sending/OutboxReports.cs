@@ -29,7 +29,7 @@ internal sealed class OutboxReports
             : _context.Ledger.Get(OutcomeLedger.Own, id) is not QueueState.Waiting and var known ? known
             : _context.Now < id.RetainedUntil && _wasHandledAsDocument(id) ? QueueState.Handled
             : QueueState.Waiting;
-        return state != QueueState.Waiting ? (null, state) : throw new MeshException(
+        return state != QueueState.Waiting ? (null, state) : throw _context.View.Queue.OtherNetworks.Explain(id) ?? new MeshException(
             MeshErrors.NotFound,
             $"this peer knows no durable message {Labels.Quote(messageId)} in '{_context.Network}'; "
             + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");

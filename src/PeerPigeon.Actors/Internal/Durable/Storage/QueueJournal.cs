@@ -57,6 +57,9 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <summary>Whether the last commit with new messages has failed.</summary>
     public bool IsFull { get; private set; }
 
+    /// <summary>Whether a commit is running or about to start. A retry after a failure does not count.</summary>
+    public bool IsCommitting => _isBusy && Fault is null;
+
     /// <summary>Whether a message could still be refused.</summary>
     public bool HasNewMessages => _batches.Exists(batch => batch.HasNewMessages);
 

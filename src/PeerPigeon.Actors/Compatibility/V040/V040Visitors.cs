@@ -1,0 +1,112 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.MembersProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Hides older members that have only fallen back to "global" from the storage of a peer whose home it is.</summary>
+/// <remarks>
+/// Up to 0.4.0, such a visitor declares documents and a queue, but ignores their messages. Only that distinguishes it from an older resident, so
+/// each is sent a probe. One that stays silent is treated like a current visitor until it sends a document message.
+/// </remarks>
+/// <param name="context">Has the home network, and receives the corrected members and links.</param>
+/// <param name="send">Sends a message of the default bucket.</param>
+/// <param name="changed">Called after a correction, with whether it has added a holder.</param>
+internal sealed class V040Visitors(StorageContext context, Action<PeerId, DocumentMessage> send, Action<bool> changed)
+{
+    private const int ProbesUntilSilent = 2, UnusedRequest = int.MaxValue;
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(1), MaxDelay = TimeSpan.FromHours(6);
+
+    private readonly LinkQueues _queues = new(() => context.Memory.Links, context.Clock);
+    private readonly Dictionary<PeerIdentity, Candidate> _candidates = [];
+    private MembersChanged? _members;
+    private LinkTable? _links;
+
+    public MembersChanged Filter(MembersChanged members)
+    {
+        if (!context.Memory.Home.IsGlobal)
+            return members;
+        _members = members;
+        Review();
+        return members with { Members = [.. members.Members.Select(one => IsSilent(one.Id) ? one with { Capabilities = Served(one.Capabilities) } : one)] };
+    }
+
+    public LinkTable Filter(LinkTable links)
+    {
+        if (!context.Memory.Home.IsGlobal)
+            return links;
+        _links = links;
+        Review();
+        foreach (LinkEntry link in links.Entries.Values.Where(link => IsSilent(link.Peer)))
+            links = links with { Entries = links.Entries.SetItem(link.Peer, link with { Capabilities = Served(link.Capabilities ?? []) }) };
+        return links;
+    }
+
+    public void OnReceived(PeerId from)
+    {
+        if (!_candidates.TryGetValue(from, out Candidate? candidate))
+            return;
+        context.Clock.Cancel(candidate);
+        SetSilent(candidate, isSilent: false);
+    }
+
+    public void Clear()
+    {
+        (_members, _links) = (null, null);
+        Review();
+    }
+
+    private static ImmutableArray<string> Served(ImmutableArray<string> declared) =>
+        NetworkRules.CapabilitiesIn(NetworkName.Global, isFallback: true, declared);
+
+    // Version 0.2.0 does not answer the probe.
+    private static bool MayBeVisitor(ImmutableArray<string> declared) =>
+        !declared.Contains(Capabilities.Resident) && (declared.Contains(Capabilities.DocumentFeeds) || declared.Contains(Capabilities.CausalDocuments));
+
+    private bool IsSilent(PeerId member) => _candidates.GetValueOrDefault(member) is { IsSilent: true };
+
+    private void Review()
+    {
+        SortedSet<PeerIdentity> present =
+        [
+            .. (_members?.Members ?? []).Where(member => MayBeVisitor(member.Capabilities)).Select(member => member.Id),
+            .. (_links ?? LinkTable.Empty).Entries.Values.Where(link => MayBeVisitor(link.Capabilities ?? [])).Select(link => link.Peer),
+        ];
+        foreach ((PeerIdentity gone, Candidate candidate) in _candidates.Where(known => !present.Contains(known.Key)).ToArray())
+        {
+            context.Clock.Cancel(candidate);
+            _candidates.Remove(gone);
+        }
+
+        foreach (PeerIdentity member in present.Where(member => !_candidates.ContainsKey(member)))
+            Probe(member.Id, _candidates[member] = new(), attempt: 1, FirstDelay);
+    }
+
+    private void Probe(PeerId member, Candidate candidate, int attempt, TimeSpan delay)
+    {
+        send(member, new(DocumentStep.Confirm, [], [], []) { IsCausal = true, Request = UnusedRequest, IsRepeated = attempt > 1 });
+        context.Clock.Once(candidate, delay, () =>
+        {
+            Probe(member, candidate, attempt + 1, 2 * delay < MaxDelay ? 2 * delay : MaxDelay);
+            if (attempt >= ProbesUntilSilent && !_queues.IsCongested)
+                SetSilent(candidate, isSilent: true);
+        });
+    }
+
+    private void SetSilent(Candidate candidate, bool isSilent)
+    {
+        if (candidate.IsSilent == isSilent)
+            return;
+        candidate.IsSilent = isSilent;
+        if (_members is not null)
+            context.Memory.Set(Filter(_members));
+        if (_links is not null)
+            context.Memory.Set(Filter(_links));
+        changed(!isSilent);
+    }
+
+    private sealed class Candidate
+    {
+        public bool IsSilent { get; set; }
+    }
+}

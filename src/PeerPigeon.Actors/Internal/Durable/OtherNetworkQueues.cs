@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+using Akka.Event;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A snapshot of the durable messages that this peer has stored in former home networks. They do not change until it returns.</summary>
+internal sealed class OtherNetworkQueues
+{
+    private readonly Dictionary<DurableId, NetworkName> _enqueued = [];
+
+    // The storage has only the derived name of a private network, and an application's own storage cannot list its queues.
+    private ImmutableArray<NetworkName> _homes = [];
+
+    /// <inheritdoc cref="MeshStatus.WaitingInOtherNetworks" />
+    public ImmutableSortedDictionary<string, int> Waiting { get; private set; } = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
+
+    /// <summary>The error for a message that was enqueued in another network; null for any other id.</summary>
+    public MeshException? Explain(DurableId? id) => id is not null && _enqueued.TryGetValue(id, out NetworkName network)
+        ? new(
+            MeshErrors.NetworkChanged,
+            $"message {id} belongs to network '{network}', which this peer has left; do not send it again, but return there to deliver or cancel it")
+        : null;
+
+    /// <summary>Reads the snapshot for a new home network, and logs what waits.</summary>
+    public async ValueTask<OtherNetworkQueues> ReloadAsync(IDocumentStorage documents, NetworkName home, ILoggingAdapter log)
+    {
+        IQueueStorage storage = documents as IQueueStorage ?? new EntryQueueStorage(documents);
+        OtherNetworkQueues found = new() { _homes = [home] };
+        try
+        {
+            foreach (NetworkName network in _homes.Union(await storage.ListQueuesAsync()).Where(network => network != home))
+                found.Add(network, await storage.LoadQueueAsync(network), log);
+        }
+        catch (IOException error)
+        {
+            MeshLog.DocumentsUnusable.To(log, $"the durable messages of other networks cannot be counted: {error.Message}");
+        }
+
+        return found;
+    }
+
+    private void Add(NetworkName network, IReadOnlyList<QueueRow> rows, ILoggingAdapter log)
+    {
+        var waiting = 0;
+        foreach (QueueRow row in rows)
+        {
+            var fields = new BinaryFieldReader(row.Head);
+            var kind = (RowKind)fields.ReadCount();
+            OutgoingMessage? own = kind == RowKind.Outgoing ? OutgoingMessage.Read(row.Number, ref fields, static text => text) : null;
+            if (own is not null)
+                _enqueued[own.MessageId] = network;
+            if (own is { HasBody: true } || kind == RowKind.Incoming)
+                waiting++;
+        }
+
+        _homes = rows.Count > 0 ? _homes.Add(network) : _homes;
+        if (waiting == 0)
+            return;
+        Waiting = Waiting.SetItem(network.Value, waiting);
+        MeshLog.MessagesInOtherNetwork.To(log, waiting, network);
+    }
+}

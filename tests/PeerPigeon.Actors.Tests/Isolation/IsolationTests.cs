@@ -1,0 +1,29 @@
+using System.Globalization;
+
+namespace PeerPigeon.Actors.Tests.Isolation;
+
+/// <summary>Checks each <see cref="Rule"/> while peers use every feature and move between networks at random (docs/testing.md).</summary>
+[Trait("Category", "Long")]
+public sealed class IsolationTests
+{
+    /// <summary>The seeds in <c>ISOLATION_SEEDS</c>, such as 7 or 1-300.</summary>
+    public static TheoryData<int> SeedRange()
+    {
+        string seeds = Environment.GetEnvironmentVariable("ISOLATION_SEEDS") ?? "1-4";
+        int[] range = [.. seeds.Split('-').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))];
+        return [.. Enumerable.Range(range[0], range[^1] - range[0] + 1)];
+    }
+
+    [Theory]
+    [MemberData(nameof(SeedRange))]
+    public void Named_networks_hold_for_every_feature(int seed)
+    {
+        using StreamWriter? trace = Environment.GetEnvironmentVariable("ISOLATION_TRACE") is { } prefix ? new($"{prefix}{seed}.txt") : null;
+        using Scenario scenario = new(Seeds.Of((ulong)seed), trace);
+
+        Ledger ledger = scenario.Run();
+
+        Assert.True(ledger.Violations.Count == 0, string.Join('\n', ledger.Violations));
+        Assert.Empty(Enum.GetValues<Feature>().Except(ledger.Marks.Where(mark => mark.ReachedAnotherPeer).Select(mark => mark.Feature)));
+    }
+}
