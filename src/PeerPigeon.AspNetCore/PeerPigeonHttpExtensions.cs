@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -11,11 +10,17 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Runs HTTP/1.1, HTTP/2 and WebSockets over the byte streams of the host's mesh (docs/streams.md).</summary>
 public static class PeerPigeonHttpExtensions
 {
+    /// <summary>
+    /// The authentication scheme that <see cref="ListenOnMesh"/> adds. Its identity has the calling member's proven id as its name identifier, and in
+    /// a managed network also its name and roles.
+    /// </summary>
+    public const string AuthenticationScheme = "PeerPigeon";
+
     /// <summary>Makes Kestrel serve the members of the home network.</summary>
     /// <param name="builder">The web host.</param>
     /// <param name="service">The name that members connect to.</param>
     /// <remarks>
-    /// A request's <c>User</c> has the caller's proven id as its name identifier, and in a managed network also its name and roles. Like Kestrel's
+    /// The <see cref="AuthenticationScheme"/> is the default, which sets a request's <c>User</c>, only if the host has no other. Like Kestrel's
     /// other <c>Listen</c> methods, this replaces the URLs of <c>--urls</c>; add TCP endpoints with <c>ConfigureKestrel</c>.
     /// </remarks>
     /// <exception cref="MeshException">The name is invalid.</exception>
@@ -26,8 +31,7 @@ public static class PeerPigeonHttpExtensions
         return builder.ConfigureServices(services =>
         {
             services.TryAddEnumerable(ServiceDescriptor.Singleton<IConnectionListenerFactory, MeshListenerFactory>());
-            services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, MeshUser>());
-            services.AddAuthenticationCore().AddAuthorization().PostConfigure<AuthenticationOptions>(MeshAuthentication.AddIfOnlyScheme);
+            MeshAuthentication.Register(services);
 
             // Without TLS, one endpoint of Kestrel cannot serve both versions.
             services.Configure<KestrelServerOptions>(kestrel =>
