@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Threading.Channels;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -78,6 +79,11 @@ public sealed class MeshStream
     /// <summary>Ends pending reads when the mesh shuts down.</summary>
     internal MeshShutdown? Shutdown { get; set; }
 
+    /// <summary>Called on the reader's thread when its read ends.</summary>
+    internal Action<StreamOutcome>? Observer { get; set; }
+
+    private long Position => (_transfer?.Start ?? 0) + BytesRead;
+
     /// <summary>Reads the chunks in order, until the sender has sent the whole stream.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: either side aborted the stream, or the link ended.</exception>
     /// <exception cref="InvalidOperationException">The stream was already read.</exception>
@@ -85,6 +91,8 @@ public sealed class MeshStream
     {
         if (Interlocked.Exchange(ref _reading, 1) != 0)
             throw new InvalidOperationException($"stream {Id} is already being read; a stream can have only one reader");
+        using IncrementalHash? hash = Observer is null || _transfer is { HasChecksum: true } ? null : _transfer?.ResumedHash() ?? Checksums.Create();
+        string failure = "the reader stopped";
         MeshShutdown.CallScope ending = InterruptOnShutdown();
         try
         {
@@ -94,16 +102,17 @@ public sealed class MeshStream
             {
                 if (!_chunks.Reader.TryRead(out InboundFrame? chunk))
                     continue;
+                hash?.AppendData(chunk.Payload.Span);
                 Take(chunk);
                 yield return chunk.Payload;
             }
 
             if (Volatile.Read(ref _abandoned) is { } reason)
-                throw Aborted(reason);
+                throw Aborted(failure = reason);
             if (_transfer?.IsIntact() == false)
             {
                 _abort(Corrupt);
-                throw Aborted(Corrupt);
+                throw Aborted(failure = Corrupt);
             }
 
             _isRead = true;
@@ -116,6 +125,9 @@ public sealed class MeshStream
             _transfer?.Close();
             if (!_isRead && !ConfirmsManually)
                 Abort("the reader stopped");
+            Observer?.Invoke(_isRead
+                ? new(this, Position, hash is null ? _transfer?.Sha256 : Checksums.Of(hash), Error: null)
+                : new(this, Position, Sha256: null, _chunks.Reader.Completion.Exception?.InnerException as MeshException ?? Aborted(failure)));
         }
     }
 

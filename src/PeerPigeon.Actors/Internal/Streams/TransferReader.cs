@@ -23,6 +23,9 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
     /// <summary>Whether the sender can seek, and so restart from any offset.</summary>
     public bool IsRestartable => open.IsRestartable;
 
+    /// <summary>Whether the sender provides a checksum, which this reader verifies.</summary>
+    public bool HasChecksum => open.HasChecksum;
+
     /// <summary>The sender's checksum; set before the last chunk is read.</summary>
     public string? Sha256 { get; set; }
 
@@ -55,6 +58,9 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
             _hash.GetHashAndReset();
         return start;
     }
+
+    /// <summary>Before reading, returns a copy of the hash of the partial content that was kept; null if none was offered.</summary>
+    public IncrementalHash? ResumedHash() => _hash?.Clone();
 
     /// <summary>The application begins to read.</summary>
     public void Accept()
