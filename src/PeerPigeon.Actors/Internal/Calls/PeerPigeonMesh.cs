@@ -99,6 +99,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         }
     }
 
+    /// <summary>Occurs when the application's read of a stream ends. A handler of this event does not make the mesh accept streams.</summary>
+    internal event Action<StreamOutcome>? StreamRead;
+
     /// <inheritdoc />
     public event EventHandler<PeerLinked>? PeerConnected;
 
@@ -405,7 +408,11 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     private SendOptions EffectiveOptions(SendOptions? options) =>
         _view.Handlers.IsHandling ? (options ?? SendOptions.Default) with { IsUrgent = true } : options ?? SendOptions.Default;
 
-    private void OnStream(MeshStream stream) => _streamReceived.Raise(this, stream);
+    private void OnStream(MeshStream stream)
+    {
+        stream.Observer = StreamRead;
+        _streamReceived.Raise(this, stream);
+    }
 
     private void Activate(bool isActive)
     {
