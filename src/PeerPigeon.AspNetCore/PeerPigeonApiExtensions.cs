@@ -19,7 +19,7 @@ public static class PeerPigeonApiExtensions
     }
 
     /// <summary>Maps the node API of the host's mesh: <c>/api</c>, <c>/health</c> and <c>/metrics</c>.</summary>
-    /// <remarks>The API consumes incoming streams to report their checksums, so do not also handle <c>StreamReceived</c> on that mesh.</remarks>
+    /// <remarks>The API reports the streams that your <c>StreamReceived</c> handler reads. It accepts none itself.</remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="options">The mesh and the access token; if null, the default mesh is served to local callers only.</param>
     /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>

@@ -13,11 +13,7 @@ internal sealed class MeshEventLines : IDisposable
     private readonly StatusThrottle _status;
     private ImmutableArray<Action<string>> _subscribers = [];
 
-    /// <param name="mesh">The source of the events.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="readsStreams">Whether to consume incoming streams and report their hashes. False if other code reads them, because a stream has
-    /// only one reader.</param>
-    public MeshEventLines(IPeerPigeonMesh mesh, TimeProvider time, bool readsStreams = true)
+    public MeshEventLines(IPeerPigeonMesh mesh, TimeProvider time)
     {
         _mesh = mesh;
         _time = time;
@@ -25,8 +21,7 @@ internal sealed class MeshEventLines : IDisposable
         mesh.StatusChanged += OnStatus;
         mesh.MessageReceived += OnMessage;
         mesh.BinaryReceived += OnBinary;
-        if (readsStreams)
-            mesh.StreamReceived += OnStream;
+        (mesh as PeerPigeonMesh)?.StreamRead += OnStream;
         mesh.PeerConnected += OnConnected;
         mesh.PeerDisconnected += OnDisconnected;
         mesh.MemberJoined += OnMemberJoined;
@@ -62,7 +57,7 @@ internal sealed class MeshEventLines : IDisposable
         _mesh.StatusChanged -= OnStatus;
         _mesh.MessageReceived -= OnMessage;
         _mesh.BinaryReceived -= OnBinary;
-        _mesh.StreamReceived -= OnStream;
+        (_mesh as PeerPigeonMesh)?.StreamRead -= OnStream;
         _mesh.PeerConnected -= OnConnected;
         _mesh.PeerDisconnected -= OnDisconnected;
         _mesh.MemberJoined -= OnMemberJoined;
@@ -115,28 +110,21 @@ internal sealed class MeshEventLines : IDisposable
         ("size", binary.Data.Length),
         ("sha256", Convert.ToHexStringLower(SHA256.HashData(binary.Data.Span))));
 
-    private void OnStream(object? sender, MeshStream stream) => _ = ReadAsync(stream);
-
-    // Only the hash is kept, so the stream's size does not matter.
-    private async Task ReadAsync(MeshStream stream)
+    private void OnStream(StreamOutcome read)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        try
+        if (read.Error is { } error)
         {
-            await foreach (ReadOnlyMemory<byte> chunk in stream.ReadAllAsync())
-                hash.AppendData(chunk.Span);
-            Emit(
-                "stream",
-                ("from", stream.From.ToString()),
-                ("streamId", stream.Id),
-                ("fileName", stream.FileName),
-                ("size", stream.BytesRead),
-                ("sha256", Convert.ToHexStringLower(hash.GetHashAndReset())));
+            Emit("error", ("code", error.Code), ("message", error.Message));
+            return;
         }
-        catch (MeshException broken)
-        {
-            Emit("error", ("code", broken.Code), ("message", broken.Message));
-        }
+
+        Emit(
+            "stream",
+            ("from", read.Stream.From.ToString()),
+            ("streamId", read.Stream.Id),
+            ("fileName", read.Stream.FileName),
+            ("size", read.Size),
+            ("sha256", read.Sha256));
     }
 
     private void OnMemberJoined(object? sender, MemberJoined joined) => Emit(

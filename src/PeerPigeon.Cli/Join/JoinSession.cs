@@ -69,7 +69,8 @@ internal sealed class JoinSession
     private async Task<bool> ServeAsync(LineWriter output, Prompt? prompt, CancellationToken stopping)
     {
         using MeshCommands commands = new(_mesh, _env.Time);
-        using MeshEventLines events = new(_mesh, _env.Time, readsStreams: _arguments.Json);
+        using MeshEventLines events = new(_mesh, _env.Time);
+        using FileDiscarder? files = _arguments.Json ? new(_mesh) : null;
         using NodeApiEndpoints api = new(_mesh, commands, events, _env.Time, new() { Token = _arguments.HttpToken });
         TaskCompletionSource connecting = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using NodeApiServer? http = _arguments.Http is { } address

@@ -128,6 +128,17 @@ public sealed class TransferTests : IDisposable
         Assert.Contains("the disk is full", Assert.Throws<MeshException>(() => Finish(sending)).Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData(0), InlineData(100)]
+    public void Stream_that_the_handler_never_reads_is_not_confirmed(int size)
+    {
+        TestPeer[] peers = Start(2);
+        using MemoryStream content = new(new byte[size]);
+
+        Task<SentStream> sending = Begin(() => peers[0].Mesh.SendStreamAsync(peers[1].Id, content, Confirmed));
+
+        Assert.Equal(MeshErrors.StreamAborted, Assert.Throws<MeshException>(() => Finish(sending)).Code);
+    }
+
     [Fact]
     public void A_stream_fails_when_its_receiver_stays_away()
     {
