@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -21,14 +22,16 @@ public static class PeerPigeonApiExtensions
     /// <summary>Maps the node API of the host's mesh: <c>/api</c>, <c>/health</c> and <c>/metrics</c>.</summary>
     /// <remarks>The API reports the streams that your <c>StreamReceived</c> handler reads. It accepts none itself.</remarks>
     /// <param name="endpoints">The host.</param>
-    /// <param name="options">The mesh and the access token; if null, the default mesh is served to local callers only.</param>
+    /// <param name="options">The mesh and the access token. The host's configured options apply if this is null, and their token
+    /// if this has none. Without either, the default mesh is served to local callers only.</param>
     /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
     /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The token is too short.</exception>
     public static void MapPeerPigeonApi(this IEndpointRouteBuilder endpoints, PeerPigeonApiOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         IServiceProvider services = endpoints.ServiceProvider;
-        options ??= new();
+        PeerPigeonApiOptions configured = services.GetRequiredService<IOptions<PeerPigeonApiOptions>>().Value;
+        options = options is null ? configured : options with { Token = options.Token ?? configured.Token };
         IPeerPigeonMesh peer = services.GetRequiredService<MeshRegistry>().Get(options.Mesh);
         TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         MeshCommands commands = new(peer, time);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
 using PeerPigeon.Hub;
 
@@ -20,7 +21,8 @@ public static class PeerPigeonNewcomerExtensions
     /// <param name="endpoints">The host.</param>
     /// <param name="pattern">The path. At <c>/</c>, WebSocket requests go to this endpoint and all others to the host's page. A host that has a hub
     /// there needs another path.</param>
-    /// <param name="options">The mesh and the access rules; if null, the default mesh admits only peers on this machine.</param>
+    /// <param name="options">The mesh and the access rules. The host's configured options apply if this is null, and their token
+    /// if this has none. Without either, the default mesh admits only peers on this machine.</param>
     /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
     /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The token is too short.</exception>
     public static IEndpointConventionBuilder MapPeerPigeonNewcomers(
@@ -28,7 +30,8 @@ public static class PeerPigeonNewcomerExtensions
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         IServiceProvider services = endpoints.ServiceProvider;
-        options ??= new();
+        PeerPigeonNewcomerOptions configured = services.GetRequiredService<IOptions<PeerPigeonNewcomerOptions>>().Value;
+        options = options is null ? configured : options with { Token = options.Token ?? configured.Token };
         NodeAccess access = new(new PeerPigeonApiOptions { Token = options.Token }.Checked().Token);
         IPeerPigeonMesh member = services.GetRequiredService<MeshRegistry>().Get(options.Mesh);
         NewcomerAccess who = options.Token is null ? new(options.Everybody, newcomers: null, access) : new(options.Everybody, access, api: null);

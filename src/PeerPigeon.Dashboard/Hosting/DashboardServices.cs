@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
 using PeerPigeon.Hub;
 
@@ -14,16 +15,22 @@ public static class DashboardServices
     /// only this call, because <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps the page at <see cref="HubEndpointExtensions.PagePath"/>.
     /// </summary>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets the options. If null, the host's mesh is shown to browsers on this machine.</param>
+    /// <param name="configure">Sets the options. By default, the host's mesh is shown to browsers on this machine.</param>
     public static IServiceCollection AddPeerPigeonDashboard(this IServiceCollection services, Action<DashboardOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddRazorComponents().AddInteractiveServerComponents();
         services.TryAddSingleton(TimeProvider.System);
+        services.Configure<DashboardOptions>(options =>
+        {
+            // A delegate that assigns a missing configuration value must not remove the login.
+            string? token = options.Token;
+            configure?.Invoke(options);
+            options.Token ??= token;
+        });
         services.AddSingleton(provider =>
         {
-            DashboardOptions options = new();
-            configure?.Invoke(options);
+            DashboardOptions options = provider.GetRequiredService<IOptions<DashboardOptions>>().Value;
             options.Validate();
             return options;
         });

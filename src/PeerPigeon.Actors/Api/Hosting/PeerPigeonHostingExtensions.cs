@@ -3,6 +3,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Actors;
@@ -25,7 +27,7 @@ public static class PeerPigeonHostingExtensions
 
     /// <summary>Adds a named mesh. Inject it as <see cref="IPeerPigeonMesh"/> with <c>[FromKeyedServices(name)]</c>.</summary>
     /// <param name="akka">The builder of the host's actor system.</param>
-    /// <param name="name">The service key of the mesh.</param>
+    /// <param name="name">The service key of the mesh, and its name in <c>Configure&lt;MeshOptions&gt;(name, …)</c>.</param>
     /// <param name="configure">Sets the options of the mesh.</param>
     /// <exception cref="ValidationException">
     /// An option is invalid. This is thrown when the host starts, or earlier if a mesh is resolved first.
@@ -36,17 +38,21 @@ public static class PeerPigeonHostingExtensions
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(configure);
 
-        var options = new MeshOptions();
-        configure(options);
-        StateLocation.Resolve(options, MeshRegistry.Of(akka).ContentRoot, akka);
+        IServiceProvider? provider = BuilderScope.Services;
+        MeshOptions? options = provider?.GetRequiredService<MeshOptionsFactory>().ForMesh(name, configure);
+        if (options is null)
+            configure(options = new());
+        StateLocation.Resolve(options, provider?.GetService<IHostEnvironment>()?.ContentRootPath, akka);
         MeshHost host = MeshHost.Create(options);
-        MeshRegistry.Of(akka).Add(name, host);
+        provider?.GetRequiredService<OwnedMeshes>().Add(host);
+        MeshRegistry.Of(akka).Add(name, options, host.Mesh);
         return akka
             .AddHocon(MeshSettings.Reference, HoconAddMode.Append)
             .AddHocon(HostsLifetime, HoconAddMode.Append)
             .WithActors(async (system, registry, services) =>
             {
                 ShutdownSequence shutdown = services.GetService<ShutdownSequence>() ?? throw new InvalidOperationException(Unreachable);
+                services.GetService<MeshOptionsFactory>().EnsureApplied(name, MeshRegistry.Of(akka).Options);
                 await host.StartAsync(system, Supervisor((ExtendedActorSystem)system, registry, shutdown), shutdown);
                 MeshPubSub pubSub = PubSubExtension.Of(system).Meshes[name] = new(system, host.Mesh, $"pigeon-mediator-{host.Mesh.PeerId}");
                 host.Mediator = pubSub.Mediator;

@@ -14,11 +14,11 @@ public static class PeerPigeonServices
     /// instead, and <c>WithPeerPigeon</c> inside <c>AddAkka</c>.
     /// </remarks>
     /// <param name="services">The services of the host.</param>
-    /// <param name="configure">Sets the options of the mesh.</param>
+    /// <param name="configure">Sets the options of the mesh, in order with the host's <c>Configure&lt;MeshOptions&gt;</c> calls.</param>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services, Action<MeshOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
-        return AddActorSystem(services, akka => akka.WithPeerPigeon(configure));
+        return AddActorSystem(services, new(configure), akka => akka.WithPeerPigeon(configure));
     }
 
     /// <inheritdoc cref="AddPeerPigeon(IServiceCollection, Action{MeshOptions})" />
@@ -28,7 +28,8 @@ public static class PeerPigeonServices
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        return AddActorSystem(services, akka => akka.WithPeerPigeon(configuration));
+        return AddActorSystem(
+            services, new(options => new MeshConfiguration(configuration).Bind(options)), akka => akka.WithPeerPigeon(configuration));
     }
 
     /// <summary>
@@ -39,12 +40,19 @@ public static class PeerPigeonServices
     {
         ArgumentNullException.ThrowIfNull(services);
         ActorSystemService.Decorate(services);
+        BuilderScope.Decorate(services);
         if (services.Any(service => service.ServiceType == typeof(MeshRegistry)))
             return services;
 
         // Hosted services stop in reverse order, so the first one has the last word.
         services.AddSingleton<ShutdownSequence>();
-        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => provider.GetRequiredService<ShutdownSequence>()));
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider =>
+        {
+            // Akka.Hosting's own AddAkka is not decorated if it is called later, so its service would create the meshes outside a BuilderScope.
+            provider.GetRequiredService<MeshRegistry>();
+            return provider.GetRequiredService<ShutdownSequence>();
+        }));
+        MeshOptionsFactory.Register(services);
 
         // The meshes are created with the builder of the actor system. Resolving a mesh before the host starts creates the builder early.
         services.AddSingleton<OwnedMeshes>();
@@ -55,9 +63,11 @@ public static class PeerPigeonServices
         return services;
     }
 
-    private static IServiceCollection AddActorSystem(IServiceCollection services, Action<AkkaConfigurationBuilder> configure)
+    private static IServiceCollection AddActorSystem(
+        IServiceCollection services, MeshOptionsFactory.DefaultMesh mesh, Action<AkkaConfigurationBuilder> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
+        services.AddSingleton(mesh);
         // Akka.Hosting silently uses only the last of several registrations.
         services.AddOptions<SingleActorSystem>()
             .Validate(

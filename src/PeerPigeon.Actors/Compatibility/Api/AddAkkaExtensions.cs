@@ -17,19 +17,19 @@ public static class PeerPigeonAkkaExtensions
     /// <param name="actorSystemName">The name of the actor system, which is part of its actor paths.</param>
     /// <param name="builder">Configures settings and actors. It is called once, when the host starts or a mesh is first resolved.</param>
     public static IServiceCollection AddAkka(this IServiceCollection services, string actorSystemName, Action<AkkaConfigurationBuilder> builder) =>
-        AkkaHostingExtensions.AddAkka(services, actorSystemName, MeshRegistry.WhileBuilding((akka, _) => builder(akka))).AddPeerPigeon();
+        AkkaHostingExtensions.AddAkka(services, actorSystemName, builder).AddPeerPigeon();
 
     /// <inheritdoc cref="AddAkka(IServiceCollection, string, Action{AkkaConfigurationBuilder})" />
     public static IServiceCollection AddAkka(
         this IServiceCollection services, string actorSystemName, Action<AkkaConfigurationBuilder, IServiceProvider> builder) =>
-        AkkaHostingExtensions.AddAkka(services, actorSystemName, MeshRegistry.WhileBuilding(builder)).AddPeerPigeon();
+        AkkaHostingExtensions.AddAkka(services, actorSystemName, builder).AddPeerPigeon();
 
     /// <inheritdoc cref="AddAkka(IServiceCollection, string, Action{AkkaConfigurationBuilder})" />
     /// <typeparam name="T">The service that starts and stops the system.</typeparam>
     public static IServiceCollection AddAkka<T>(
         this IServiceCollection services, string actorSystemName, Action<AkkaConfigurationBuilder, IServiceProvider> builder)
         where T : AkkaHostedService =>
-        AkkaHostingExtensions.AddAkka<T>(services, actorSystemName, MeshRegistry.WhileBuilding(builder)).AddPeerPigeon();
+        AkkaHostingExtensions.AddAkka<T>(services, actorSystemName, builder).AddPeerPigeon();
 
     /// <summary>
     /// Forwards actor log events to the logging of the host. PeerPigeon events keep their own categories, ids and names. Other events are logged as

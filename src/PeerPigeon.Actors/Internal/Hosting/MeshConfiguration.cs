@@ -57,9 +57,8 @@ internal sealed class MeshConfiguration
             // An empty list has no children, and the binder would take it for a missing one.
             if (_section.GetChildren().FirstOrDefault(child => Is(child, nameof(options.Buckets))) is { } buckets)
                 options.Buckets = [.. ConfigurationSettings.ItemsOf(buckets).SelectMany(item => item.Split(',', StringSplitOptions.TrimEntries))];
-            options.SignalingUrls =
-                [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls)))
-                    .Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
+            if (_section.GetChildren().FirstOrDefault(child => Is(child, nameof(options.SignalingUrls))) is { } hubs)
+                options.SignalingUrls = [.. ConfigurationSettings.ItemsOf(hubs).Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
         }
         catch (Exception error) when (error is InvalidOperationException or UriFormatException)
         {

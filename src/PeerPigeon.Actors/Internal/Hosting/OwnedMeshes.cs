@@ -3,21 +3,21 @@ namespace PeerPigeon.Actors;
 /// <summary>Releases the meshes of a host when its service provider is disposed, even if they never started.</summary>
 internal sealed class OwnedMeshes : IDisposable
 {
-    private readonly List<MeshRegistry> _registries = [];
+    private readonly List<MeshHost> _hosts = [];
 
-    public void Add(MeshRegistry registry)
+    public void Add(MeshHost host)
     {
-        lock (_registries)
-            _registries.Add(registry);
+        lock (_hosts)
+            _hosts.Add(host);
     }
 
     public void Dispose()
     {
-        lock (_registries)
+        lock (_hosts)
         {
-            foreach (MeshRegistry registry in _registries)
-                registry.Release();
-            _registries.Clear();
+            foreach (MeshHost host in _hosts)
+                host.Release();
+            _hosts.Clear();
         }
     }
 }

@@ -1,0 +1,173 @@
+using System.ComponentModel.DataAnnotations;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class OptionsPatternTests
+{
+    private static readonly string Key = NetworkKey.Create().ToText();
+
+    private static readonly IConfiguration Team = new ConfigurationBuilder()
+        .AddInMemoryCollection([new("PeerPigeon:NetworkName", "team"), new("PeerPigeon:Links", "direct"), new("Vault:NetworkKey", Key)]).Build();
+
+    private static readonly Dictionary<string, Action<IServiceCollection>> Registrations = new(StringComparer.Ordinal)
+    {
+        ["AddPeerPigeon"] = services => services.AddPeerPigeon(Team),
+        ["AddAkka"] = services => services.AddAkka("test", AddTeam),
+        ["Akka.Hosting first"] = services => AkkaHostingExtensions.AddAkka(services, "test", AddTeam).AddPeerPigeon(),
+        ["Akka.Hosting last"] = services => AkkaHostingExtensions.AddAkka(services.AddPeerPigeon(), "test", AddTeam),
+    };
+
+    private static readonly Dictionary<string, Action<IServiceCollection>> Mistakes = new(StringComparer.Ordinal)
+    {
+        ["for the mesh 'typo'"] = services =>
+            services.AddPeerPigeon(Team).AddOptions<MeshOptions>("typo").Configure<IHostEnvironment>((mesh, _) => SetKey(mesh)),
+        ["for the default mesh"] = services => services.Configure<MeshOptions>(SetKey).AddAkka("test", akka => akka.WithPeerPigeon("orders", Team)),
+        ["cleared by a later one"] = services => services.Configure<MeshOptions>(SetKey).AddPeerPigeon(mesh => mesh.NetworkKey = Team["Missing"]),
+        ["on a MeshOptions service"] = services => services.AddPeerPigeon(Team).AddSingleton(new MeshOptions { NetworkKey = Key }),
+        ["directly on IOptions"] = services => services.AddPeerPigeon(Team).AddSingleton(Options.Create(new MeshOptions { NetworkKey = Key })),
+    };
+
+    public static TheoryData<string> RegistrationNames => [.. Registrations.Keys];
+
+    public static TheoryData<string> MistakeNames => [.. Mistakes.Keys];
+
+    [Theory, MemberData(nameof(RegistrationNames))]
+    public void Every_kind_of_step_sets_the_key_in_any_order(string registration)
+    {
+        Action<IServiceCollection> add = Registrations[registration];
+        Action<IServiceCollection>[] steps =
+        [
+            services => services.Configure<MeshOptions>(SetKey),
+            services => services.ConfigureAll<MeshOptions>(SetKey),
+            services => services.PostConfigure<MeshOptions>(SetKey),
+            services => services.AddOptions<MeshOptions>().Bind(Team.GetSection("Vault")),
+            services => services.AddOptions<MeshOptions>().Configure<IHostEnvironment>((mesh, _) => SetKey(mesh)),
+        ];
+
+        Assert.All(steps.SelectMany(step => new[] { step + add, add + step }), register =>
+        {
+            using IHost host = Build(register);
+            Assert.Equal(("team", Key), (OptionsOf(host.Services).NetworkName, OptionsOf(host.Services).NetworkKey));
+            Assert.Equal((true, false), (MeshOf(host).NetworkName.IsPrivate, MeshOf(host).GetStatus().AllowGlobalFallback));
+        });
+    }
+
+    [Theory, MemberData(nameof(RegistrationNames))]
+    public async Task Host_starts_with_validated_options(string registration)
+    {
+        using IHost host = Build(Registrations[registration] + (services =>
+            services.AddOptions<MeshOptions>().Configure(SetKey).Validate(mesh => mesh.NetworkName == "team").ValidateOnStart()));
+
+        await host.StartAsync();
+
+        Assert.True(MeshOf(host).NetworkName.IsPrivate);
+        await host.StopAsync();
+    }
+
+    [Theory, MemberData(nameof(RegistrationNames))]
+    public async Task Failed_validation_stops_the_host(string registration)
+    {
+        using IHost host = Build(Registrations[registration] + (services => services.AddOptions<MeshOptions>().Validate(_ => false)));
+
+        await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+    }
+
+    [Fact]
+    public void Steps_run_once_in_the_order_of_registration()
+    {
+        var runs = 0;
+        using IHost host = Build(services => services
+            .PostConfigure<MeshOptions>(mesh => mesh.Name += "d")
+            .Configure<MeshOptions>(mesh => mesh.Name += "a")
+            .AddPeerPigeon(mesh => mesh.Name += $"b{++runs}")
+            .Configure<MeshOptions>(mesh => mesh.Name += "c"));
+
+        Assert.Equal(("ab1cd", "ab1cd", 1), (OptionsOf(host.Services).Name, MeshOf(host).GetStatus().Name, runs));
+    }
+
+    [Fact]
+    public void Configuration_keeps_the_hubs_of_an_earlier_step()
+    {
+        using IHost host = Build(services => services.Configure<MeshOptions>(mesh => mesh.SignalingUrls = [new("ws://127.0.0.1")]).AddPeerPigeon(Team));
+
+        Assert.Single(OptionsOf(host.Services).SignalingUrls);
+    }
+
+    [Fact]
+    public async Task Named_options_apply_only_to_their_mesh()
+    {
+        using IHost host = Build(services => services.Configure<MeshOptions>("orders", SetKey)
+            .AddAkka("test", akka => akka.WithPeerPigeon(Team).WithPeerPigeon("orders", Team)));
+
+        await host.StartAsync();
+
+        Assert.Equal((false, true), (MeshOf(host).NetworkName.IsPrivate, MeshOf(host, "orders").NetworkName.IsPrivate));
+        Assert.Equal("team", host.Services.GetRequiredService<IOptionsMonitor<MeshOptions>>().Get("orders").NetworkName);
+        await host.StopAsync();
+    }
+
+    [Theory, InlineData(""), InlineData("orders")]
+    public async Task Application_can_copy_the_options_itself(string name)
+    {
+        using IHost host = Build(services => services.Configure<MeshOptions>(SetKey).AddAkka("test", (akka, provider) => akka
+            .WithPeerPigeon("open", Team)
+            .WithPeerPigeon(name, Team, mesh => mesh.NetworkKey = OptionsOf(provider).NetworkKey)));
+        Assert.Equal(Key, OptionsOf(host.Services).NetworkKey);
+
+        await host.StartAsync();
+
+        Assert.True(MeshOf(host, name).NetworkName.IsPrivate);
+        await host.StopAsync();
+    }
+
+    [Theory, MemberData(nameof(MistakeNames))]
+    public async Task Key_that_would_be_lost_stops_the_host(string mistake)
+    {
+        using IHost host = Build(Mistakes[mistake]);
+
+        ValidationException error = await Assert.ThrowsAsync<ValidationException>(() => host.StartAsync());
+
+        Assert.Contains(mistake, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(Key, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Mesh_that_was_created_without_its_options_stops_the_host()
+    {
+        using IHost host = Build(Registrations["Akka.Hosting last"] + (services => services.Configure<MeshOptions>(SetKey)));
+        host.Services.GetRequiredService<AkkaConfigurationBuilder>();
+
+        ValidationException error = await Assert.ThrowsAsync<ValidationException>(() => host.StartAsync());
+
+        Assert.Contains("AddPeerPigeon() after AddAkka", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Options_that_depend_on_the_mesh_are_refused()
+    {
+        using IHost host = Build(services => services.AddPeerPigeon(Team).AddOptions<MeshOptions>().Configure<IPeerPigeonMesh>((_, _) => { }));
+
+        Assert.Contains("dependency of its options", Assert.Throws<InvalidOperationException>(() => MeshOf(host)).Message, StringComparison.Ordinal);
+    }
+
+    private static void AddTeam(AkkaConfigurationBuilder akka) => akka.WithPeerPigeon(Team);
+
+    private static void SetKey(MeshOptions mesh) => mesh.NetworkKey = Key;
+
+    private static MeshOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<MeshOptions>>().Value;
+
+    private static IPeerPigeonMesh MeshOf(IHost host, string name = "") => host.Services.GetRequiredService<MeshRegistry>().Get(name);
+
+    private static IHost Build(Action<IServiceCollection> register)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        register(builder.Services);
+        return builder.Build();
+    }
+}
