@@ -1,4 +1,4 @@
-// A peer that reads one JSON command a line and answers each. messaging.py builds it against two versions, and defines NEW for the later one.
+// A peer that reads one JSON command a line and answers each. It is built against two versions, with NEW defined for the later one.
 using System.Collections.Concurrent;
 using Akka.Hosting;
 using Newtonsoft.Json;
@@ -6,11 +6,12 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 
 (Uri hub, string name, string network, string links) = (new(args[0]), args[1], args[2], args[3]);
+bool fallsBack = args is [.., "fallback"];
 HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
 builder.Services.AddLogging();
 builder.Services.AddAkka("driver", akka => akka
     .AddHocon($"akka.loglevel = OFF\npeerpigeon.links = [{links}]", HoconAddMode.Prepend)
-    .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl, mesh.Name) = (network, false, hub, name)));
+    .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.SignalingUrl, mesh.Name) = (network, fallsBack, hub, name)));
 using IHost host = builder.Build();
 await host.StartAsync();
 IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
@@ -55,6 +56,12 @@ async Task<JToken> RunAsync(string verb, string to, JToken value)
         case "publish":
             await peer.PublishAsync("numbers", (int)value, options);
             return true;
+        case "network":
+            return peer.NetworkName.Value;
+        case "store":
+            return (await peer.Storage.StoreAsync(to, value, new() { Space = DocumentSpace.Shared })).Value;
+        case "read":
+            return $"{(await peer.Storage.GetAsync(to))?.Value}, {await peer.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(1))}";
         case "received":
             return new JArray(received);
         default:

@@ -15,8 +15,14 @@ fi
 # A patch for the lifetime scenario names its plan in its first line.
 plan() { sed -n '1s/^plan: //p' "tests/mutants/$1.patch"; }
 
+# A patch for IsolationTests names the rule that it breaks there.
+rule() { sed -n '1s/^rule: //p' "tests/mutants/$1.patch"; }
+
+build() { dotnet build "$copy/$1" -c Release -v q -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }; }
+
 # The scenario that is about the broken promise comes first; soak mixes all of them.
 scenarios() {
+  if [[ -n $(rule "$1") ]]; then return; fi
   if [[ -n $(plan "$1") ]]; then echo lifetime; return; fi
   case $1 in
     ignore-strict) echo strict soak ;;
@@ -39,12 +45,18 @@ scenarios() {
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
 git ls-files -z | tar cf - --null -T - | tar xf - -C "$copy"
-dotnet restore "$copy/src/PeerPigeon.Cli" -v q
 missed=0
 for name in "${names[@]}"; do
   patch -d "$copy" -p1 -s <"tests/mutants/$name.patch"
-  dotnet build "$copy/src/PeerPigeon.Cli" -c Release --no-restore -v q -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }
   caught=
+  rule=$(rule "$name")
+  if [[ -n $rule ]]; then
+    build tests/PeerPigeon.Actors.Tests
+    out=$(dotnet test "$copy/tests/PeerPigeon.Actors.Tests" -c Release --no-build --filter IsolationTests) || true
+    caught=$(grep -om1 "violates $rule ([^)]*)" <<<"$out") && echo "$name: $caught (IsolationTests)"
+  else
+    build src/PeerPigeon.Cli
+  fi
   for scenario in $(scenarios "$name"); do
     for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
       out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" $([[ $scenario == attack ]] && echo --plan impersonate --nodes 30) $([[ $scenario == lifetime ]] && echo --plan "$(plan "$name")") --seed "$seed" --json 2>/dev/null) && continue

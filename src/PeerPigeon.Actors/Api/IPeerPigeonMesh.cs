@@ -69,6 +69,7 @@ public partial interface IPeerPigeonMesh
     }
 
     /// <summary>Changes the home network. The mesh must be disconnected.</summary>
+    /// <remarks>Watchers, subscriptions and handlers continue in the new network. Documents and durable messages stay with the former one.</remarks>
     /// <exception cref="MeshException"><see cref="MeshErrors.ConnectedAlready"/>, <see cref="MeshErrors.BadNetworkName"/>.</exception>
     void SetNetworkName(string name);
 
@@ -104,6 +105,7 @@ public partial interface IPeerPigeonMesh
     Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default);
 
     /// <summary>Leaves the network gracefully. Completes when all links and the hub connection are closed.</summary>
+    /// <remarks>Recent publications first wait for members that are returning from a fallback, by default for at most 20 seconds.</remarks>
     Task DisconnectAsync(CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -44,7 +44,7 @@ public static class MeshErrors
     /// <summary>The message expired in the outbox before a link opened.</summary>
     public const string OutboxExpired = "outbox_expired";
 
-    /// <summary>The mesh switched to another network before a link accepted the message.</summary>
+    /// <summary>The call or its message belongs to a network that the mesh has left.</summary>
     public const string NetworkChanged = "network_changed";
 
     /// <summary>The link's send queue is full.</summary>
@@ -167,7 +167,7 @@ public static class MeshErrors
         (TooLarge, "the message or value exceeds its size limit"),
         (OutboxFull, "too many messages are waiting for a link"),
         (OutboxExpired, "no link opened while the message waited"),
-        (NetworkChanged, "the peer switched networks before the message was sent; send it again, or use the carry option"),
+        (NetworkChanged, "the peer has left the network of the call; a durable message still waits there, and other calls can be repeated"),
         (LinkFull, "the link's send queue is full; send slower"),
         (StreamAborted, "one side aborted the stream, or its link closed; data in flight is lost"),
         (Busy, "too many operations are in progress on this peer or the members that it queried; try again later"),

@@ -72,6 +72,8 @@ internal sealed class Audit
         // A crash loses what is in memory, and cannot report it.
         foreach (Mark mark in _ledger.Marks.Where(mark => mark.IsAccepted && !(mark.Sender.CrashedAt <= mark.SentAt + Transit)))
         {
+            foreach (Application neighbour in StayingMembers(mark).Where(member => mark.Links.Any(link => Reaches(link, member, mark))))
+                _ledger.Require(mark.SeenBy.Contains(neighbour), Rule.Accounted, "message", $"{neighbour} lacks {mark}");
             if (mark.Feature == Feature.Topic && (mark.Network ?? mark.Home) == mark.Home)
             {
                 foreach (Application member in StayingMembers(mark).Except(mark.SeenBy).Where(member => !IsReported(mark, $"{member.Peer.Id}")))
@@ -83,6 +85,10 @@ internal sealed class Audit
             }
         }
     }
+
+    // A link outlives a crash of its other end for a while.
+    private static bool Reaches(MeshPeer link, Application member, Mark mark) => link.PeerId == member.Peer.Id && link.NetworkName == mark.Home
+        && link.ConnectedAt > member.Stays[0].From.ToUnixTimeMilliseconds() && link.ConnectedAt < mark.SentAt.ToUnixTimeMilliseconds();
 
     private IEnumerable<Application> StayingMembers(Mark mark) => _runs.Where(run => run.Stays.Exists(
         stay => stay.Home == mark.Home && stay.From + TimeSpan.FromSeconds(1) < mark.SentAt && !(stay.Until <= mark.SentAt + Transit)));

@@ -34,6 +34,9 @@ internal sealed class Mark(int number, Feature feature, Application sender, Date
 
     public bool ReachedAnotherPeer => SeenBy.Any(other => other.Peer != sender.Peer);
 
+    /// <summary>The links that have accepted a broadcast or binary message.</summary>
+    public MeshPeer[] Links { get; set; } = [];
+
     public bool HasReturned { get; set; }
 
     public bool IsAccepted { get; set; }

@@ -76,9 +76,15 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
 
         switch (mark.Feature)
         {
-            case Feature.Broadcast: ledger.See(text, (await mesh.SendMessageAsync(text, send)).NetworkName, "result", observer: null); break;
+            case Feature.Broadcast:
+                ledger.See(text, (await mesh.SendMessageAsync(text, send)).NetworkName, "result", observer: null);
+                mark.Links = [.. mesh.GetPeers().Where(link => link.NetworkName == mark.Network)];
+                break;
             case Feature.Direct: return (await mesh.SendDirectMessageAsync(to, new JValue(text), send)).Acknowledged;
-            case Feature.Binary: await mesh.SendBinaryAsync(to, Encoding.UTF8.GetBytes(text)); break;
+            case Feature.Binary:
+                await mesh.SendBinaryAsync(to, Encoding.UTF8.GetBytes(text));
+                mark.Links = [.. mesh.GetPeers().Where(link => link.PeerId == to)];
+                break;
             case Feature.File:
                 return (await mesh.SendStreamAsync(to, new MemoryStream(Encoding.UTF8.GetBytes(text)), new() { Confirm = true })).IsConfirmed;
             case Feature.Record: await mesh.Dht.PutAsync(Watchers.Record, text, new() { InGlobal = inGlobal }); break;

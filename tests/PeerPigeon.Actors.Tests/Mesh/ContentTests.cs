@@ -20,7 +20,10 @@ public sealed class ContentTests
 
     private static readonly Dictionary<string, string> Tags = new() { ["role"] = "edge" };
 
-    private static readonly MeshStatus Status = new() { PeerId = Peer, Tags = Tags, SignalingUrl = new("ws://hub") };
+    private static readonly MeshStatus Status = new()
+    {
+        PeerId = Peer, Tags = Tags, SignalingUrl = new("ws://hub"), WaitingInOtherNetworks = new Dictionary<string, int> { ["work"] = 2 },
+    };
 
     private sealed record Dish(string Name, int Count);
 

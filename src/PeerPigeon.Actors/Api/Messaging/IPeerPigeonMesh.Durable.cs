@@ -33,6 +33,7 @@ public partial interface IPeerPigeonMesh
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.Expired"/>: no receipt came in time; <see cref="MeshErrors.Rejected"/>, <see cref="MeshErrors.BadContent"/> or
     /// <see cref="MeshErrors.NoState"/>: the addressee rejected it; <see cref="MeshErrors.Cancelled"/>; <see cref="MeshErrors.Dead"/>;
+    /// <see cref="MeshErrors.NetworkChanged"/>: the message belongs to a former home network, where it may still be delivered;
     /// <see cref="MeshErrors.NotFound"/>: the id is unknown, or the message expired, or as work finished, more than seven days ago.
     /// </exception>
     Task WaitForReceiptAsync(string messageId, CancellationToken cancellationToken = default) => throw NoMessaging();

@@ -26,7 +26,8 @@ public sealed record CallOptions
     public bool Idempotent { get; init; }
 
     /// <summary>
-    /// Whether the call is sent in the public global network during a fallback. By default it fails with <see cref="MeshErrors.HomeAway"/>.
+    /// Whether the call is sent in the public global network during a fallback. By default it reaches only this peer's own
+    /// subscriptions and handlers, and fails with <see cref="MeshErrors.HomeAway"/> if none matches.
     /// </summary>
     public bool InGlobal { get; init; }
 

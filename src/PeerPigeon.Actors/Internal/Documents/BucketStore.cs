@@ -213,10 +213,12 @@ internal sealed class BucketStore
     }
 
     /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
-    public void End(string reason, string code = MeshErrors.Internal)
+    /// <param name="reason">What has happened.</param>
+    /// <param name="error">The error of the calls that only wait; null for an internal one.</param>
+    public void End(string reason, MeshException? error = null)
     {
         (_isStopped, _suppressEvents) = (true, true);
-        MeshProtocol.Refused refused = new(code, $"{reason}; try again");
+        MeshProtocol.Refused refused = new(error?.Code ?? MeshErrors.Internal, error?.Message ?? $"{reason}; try again");
         _context.View.DocumentFeeds.Remove(_legacyFeed);
         _writeQueue.Refuse(refused);
         _expiry.End();

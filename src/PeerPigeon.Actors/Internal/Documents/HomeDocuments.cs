@@ -172,11 +172,11 @@ internal sealed class HomeDocuments
     }
 
     /// <inheritdoc cref="BucketStore.End" />
-    public void End(string reason, string code = MeshErrors.Internal)
+    public void End(string reason, MeshException? error)
     {
         _clock.Stop();
         foreach (BucketStore store in Buckets.All.ToArray())
-            store.End(reason, code);
+            store.End(reason, error);
     }
 
     // Ids are short enough for a member to find a permitted name with the same id, so the names have to match too.

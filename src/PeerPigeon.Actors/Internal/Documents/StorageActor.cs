@@ -72,7 +72,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     protected override void PostStop()
     {
         _watch?.Stop();
-        _home.End("the call was interrupted by an internal error or by the shutdown of the mesh");
+        if (HasFailed || _context.Mesh.Fault.IsSet)
+            _home.End("the call was interrupted by an internal error", error: null);
+        else
+            _home.End("the call was interrupted by the shutdown of the mesh", MeshCalls.HasEnded());
     }
 
     /// <inheritdoc />
@@ -238,7 +241,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _home.ResetFeeds();
         _visitors.Clear();
         _context.Memory.Clear();
-        Reload(_context.Memory.Home = home, $"the peer has left network '{_home.Network}'", changed.Code);
+        Reload(_context.Memory.Home = home, "the mesh has changed its home network", changed);
     }
 
     // The documents of an adopted network, or of a peer that has lost its roster, were loaded before their keys arrived.
@@ -265,9 +268,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             new(MeshErrors.NotConnected, $"waiting for a member of '{_home.Network}' to send the keys of the documents"))));
     }
 
-    private void Reload(NetworkName home, string reason, string code = MeshErrors.Internal)
+    private void Reload(NetworkName home, string reason, MeshException? error = null)
     {
-        _home.End(reason, code);
+        _home.End(reason, error);
         (_isLoaded, _isListed, _knowsOtherQueues) = (false, false, false);
         _home = new(_context, home);
         Load();
