@@ -176,11 +176,11 @@ public interface IMeshStorage
     /// <summary>Removes the documents and counter shares that departed members have left behind. Counters keep their values.</summary>
     /// <remarks>
     /// Other members remove the documents only if they list this peer in <c>storage.operators</c>. An owner that returns restores its documents.
-    /// Prune on one peer at a time, or the shares of counters count twice.
+    /// This peer absorbs the shares of counters after a grace period, so additions that it has not received yet still count.
     /// </remarks>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.NotConnected"/>: the peer does not know the members yet; <see cref="MeshErrors.Conflict"/>: it is a leaf, or a named
-    /// owner is present; <see cref="MeshErrors.NotOwner"/>: it has no key.
+    /// <see cref="MeshErrors.NotConnected"/>: the peer does not know the members yet, or has to compare with one first;
+    /// <see cref="MeshErrors.Conflict"/>: it is a leaf, or a named owner is present; <see cref="MeshErrors.NotOwner"/>: it has no key.
     /// </exception>
     Task<PruneResult> PruneAsync(PruneOptions? options = null, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

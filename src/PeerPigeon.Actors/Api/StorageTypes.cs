@@ -27,6 +27,9 @@ public sealed record StoreOptions
     /// <summary>The default options: an existing document keeps its space, and a new document is private.</summary>
     public static StoreOptions Default { get; } = new();
 
+    /// <inheritdoc cref="VersionRequest.AsOf" />
+    internal long? AsOf { get; init; }
+
     /// <summary>The access mode. If null, an existing document keeps its space, and a new document is private.</summary>
     public DocumentSpace? Space { get; init; }
 

@@ -98,6 +98,9 @@ public sealed record BucketUsage(string? Name, string Id, bool IsKept, Immutable
 
     /// <summary>The usage per owner or collection, largest first.</summary>
     public ImmutableArray<StorageShare> Shares { get; init; } = [];
+
+    /// <inheritdoc cref="DocumentSync.LacksEntries" />
+    internal bool IsIncomplete { get; init; }
 }
 
 /// <summary>Selects what <see cref="IMeshStorage.PruneAsync"/> removes. By default, that is what departed members have left behind.</summary>
@@ -125,6 +128,7 @@ public sealed record PruneOptions
 
     /// <summary>
     /// Instead deletes the entries that are encrypted with a network key which this peer lacks, on all members. Check its key file first.
+    /// A peer that has compared with no other member drops only its own copies.
     /// </summary>
     public bool Unreadable { get; init; }
 
@@ -133,7 +137,7 @@ public sealed record PruneOptions
 }
 
 /// <summary>The result of <see cref="IMeshStorage.PruneAsync"/>.</summary>
-/// <param name="Removed">The entries that were removed from this peer, or would be in a dry run. Counters keep their values.</param>
+/// <param name="Removed">The entries that were removed from this peer, or would be in a dry run. Shares of counters go after a grace period.</param>
 /// <param name="IsOperator">
 /// Whether this peer is in its own <c>storage.operators</c>. Other members remove owned documents only if it is in theirs.
 /// </param>

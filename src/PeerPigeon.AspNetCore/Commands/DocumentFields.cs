@@ -21,13 +21,17 @@ internal static class DocumentFields
     /// <summary>The values of <c>space</c>.</summary>
     public static IReadOnlyList<string> Spaces { get; } = ["private", "public", "shared", "frozen"];
 
-    /// <summary><c>space</c>, <c>ifVersion</c>, <c>ttl</c> (seconds).</summary>
+    /// <summary><c>space</c>, <c>ifVersion</c>, <c>ttl</c> (seconds), <c>asOf</c>.</summary>
     public static StoreOptions StoreOptions(CommandFields fields) => new()
     {
         Space = SpaceOf(fields),
         IfVersion = fields.OptionalText("ifVersion"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxTtlSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
+        AsOf = AsOf(fields),
     };
+
+    /// <summary><c>asOf</c> (milliseconds since 1970).</summary>
+    public static long? AsOf(CommandFields fields) => fields.OptionalNumber("asOf", 1, (1L << 53) - 1);
 
     /// <summary>The storage of the field <c>bucket</c>.</summary>
     public static IMeshStorage Bucket(IMeshStorage home, CommandFields fields) =>

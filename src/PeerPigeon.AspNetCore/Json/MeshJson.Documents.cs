@@ -101,6 +101,7 @@ internal static partial class MeshJson
         ["id"] = bucket.Id,
         ["kept"] = bucket.IsKept,
         ["catchUp"] = Of(bucket.CatchUp),
+        ["incomplete"] = bucket.IsIncomplete,
         ["pending"] = bucket.PendingCount,
         ["entries"] = bucket.Entries,
         ["bytes"] = bucket.Bytes,

@@ -3,12 +3,15 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
 // Maps, sets and counters. Their paths are not below /api/storage/, where every path names a document.
 internal sealed partial class NodeApiEndpoints
 {
+    private const long MaxAmount = (1L << 53) - 1;
+
     private static readonly (string, string, string)[] Copies =
     [
         ("copies", "integer", "Wait until this many other members have the write on disk. A timeout returns 504 and keeps the write."),
@@ -17,6 +20,9 @@ internal sealed partial class NodeApiEndpoints
 
     private static readonly (string, string, string) AsDefault =
         ("default", "boolean", "Supply a default: write only if absent, and lose to every other write. The response has the current value.");
+
+    private static readonly (string, string, string) AsOf =
+        ("asOf", "integer", "For a restored value: when it was current, in milliseconds since 1970. Later concurrent writes win over it.");
 
     private ApiRoute[] CollectionRoutes() =>
     [
@@ -27,7 +33,7 @@ internal sealed partial class NodeApiEndpoints
         {
             Description = "The body is the value, any JSON.",
             Body = typeof(JsonNode),
-            Query = [("field", "string", "Required. The field to write."), AsDefault, .. Copies],
+            Query = [("field", "string", "Required. The field to write."), AsDefault, AsOf, .. Copies],
             RequiredQuery = "field",
             Responses = [(200, typeof(CollectionChangedBody), Json)],
             Problems = [400, 409, 413, 504, 507],
@@ -48,6 +54,13 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(CollectionBody), Json)],
             Problems = [400, 403, 409, 504, 507],
         },
+        new("PUT", "/api/counters/{**name}", "Restore a counter from a backup", ImportCounterAsync)
+        {
+            Description = "The body is the response of GET with `entries`. Repeating the call, on any peer, does not add the value again.",
+            Body = typeof(CounterImportBody),
+            Responses = [(200, typeof(CounterImportedBody), Json)],
+            Problems = [400, 403, 409, 413, 507],
+        },
     ];
 
     private static string NameIn(HttpContext http, string path) => PathText.After(http, $"/api/{path}/", "name");
@@ -64,6 +77,8 @@ internal sealed partial class NodeApiEndpoints
             (ISharedValue<T> shared, CommandFields fields) = (find(http), QueryOf(http));
             if (shared is ISharedMap map && fields.OptionalText("field") is { } field)
                 await OkAsync(http, await FieldAsync(map, field, http.RequestAborted));
+            else if (shared is ISharedCounter && fields.OptionalFlag("entries") && StorageOf(http) is StorageCalls calls)
+                await OkAsync(http, await ExportCounterAsync(calls, shared.Name, http.RequestAborted));
             else if (await shared.GetAsync(http.RequestAborted) is var value && !fields.OptionalFlag("watch"))
                 await OkAsync(http, ValueOf(shared.Name, toJson(value)));
             else
@@ -72,7 +87,7 @@ internal sealed partial class NodeApiEndpoints
         {
             IsStreaming = IsWatch,
             Description = "With `watch` the response is text/event-stream: one event with the current value, and one after each change.",
-            Query = [("watch", "boolean", "Stream changes."), .. FieldOf(what, "Read only this field, and its conflicts.")],
+            Query = [("watch", "boolean", "Stream changes."), .. FieldOf(what, "Read only this field, and its conflicts."), .. EntriesOf(what)],
             Responses = [(200, typeof(CollectionBody), Json)],
             Problems = [400, 404, 409, 503, 507],
         },
@@ -96,6 +111,34 @@ internal sealed partial class NodeApiEndpoints
 
     private static (string, string, string)[] FieldOf(string what, string meaning) => what == "map" ? [("field", "string", meaning)] : [];
 
+    private static (string, string, string)[] EntriesOf(string what) =>
+        what == "counter" ? [("entries", "boolean", "Also return its signed entries, for a backup.")] : [];
+
+    // The entries are strings, so that tools which reformat JSON cannot invalidate their signatures.
+    private static async Task<JObject> ExportCounterAsync(StorageCalls storage, string name, CancellationToken stop)
+    {
+        StorageProtocol.ExportedCounter counter = await storage.ExportCounterAsync(name, stop);
+        JObject json = ValueOf(name, counter.Value);
+        json["entries"] = new JArray(counter.Entries.Select(entry => entry.ToString()));
+        return json;
+    }
+
+    private async Task ImportCounterAsync(HttpContext http)
+    {
+        CommandFields body = await BodyAsync(http);
+        if (StorageOf(http) is not StorageCalls storage)
+            throw new MeshException(MeshErrors.BadCommand, "this peer's storage cannot restore counters; add the difference with POST");
+        (long unreadable, long added) = await storage.ImportCounterAsync(
+            NameIn(http, "counters"), (body.OptionalTexts("entries") ?? []).Select(EntryOf), body.Number("value", -MaxAmount, MaxAmount),
+            http.RequestAborted);
+        await OkAsync(http, new JObject { ["unreadable"] = unreadable, ["added"] = added });
+
+        static RawJson EntryOf(string text) => RawJson.TryParse(Encoding.UTF8.GetBytes(text), ProtocolLimits.Default, out RawJson entry, out _)
+            ? entry
+            : throw new MeshException(
+                MeshErrors.BadContent, $"'entries' has '{Printable.Brief(text)}', which is not JSON; use an unchanged export, or omit 'entries'");
+    }
+
     private static async Task<JObject> FieldAsync(ISharedMap map, string field, CancellationToken stop)
     {
         JObject json = (await map.GetAsync(stop)).TryGetValue(field, out JToken? value) ? ValueOf(map.Name, value) : throw new MeshException(
@@ -117,7 +160,9 @@ internal sealed partial class NodeApiEndpoints
 
         await WriteChangedAsync(http, await WithCopiesAsync(http, async () =>
         {
-            await map.SetAsync(field, value, http.RequestAborted);
+            await (DocumentFields.AsOf(QueryOf(http)) is { } asOf && StorageOf(http) is StorageCalls storage
+                ? storage.ImportFieldAsync(map.Name, field, value, asOf, http.RequestAborted)
+                : map.SetAsync(field, value, http.RequestAborted));
             return true;
         }));
     }
@@ -132,7 +177,6 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task CountAsync(HttpContext http)
     {
-        const long MaxAmount = (1L << 53) - 1;
         long amount = QueryOf(http).OptionalNumber("amount", -MaxAmount, MaxAmount) ?? await DefaultAmountAsync(http);
         ISharedCounter counter = StorageOf(http).Counter(NameIn(http, "counters"));
         await OkAsync(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));

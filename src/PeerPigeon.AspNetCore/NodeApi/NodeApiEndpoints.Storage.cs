@@ -55,6 +55,7 @@ internal sealed partial class NodeApiEndpoints
                 ("ttl", "integer", "Seconds until it expires, unless it is written again. Default: no expiry."),
                 IfVersion,
                 AsDefault,
+                AsOf,
                 .. Copies,
             ],
             Responses = [(200, typeof(DocumentBody), Json)],

@@ -10,12 +10,12 @@ internal static class QueryFields
 {
     private static readonly HashSet<string> Flags = new(StringComparer.Ordinal)
     {
-        "all", "owned", "homeOnly", "frozen", "watch", "current", "remove", "monitor", "default", "dryRun", "unreadable", "dropped",
+        "all", "owned", "homeOnly", "frozen", "watch", "current", "remove", "monitor", "default", "dryRun", "unreadable", "dropped", "entries",
         "anyWorker", "poll", "history",
     };
 
     private static readonly HashSet<string> Numbers =
-        new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait", "olderThan" };
+        new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait", "olderThan", "asOf" };
 
     /// <summary>Parses the query. A flag without a value is true. An invalid number or flag stays a string, and is refused when it is read.</summary>
     /// <param name="request">The request.</param>

@@ -85,7 +85,10 @@ internal sealed class RequestGuard(NodeAccess access)
     }
 
     private static int MaxBytesFor(HttpContext http) =>
-        http.Request.Path.StartsWithSegments("/api/storage", StringComparison.OrdinalIgnoreCase) ? DocumentEntry.MaxDocumentBytes : NodeApiEndpoints.MaxBodyBytes;
+        http.Request.Path.StartsWithSegments("/api/storage", StringComparison.OrdinalIgnoreCase)
+        || (HttpMethods.IsPut(http.Request.Method) && http.Request.Path.StartsWithSegments("/api/counters", StringComparison.OrdinalIgnoreCase))
+            ? DocumentEntry.MaxDocumentBytes
+            : NodeApiEndpoints.MaxBodyBytes;
 
     private static string TooLarge(HttpContext http) => $"the body exceeds {MaxBytesFor(http)} bytes; split it";
 }

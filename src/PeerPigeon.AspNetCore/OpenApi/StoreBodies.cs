@@ -9,7 +9,18 @@ namespace PeerPigeon.AspNetCore;
 internal sealed record CollectionBody(
     [property: Description("Its name.")] string Name,
     [property: Description("An object for a map, an array for a set or a number for a counter; with `field`, its value.")] JsonNode? Value,
-    [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] JsonNode?[]? Conflicts = null);
+    [property: Description("With `field`: concurrent values that lose to this one; omitted otherwise.")] JsonNode?[]? Conflicts = null,
+    [property: Description("With `entries`: the signed entries of a counter, or none if they exceed 12 MiB; omitted otherwise.")] string[]? Entries = null);
+
+[Description("A counter from a backup.")]
+internal sealed record CounterImportBody(
+    [property: Description("The value to set after the entries are merged.")] long Value,
+    [property: Description("Its signed entries. Those of another network, bucket or counter are ignored.")] string[]? Entries = null);
+
+[Description("The result of restoring a counter.")]
+internal sealed record CounterImportedBody(
+    [property: Description("Entries that were left out, because they need a network key which this peer lacks.")] long Unreadable,
+    [property: Description("The amount that was added to reach the value.")] long Added);
 
 [Description("The result of a change of a map, a set or a counter.")]
 internal sealed record CollectionChangedBody(
@@ -37,6 +48,7 @@ internal sealed record BucketBody(
     [property: Description("The id by which members know it.")] string Id,
     [property: Description("Whether this peer keeps it.")] bool Kept,
     [property: Description("pending, compared, alone or timed-out.")] string CatchUp,
+    [property: Description("Whether this peer lacks entries that it had no room for, or has lost from its disk.")] bool Incomplete,
     [property: Description("Local changes that no other member is known to have.")] int Pending,
     [property: Description("Documents, parts and items.")] int Entries,
     [property: Description("The total size of its entries.")] long Bytes,

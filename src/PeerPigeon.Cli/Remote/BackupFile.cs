@@ -20,10 +20,17 @@ internal static class BackupFile
 
     private static readonly string[] Kinds = ["document", "map", "set", "counter"];
 
+    public static JObject HeaderOf(string peer, DateTimeOffset time, bool hasBuckets) =>
+        new() { ["format"] = Format, ["version"] = hasBuckets ? VersionWithBuckets : Version, ["peer"] = peer, ["time"] = time.ToUnixTimeMilliseconds() };
+
     /// <summary>Writes the items. An existing file is replaced only when the new one is complete.</summary>
+    /// <param name="path">The requested file.</param>
+    /// <param name="header">From <see cref="HeaderOf"/>.</param>
+    /// <param name="items">The items.</param>
+    /// <param name="choosePath">Given the number of items, returns the file to replace, or null to discard them.</param>
     /// <returns>The number of items.</returns>
     /// <exception cref="CliException">It cannot be written.</exception>
-    public static async Task<int> WriteAsync(string path, IAsyncEnumerable<JObject> items, bool hasBuckets)
+    public static async Task<int> WriteAsync(string path, JObject header, IAsyncEnumerable<JObject> items, Func<int, string?> choosePath)
     {
         string partial = $"{path}.{Environment.ProcessId}.partial";
         var count = 0;
@@ -32,7 +39,7 @@ internal static class BackupFile
         {
             await using (FileStream file = PrivateFiles.Create(partial, FileMode.CreateNew))
             {
-                await file.WriteAsync(LineOf(new() { ["format"] = Format, ["version"] = hasBuckets ? VersionWithBuckets : Version }));
+                await file.WriteAsync(LineOf(header));
                 await foreach (JObject item in items)
                 {
                     byte[] line = LineOf(item);
@@ -45,7 +52,8 @@ internal static class BackupFile
                 file.Flush(flushToDisk: true);
             }
 
-            PrivateFiles.Move(partial, path, overwrite: true);
+            if (choosePath(count) is { } target)
+                PrivateFiles.Move(partial, target, overwrite: true);
             return count;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
@@ -63,7 +71,7 @@ internal static class BackupFile
 
     /// <summary>Reads the items, each with its kind, name and value.</summary>
     /// <exception cref="CliException">The file is not an export, or is incomplete or modified.</exception>
-    public static async IAsyncEnumerable<JObject> ReadAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
+    public static async IAsyncEnumerable<JObject> ReadAsync(FileInfo file, Action<JObject>? onHeader, [EnumeratorCancellation] CancellationToken stop)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         (JObject? header, JObject? end) = (null, null);
@@ -71,7 +79,10 @@ internal static class BackupFile
         {
             JObject json = Parse(text) ?? throw Bad(file, $"line {number} is not a JSON object");
             if (header is null)
+            {
                 CheckHeader(file, header = json);
+                onHeader?.Invoke(header);
+            }
             else if (end is not null)
                 throw Bad(file, $"line {number} follows its end line");
             else if (json.ContainsKey("end"))
@@ -159,7 +170,7 @@ internal static class BackupFile
         {
             "document" => DocumentFields.Spaces.Contains(NodeJson.Raw(json["space"])),
             "map" => NodeJson.Raw(json["field"]) is not null,
-            "counter" => NodeJson.Number(json["value"]) is not null,
+            "counter" => NodeJson.Number(json["value"]) is not null && json["entries"] is null or JArray,
             _ => true,
         };
 

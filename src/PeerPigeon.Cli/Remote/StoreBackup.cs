@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
@@ -9,10 +10,13 @@ namespace PeerPigeon.Cli.Remote;
 /// <param name="node">The peer.</param>
 /// <param name="time">The clock for computing the remaining time to live.</param>
 /// <param name="onSkipped">Called with the name and the reason for each skipped item.</param>
-internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<string, string> onSkipped)
+/// <param name="warn">Called with each warning.</param>
+internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<string, string> onSkipped, Action<string> warn)
 {
     // Concurrent writes share a commit.
     private const int Concurrency = 16;
+
+    private readonly ConcurrentQueue<string> _mayDouble = [];
 
     /// <summary>The number of skipped items.</summary>
     public int Skipped { get; private set; }
@@ -39,10 +43,17 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             throw new CliException(ExitCodes.Failed, "pigeon store: the peer is of a version without buckets and defaults; upgrade it");
     }
 
+    /// <summary>Whether the peer has compared a bucket with another member.</summary>
+    /// <param name="store">The peer's store usage report.</param>
+    /// <param name="bucket">The bucket's name.</param>
+    public static bool HasCompared(JObject store, string bucket = "default") => NodeJson.Raw((Find(store, bucket) ?? store)["catchUp"]) == "compared";
+
+    /// <summary>Exports the store. If the result is in doubt, an existing file is kept, and the export is written beside it.</summary>
     /// <param name="path">The file to write.</param>
     /// <param name="only">The bucket to export; null for all that the peer keeps.</param>
-    /// <returns>How many documents, fields, elements and counters were written.</returns>
-    public async Task<int> ExportAsync(string path, string? only)
+    /// <param name="isAlone">Whether the user vouches for a peer that has compared with nobody.</param>
+    /// <returns>The number of items, the file that has them, if any, and the reason why the existing file was kept, if it was.</returns>
+    public async Task<(int Count, string? File, string? Doubt)> ExportAsync(string path, string? only, bool isAlone)
     {
         JObject store = await AwaitCatchUpAsync(node, only);
         // A peer that keeps all buckets accepts any name, and an empty export would replace the last backup.
@@ -59,9 +70,34 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
 
         buckets = [.. buckets.Select(bucket => bucket.Name == "default" ? bucket with { Name = null } : bucket)];
-        return await BackupFile.WriteAsync(
-            path, buckets.ToAsyncEnumerable().SelectMany(bucket => ItemsAsync(bucket.Name, bucket.Shares).Select(item => In(bucket.Name, item))),
-            hasBuckets: buckets.Exists(bucket => bucket.Name is not null));
+        string self = (string)(await node.GetAsync("api/status", ("peerId", JTokenType.String)))["peerId"]!;
+        PreviousBackup previous = await PreviousBackup.ReadAsync(path, node.Stopping);
+        (string? target, string? doubt) = (path, null);
+        int written = await BackupFile.WriteAsync(
+            path, BackupFile.HeaderOf(self, time.GetUtcNow(), hasBuckets: buckets.Exists(bucket => bucket.Name is not null)),
+            buckets.ToAsyncEnumerable()
+                .SelectMany(bucket => ItemsAsync(self, bucket.Name, bucket.Shares).Select(item => previous.Compare(In(bucket.Name, item)))),
+            count => target = (doubt = previous.LosesAnything ? DoubtOf(count) : null) is null ? path : count > 0 ? $"{path}.unverified" : null);
+        if (doubt is null && buckets.Select(bucket => DoubtAbout(bucket.Name ?? "default")).FirstOrDefault(one => one is not null) is { } harmless)
+            warn($"the export may lack data, because {harmless}");
+        return (written, target, doubt);
+
+        string? DoubtOf(int count) => count == 0 ? "the export is empty; import the file to restore its data, or move it away"
+            : Failed > 0 ? "the export is incomplete; fix the skipped items, or move the file away"
+            // A peer with a new disk may have compared only with members that know as little.
+            : previous is { Peer: { } other, LosesMuch: true } && other != self
+                ? $"another peer ({CliOptions.Shown(other)}) wrote it, and this one lacks much of it; import the file, or move it away"
+            : previous.ChangedBuckets.Where(bucket => (only ?? bucket) == bucket).Select(DoubtAbout).FirstOrDefault(one => one is not null);
+
+        string? DoubtAbout(string bucket) => (Find(store, bucket), CliOptions.Shown(bucket)) switch
+        {
+            (null, var shown) when store["buckets"] is not null => $"the peer has no bucket '{shown}'; wait until it arrives, or move the file away",
+            ({ } found, var shown) when NodeJson.Flag(found["incomplete"]) || NodeJson.Number(found["unreadable"]) > 0 =>
+                $"the peer has not stored, or cannot decrypt, all of bucket '{shown}'; check pigeon store usage, or export from another peer",
+            (_, var shown) when !isAlone && !HasCompared(store, bucket) =>
+                $"the peer has compared bucket '{shown}' with no other member; start one, or pass --alone if this peer has the only copy",
+            _ => null,
+        };
     }
 
     /// <param name="file">The export.</param>
@@ -69,9 +105,11 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <returns>How many documents, fields, elements and counters were written.</returns>
     public async Task<int> ImportAsync(FileInfo file, string? into)
     {
+        // Files of version 0.4.0 and earlier do not say when they were written.
+        long asOf = new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeMilliseconds();
         // Validate first, so that a damaged file changes nothing.
-        HashSet<string?> buckets =
-            await BackupFile.ReadAsync(file, node.Stopping).Select(item => NodeJson.Raw(item["bucket"])).ToHashSetAsync(cancellationToken: node.Stopping);
+        HashSet<string?> buckets = await BackupFile.ReadAsync(file, header => asOf = NodeJson.Number(header["time"]) ?? asOf, node.Stopping)
+            .Select(item => NodeJson.Raw(item["bucket"])).ToHashSetAsync(cancellationToken: node.Stopping);
         if (into is not null && buckets.Count > 1)
             throw new CliException(
                 ExitCodes.UsageError,
@@ -80,13 +118,13 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         if (buckets.Any(bucket => bucket is not null))
             RequireBuckets(store);
         var count = 0;
-        await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Select(item => In(into, item)).Chunk(Concurrency))
+        await foreach (JObject[] items in BackupFile.ReadAsync(file, onHeader: null, node.Stopping).Select(item => In(into, item)).Chunk(Concurrency))
         {
             // Shared documents come first: one cannot be created while an own document has its name.
             foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeJson.Raw(item["space"]) == "shared"))
             {
                 JObject[] due = [.. group.Where(IsUnexpired)];
-                string?[] refusals = await Task.WhenAll(due.Select(item => RefusalOfAsync(() => WriteAsync(item))));
+                string?[] refusals = await Task.WhenAll(due.Select(item => RefusalOfAsync(() => WriteAsync(item, Math.Max(asOf, 1)))));
                 foreach ((JObject item, _) in due.Zip(refusals).Where(written => CheckSucceeded((string)written.First["name"]!, written.Second)))
                 {
                     count++;
@@ -95,8 +133,13 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             }
         }
 
+        foreach (string warning in _mayDouble.Order(StringComparer.Ordinal))
+            warn(warning);
         return count;
     }
+
+    private static JObject? Find(JObject store, string bucket) =>
+        NodeJson.Objects(store["buckets"]).FirstOrDefault(one => NodeJson.Raw(one["name"]) == bucket);
 
     private static string Escaped(JToken? text) => Uri.EscapeDataString((string)text!);
 
@@ -139,9 +182,8 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private long? SecondsLeft(JObject item) => (NodeJson.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
 
-    private async IAsyncEnumerable<JObject> ItemsAsync(string? bucket, JToken? shares)
+    private async IAsyncEnumerable<JObject> ItemsAsync(string self, string? bucket, JToken? shares)
     {
-        string self = (string)(await node.GetAsync("api/status", ("peerId", JTokenType.String)))["peerId"]!;
         foreach (string space in (string[])["shared", "private", "public", "frozen"])
         {
             await foreach (string name in NamesAsync(bucket, space))
@@ -158,10 +200,14 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             string kind = (string)share["kind"]!;
             if (NodeJson.Raw(share["name"]) is not { } name)
                 CheckSucceeded($"a {kind}", "it is encrypted with a network key that this peer lacks");
-            else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}?{BucketQuery(bucket)}") is { } collection)
+            else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}?{(kind == "counter" ? "entries" : "")}{BucketQuery(bucket)}") is { } collection)
             {
                 foreach (JObject item in ItemsOf(kind, name, collection["value"]!))
+                {
+                    if (collection["entries"] is { } entries)
+                        item["entries"] = entries;
                     yield return item;
+                }
             }
         }
     }
@@ -205,27 +251,55 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         _ => (value as JArray ?? [value]).Select(one => new JObject { ["kind"] = kind, ["name"] = name, ["value"] = one }),
     };
 
-    private async Task WriteAsync(JObject item)
+    private async Task WriteAsync(JObject item, long asOf)
     {
         (string kind, string name, JToken value) = ((string)item["kind"]!, Escaped(item["name"]), item["value"]!);
         string bucket = BucketQuery(NodeJson.Raw(item["bucket"]));
+        string dated = string.Create(CultureInfo.InvariantCulture, $"&asOf={asOf}");
         switch (kind)
         {
             case "map":
-                await node.PutAsync($"api/maps/{name}?field={Escaped(item["field"])}{bucket}", value);
+                await node.PutAsync($"api/maps/{name}?field={Escaped(item["field"])}{dated}{bucket}", value);
                 break;
             case "set":
                 await node.PostAsync($"api/sets/{name}?{bucket}", value);
                 break;
             case "counter":
-                long amount = (long)value - (long)(await node.GetAsync($"api/counters/{name}?{bucket}", ("value", JTokenType.Integer)))["value"]!;
-                if (amount != 0)
-                    await node.WriteAsync(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"api/counters/{name}?amount={amount}{bucket}"), null, null);
+                await WriteCounterAsync(item, $"api/counters/{name}?{bucket}");
                 break;
             default:
                 string ttl = SecondsLeft(item) is { } left ? string.Create(CultureInfo.InvariantCulture, $"&ttl={Math.Max(left, 1)}") : "";
-                await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}{bucket}", value);
+                await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}{dated}{bucket}", value);
                 break;
+        }
+    }
+
+    private async Task WriteCounterAsync(JObject item, string path)
+    {
+        JObject current = await node.GetAsync($"{path}&entries", ("value", JTokenType.Integer));
+        long added = (long)item["value"]! - (long)current["value"]!;
+        string? cause = item["entries"] is JArray { Count: > 0 } ? null : "the file has only its total";
+        if (current["entries"] is null)
+        {
+            cause = "the peer is of version 0.4.0 or earlier";
+            if (added != 0)
+                await node.WriteAsync(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"{path}&amount={added}"), null, null);
+        }
+        else
+        {
+            JObject result = await node.PutAsync(
+                path, new JObject { ["value"] = item["value"], ["entries"] = item["entries"] }, ("added", JTokenType.Integer));
+            added = (long)result["added"]!;
+            if (NodeJson.Number(result["unreadable"]) > 0)
+                cause = "its entries need a network key that the peer lacks";
+        }
+
+        if (cause is not null && added != 0)
+        {
+            _mayDouble.Enqueue(string.Create(
+                CultureInfo.InvariantCulture,
+                $"counter '{CliOptions.Shown((string)item["name"]!)}' can count twice, because {cause}; "
+                + $"if an absent member returns with the {added} that the import added, subtract that amount"));
         }
     }
 

@@ -11,11 +11,16 @@ namespace PeerPigeon.Cli.Remote;
 internal static partial class StoreCommand
 {
     private static readonly Argument<string> BlockedOwner = new("ID") { Description = "The owner: its peer id, as pigeon store usage shows it" };
-    private static readonly Argument<string> ExportFile = new("FILE") { Description = "The file to write; an existing file is replaced" };
+    private static readonly Argument<string> ExportFile = new("FILE") { Description = "The file to write" };
     private static readonly Argument<FileInfo?> ImportFile = CliOptions.FileArgument("FILE", "A file that pigeon store export wrote");
 
     private static readonly Option<string?> ExportedBucket = BucketOption.One("Export only this bucket [default: all buckets that the peer keeps]");
     private static readonly Option<string?> ImportBucket = BucketOption.One("Write everything into this bucket [default: the buckets in the file]");
+
+    private static readonly Option<bool> Alone = new("--alone")
+    {
+        Description = "This peer has the only copy: replace FILE even if it has compared with no other member",
+    };
 
     private static IEnumerable<Verb> MaintenanceVerbs(CliEnvironment env) =>
     [
@@ -33,8 +38,14 @@ internal static partial class StoreCommand
             ("Remaining entries", ["Also run it on each peer that owns documents or has added to a counter. While anything is left, the exit code is 1."])),
         Sub(
             "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", env,
-            ExportAsync, [ExportFile], [ExportedBucket], ["pigeon store export backup.jsonl"],
-            ["One skipped line for each omitted item (name, reason), then one exported line: count, skipped."],
+            ExportAsync, [ExportFile], [ExportedBucket, Alone], ["pigeon store export backup.jsonl"],
+            ["One skipped line for each omitted item (name, reason), then one exported line: count, skipped, file (null: none was written)."],
+            (
+                "Existing file",
+                [
+                    "It is kept if it has data that would be lost, and the export is empty, incomplete, or compared with no other member.",
+                    "The export then goes to FILE.unverified, unless it is empty, and the exit code is 1.",
+                ]),
             ("File format", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
         Sub(
             "store", "import", "Import a file from pigeon store export into this network.", env, ImportAsync, [ImportFile], [ImportBucket],
@@ -44,6 +55,7 @@ internal static partial class StoreCommand
                 "Existing data",
                 [
                     "Documents and fields of the same name are replaced, and counters are set to the file's values; nothing is deleted.",
+                    "Changes since the export that this peer has not received yet still apply when they arrive.",
                     "This peer becomes the owner of the exporter's documents. If anything is refused, the rest is written and the exit code is 1.",
                 ])),
     ];
@@ -61,7 +73,8 @@ internal static partial class StoreCommand
 
     private static async Task ReencryptAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        await StoreBackup.AwaitCatchUpAsync(node);
+        if (!StoreBackup.HasCompared(await StoreBackup.AwaitCatchUpAsync(node)))
+            env.Error.WriteLine("pigeon store reencrypt: warning: this peer has compared with no other member; if there are any, run it again with them before you drop the key");
         JObject result = await node.WriteAsync(
             HttpMethod.Post, "api/store/reencrypt", body: null, ifVersion: null, ("rewritten", JTokenType.Integer), ("left", JTokenType.Array));
         JObject[] left = [.. NodeJson.Objects(result["left"])];
@@ -83,13 +96,22 @@ internal static partial class StoreCommand
     private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         StoreBackup backup = BackupOf(node, parsed, env);
-        Report("exported", await backup.ExportAsync(UserPath.Of(parsed.GetValue(ExportFile)!), parsed.GetValue(ExportedBucket)), backup, parsed, env);
+        string path = UserPath.Of(parsed.GetValue(ExportFile)!);
+        (int count, string? file, string? doubt) = await backup.ExportAsync(path, parsed.GetValue(ExportedBucket), parsed.GetValue(Alone));
+        Report("exported", new() { ["count"] = count, ["skipped"] = backup.Skipped, ["file"] = file }, parsed, env);
+        if (doubt is not null)
+            throw new CliException(
+                ExitCodes.Failed,
+                $"pigeon store export: kept '{Printable.Of(path)}'{(file is null ? "" : $" and wrote '{Printable.Of(file)}'")}, because {doubt}");
+        RequireAll("exported", backup);
     }
 
     private static async Task ImportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         StoreBackup backup = BackupOf(node, parsed, env);
-        Report("imported", await backup.ImportAsync(parsed.GetValue(ImportFile)!, parsed.GetValue(ImportBucket)), backup, parsed, env);
+        int count = await backup.ImportAsync(parsed.GetValue(ImportFile)!, parsed.GetValue(ImportBucket));
+        Report("imported", new() { ["count"] = count, ["skipped"] = backup.Skipped }, parsed, env);
+        RequireAll("imported", backup);
     }
 
     private static StoreBackup BackupOf(NodeClient node, ParseResult parsed, CliEnvironment env) => new(node, env.Time, (name, reason) =>
@@ -98,14 +120,18 @@ internal static partial class StoreCommand
             env.WriteEvent("skipped", ("name", name), ("reason", reason));
         else
             env.Out.WriteLine($"skipped {Printable.Of(name)}: {Printable.Of(reason)}");
-    });
+    }, warning => env.Error.WriteLine($"pigeon store: warning: {warning}"));
 
-    private static void Report(string what, int count, StoreBackup backup, ParseResult parsed, CliEnvironment env)
+    private static void Report(string what, JObject result, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
-            env.WriteEvent(what, ("count", count), ("skipped", backup.Skipped));
+            env.WriteEvent(what, result);
         else
-            env.Out.WriteLine($"{count} {what}, {backup.Skipped} skipped");
+            env.Out.WriteLine($"{result["count"]} {what}, {result["skipped"]} skipped");
+    }
+
+    private static void RequireAll(string what, StoreBackup backup)
+    {
         if (backup.Failed > 0)
             throw new CliException(ExitCodes.Failed, $"pigeon store: {Counted.Of(backup.Failed, "item")} could not be {what}; the lines above say why");
     }

@@ -54,7 +54,8 @@ internal static partial class StoreCommand
                 [
                     "Other members remove the documents only if they list this peer's id in storage.operators. An owner that returns restores them.",
                     "Private documents without readers are also removed from members where this peer cannot list them.",
-                    "Counters keep their values. Prune on one peer at a time, or their shares count twice.",
+                    "Counters keep their values. This peer absorbs their shares after 30 days, or a year if the writer had a state directory.",
+                    "A peer that has compared with no other member needs --owner for documents, and drops only its own unreadable copies.",
                 ])),
         NodeVerb.Sub(
             "store", "end-compatibility", "Declare that all members of version 0.2.0 have been upgraded or retired.", env, EndCompatibilityAsync,
@@ -82,6 +83,8 @@ internal static partial class StoreCommand
                 env.Out.WriteLine(Describe(bucket));
             foreach (JObject share in NodeJson.Objects(bucket["shares"]))
                 env.Out.WriteLine(RowOf(share));
+            if (NodeJson.Flag(bucket["incomplete"]))
+                env.Out.WriteLine("incomplete: this peer had no room for some entries, or has lost them; check its limits and its disk");
             if (NodeJson.Number(bucket["unreadable"]) is > 0 and var unreadable)
                 env.Out.WriteLine($"unreadable entries: {unreadable}; check this peer's key file, or run pigeon store prune --unreadable");
         }
@@ -117,6 +120,8 @@ internal static partial class StoreCommand
         env.Out.WriteLine(
             $"{ProgressText.Bytes(removed.Sum(share => NodeJson.Number(share["bytes"]) ?? 0))} "
             + (parsed.GetValue(DryRun) ? "would be removed" : "removed") + " from this peer");
+        if (!parsed.GetValue(OnlyUnreadable) && !parsed.GetValue(OnlyDropped) && removed.Any(share => NodeJson.Raw(share["kind"]) == "counter"))
+            env.Out.WriteLine("shares of counters keep their space for 30 days, or a year if their writer had a state directory");
         if (!NodeJson.Flag(result["operator"]) && !parsed.GetValue(OnlyUnreadable) && !parsed.GetValue(OnlyDropped))
             env.Error.WriteLine("pigeon store prune: other members keep the documents until they list this peer's id in peerpigeon.storage.operators");
     }

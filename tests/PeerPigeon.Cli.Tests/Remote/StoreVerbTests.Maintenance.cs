@@ -65,7 +65,7 @@ public sealed partial class StoreVerbTests
                 Assert.Equal("7 imported, 0 skipped", await OneAsync("store", "import", file));
 
             Assert.Equal("7 exported, 0 skipped", await OneAsync("store", "export", file));
-            Assert.Equal(lines.Order(), (await File.ReadAllLinesAsync(file)).Order());
+            Assert.Equal(lines[1..].Order(), (await File.ReadAllLinesAsync(file))[1..].Order());      // the header names the peer and the time
         }
         finally
         {

@@ -24,6 +24,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
         await _peers.DisposeAsync();
         _out.Dispose();
         _error.Dispose();
+        _backups?.Delete(recursive: true);
     }
 
     [Fact]

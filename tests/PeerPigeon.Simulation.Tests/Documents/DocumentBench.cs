@@ -115,6 +115,15 @@ public abstract class DocumentBench : IDisposable
         World.Advance(Minute / 2);
     }
 
+    /// <summary>Restarts peers after a long time, and runs them until their periodic maintenance is done.</summary>
+    internal void SkipAhead(TimeSpan time, params SimulatedPeer[] peers)
+    {
+        foreach (SimulatedPeer peer in World.Peers)
+            peer.ClockSkew += time;
+        Restart(peers);
+        World.Advance(TimeSpan.FromHours(6.5));
+    }
+
     internal string[] Names(SimulatedPeer peer) =>
         [.. Run(() => peer.Mesh.Storage.ListAsync(new() { Limit = 1000 })).Documents.Select(document => document.Name)];
 

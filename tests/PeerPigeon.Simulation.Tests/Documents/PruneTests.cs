@@ -34,6 +34,9 @@ public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = 
         Assert.Equal(DocumentKind.Counter, Assert.Single(Run(() => office.Mesh.Storage.PruneAsync(new() { Owners = [gone.Id] })).Removed).Kind);
         away.Join();
         World.Advance(Minute);
+        Assert.All([office, shop, away], peer => Assert.Equal(
+            (3, 6L), (Names(peer).Length, Run(() => peer.Mesh.Storage.Counter("visits").GetAsync()))));
+        SkipAhead(366 * Day, office, shop, away);
 
         Assert.All([office, shop, away], peer => Assert.Equal(
             (3, 6L, 2),
@@ -141,6 +144,51 @@ public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = 
         Assert.Equal(2, Run(() => peer.Mesh.Storage.PruneAsync(new() { Unreadable = true })).Removed.Sum(share => share.Entries));
 
         Assert.Equal((0, "2"), (UsageOf(peer, "default").Unreadable, Read(peer, "new")));
+    }
+
+    [Fact]
+    public void Operator_that_has_compared_with_nobody_does_not_take_the_others_for_departed()
+    {
+        SimulatedPeer[] peers = Members(2);
+        Store(peers[1], "status", "open", DocumentSpace.Public);
+        Depart(peers);
+        Restart(peers[0]);
+        World.Advance(Minute);
+
+        Assert.Equal(CatchUpState.Alone, peers[0].Mesh.Storage.CatchUp);
+        Assert.Equal(MeshErrors.NotConnected, Refused(() => Do(() => peers[0].Mesh.Storage.PruneAsync(Recent))));
+        Assert.Single(Names(peers[0]));
+    }
+
+    [Fact]
+    public void Operator_with_a_fast_clock_does_not_take_the_others_for_departed()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Store(peers[2], "status", "open", DocumentSpace.Public);
+        Depart(peers[2]);
+        peers[0].ClockSkew = 40 * Day;
+
+        Assert.Empty(Run(() => peers[0].Mesh.Storage.PruneAsync()).Removed);
+    }
+
+    [Fact]
+    public void Lone_peer_does_not_delete_unreadable_entries_that_others_have_reencrypted()
+    {
+        NetworkKey key = NetworkKey.Create(new Random(1)), rotated = key.Rotate(World.Now, new Random(2));
+        SimulatedPeer[] peers = Members(2, key);
+        Store(peers[1], "price", "1");
+        Depart(peers);
+        peers[1].SetNetworkKey(rotated);
+        peers[0].SetNetworkKey(rotated.WithoutOld(World.Now));
+
+        Apart(peers, () =>
+        {
+            Array.ForEach(peers, peer => RestartOffline(peer));
+            Do(() => peers[1].Mesh.Storage.ReencryptAsync());
+            Assert.Single(Run(() => peers[0].Mesh.Storage.PruneAsync(new() { Unreadable = true })).Removed);
+        });
+
+        Assert.All(peers, peer => Assert.Equal("1", Read(peer, "price")));
     }
 
     private void Depart(params SimulatedPeer[] peers)

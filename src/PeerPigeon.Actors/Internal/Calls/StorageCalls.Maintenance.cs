@@ -1,9 +1,11 @@
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-// The calls that work through whole buckets, in steps between which other calls run.
+// The calls for backups, and those that work through whole buckets, in steps between which other calls run.
 internal sealed partial class StorageCalls
 {
     // This many writes share one commit.
@@ -50,6 +52,21 @@ internal sealed partial class StorageCalls
 
         return result;
     }
+
+    internal Task<ExportedCounter> ExportCounterAsync(string name, CancellationToken stop) =>
+        AskAsync<ExportedCounter>(new ExportCounter(name), stop);
+
+    /// <summary>Merges the exported entries of a counter, and then sets its value.</summary>
+    /// <returns>The number of entries that cannot be decrypted, and the amount that was added to reach the value.</returns>
+    internal async Task<(long Unreadable, long Added)> ImportCounterAsync(
+        string name, IEnumerable<RawJson> entries, long value, CancellationToken stop)
+    {
+        MergedCounter merged = await AskAsync<MergedCounter>(new MergeCounter(name, [.. entries]), stop);
+        return (merged.Unreadable, (await AskAsync<Total>(new SetCounter(name, value, merged.Shares), stop)).Value);
+    }
+
+    internal Task ImportFieldAsync(string name, string field, JToken value, long asOf, CancellationToken stop) =>
+        AskAsync<Changed>(new SetItem(DocumentKind.Map, name, field, ApplicationJson.Write(value)) { AsOf = asOf }, stop);
 
     private async Task<int> WriteAllAsync(IEnumerable<IWrite> writes, ulong id, CancellationToken stop)
     {

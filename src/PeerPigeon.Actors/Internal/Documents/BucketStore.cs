@@ -23,6 +23,8 @@ internal sealed class BucketStore
     private readonly SharedWrites _shared;
     private readonly CounterWrites _counters;
     private readonly CounterUpkeep _counterUpkeep;
+    private readonly CounterBackups _counterBackups;
+    private readonly RetiredShares _retiredShares;
     private readonly RetiredOwners _retired;
     private readonly BucketNameNote _nameNote;
     private readonly DocumentExpiry _expiry;
@@ -54,9 +56,13 @@ internal sealed class BucketStore
         _horizon = new(mesh, _table, _pending, writers, agreed);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
+        ExclusiveSums exclusive = new(mesh, _table, writers, _counters);
+        _counterBackups = new(mesh, _table, _names, writers, _counters, exclusive);
+        _retiredShares = new(mesh, _table, writers, _counters, exclusive, _counterBackups, _pending.Contains);
         _counterUpkeep = new(
-            _table, _counters, run, mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasV020Members, Write, clock);
-        Sync.Compared += _ => _counterUpkeep.ReleaseOwn();
+            _table, _counters, _retiredShares, () => MayRemoveShares ? agreed.Now : null, mesh.Settings.Documents.DeletionsKept,
+            () => catchUp.HasCompared, HasV020Members, Write, clock);
+        Sync.Compared += _ => _counterUpkeep.OnCompared();
         Sync.Compared += _ =>
         {
             if (catchUp.HasCompared)
@@ -65,7 +71,7 @@ internal sealed class BucketStore
         Sync.ClockReported += agreed.OnClock;
         (_retired, _nameNote) = (new(context, _table, writers), new(context, _table, writers));
         _retired.Ended += Sync.Resync;
-        Pruning = new(mesh, _table, run, _retired, _counters, new(_table, _names, writers, _writes, _shared));
+        Pruning = new(mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares, new(_table, _names, writers, _writes, _shared));
         Dropped = Bucket.IsKept ? null
             : new(context, _table, (others, then) => Sync.Confirmations.Begin(then, members: 1, HandOverTimeout, others));
         if (Dropped is { } dropped)
@@ -135,6 +141,9 @@ internal sealed class BucketStore
 
     public LegacyDocumentRequests Legacy { get; }
 
+    // A peer that has been cut off since its comparison may have missed additions.
+    private bool MayRemoveShares => Sync.CatchUp.HasCompared && !Memory.Holders.IsEmpty && Access?.MayWrite(_context.Mesh.Self) != false;
+
     /// <summary>Restores the rows stored by an earlier run.</summary>
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public void Restore(IReadOnlyList<object> rows)
@@ -188,6 +197,7 @@ internal sealed class BucketStore
         GetItems m => _shared.Get(m),
         GetConflicts m => _shared.Get(m),
         GetTotal m => _counters.Get(m.Name),
+        ExportCounter m => _counterBackups.Export(m.Name),
         List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
         FindStale m => FindStale(m.Branch),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
@@ -259,6 +269,8 @@ internal sealed class BucketStore
                 case SetItem { IsDefault: true } m: _shared.SetDefault(m, End); break;
                 case SetItem m: _shared.Set(m, End); break;
                 case Count m: _counters.Count(m, End); break;
+                case MergeCounter m: _counterBackups.Merge(m.Name, m.Entries, End); break;
+                case SetCounter m: _counterBackups.Set(m, End); break;
                 case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
                 case Block m: Blocked.Set(m, End); break;
@@ -287,6 +299,7 @@ internal sealed class BucketStore
             case null: end(new Done()); break;      // it was replaced while the call waited
             case DocumentKind.Document: _writes.Rewrite(head, answer => end(answer as MeshProtocol.Refused ?? (object)new Done())); break;
             case DocumentKind.Map or DocumentKind.Set: _shared.Rewrite(head, end); break;
+            case DocumentKind.Counter when !head.Writer.SameBytes(_context.Mesh.Self): _retiredShares.TakeOver(head, end); break;
             default: _counters.Rewrite(head, end); break;
         }
     }
@@ -305,7 +318,7 @@ internal sealed class BucketStore
 
     private Stale FindStale(int branch)
     {
-        Stale stale = new Reencryption(_context.Mesh, _table, _names).Find(branch);
+        Stale stale = new Reencryption(_context.Mesh, _table, _names, sum => Sync.CatchUp.HasCompared && _retiredShares.IsRetired(sum)).Find(branch);
         if (branch == 0 && _table.Entries.Count > 0)
         {
             _nameNote.Invalidate();

@@ -95,12 +95,30 @@ internal static class StorageProtocol
         /// <summary>The number of this run's last write when the call came.</summary>
         public long After { get; init; }
 
+        /// <inheritdoc cref="VersionRequest.AsOf" />
+        public long? AsOf { get; init; }
+
         /// <summary>Whether the value is a default, which leaves an existing field unchanged. The reply is then <see cref="Items"/>.</summary>
         public bool IsDefault { get; init; }
     }
 
     /// <summary>Add to a counter; answered with <see cref="Total"/>.</summary>
     public sealed record Count(string Name, long Amount) : IWrite;
+
+    /// <summary>Answered with <see cref="ExportedCounter"/>.</summary>
+    public sealed record ExportCounter(string Name) : ICommand;
+
+    /// <summary>The value of a counter, and the signed entries that it is computed from.</summary>
+    public sealed record ExportedCounter(long Value, ImmutableArray<RawJson> Entries);
+
+    /// <summary>Merge exported entries; answered with <see cref="MergedCounter"/>.</summary>
+    public sealed record MergeCounter(string Name, ImmutableArray<RawJson> Entries) : IWrite;
+
+    /// <summary>The items of the shares in an export, and the number of its entries that cannot be decrypted.</summary>
+    public sealed record MergedCounter(ImmutableHashSet<string> Shares, int Unreadable);
+
+    /// <summary>Set a counter to an imported value; answered with <see cref="Total"/>: the difference.</summary>
+    public sealed record SetCounter(string Name, long Value, ImmutableHashSet<string> Shares) : IWrite;
 
     /// <summary>Remove every item; answered with <see cref="Changed"/>.</summary>
     public sealed record Clear(DocumentKind Kind, string Name) : IWrite;

@@ -3,27 +3,32 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Releases the space of cleared counters, and repeats additions of this peer that went to a sum which no longer counts.</summary>
+/// <summary>Releases the space of cleared and retired shares, and repeats additions of this peer that went to a sum which no longer counts.</summary>
 /// <remarks>The second happens after a disk was restored, or after another member has absorbed the sum.</remarks>
 /// <param name="table">The documents.</param>
 /// <param name="counters">Writes the sums.</param>
-/// <param name="run">The wall clock.</param>
+/// <param name="retired">Absorbs the shares of departed writers.</param>
+/// <param name="agreedNow">The time that other members agree has passed; null while this peer may not remove the shares of others.</param>
 /// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
 /// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
 /// <param name="hasV020Members">Whether clearing a counter deletes the sums, including concurrent additions.</param>
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="clock">The timers.</param>
 internal sealed class CounterUpkeep(
-    DocumentTable table, CounterWrites counters, RunClock run, TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasV020Members,
-    Action<IWrite, Action<object>> enqueue, IActorClock clock)
+    DocumentTable table, CounterWrites counters, RetiredShares retired, Func<long?> agreedNow, TimeSpan deletionsKept, Func<bool> hasCompared,
+    Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
-    private const long AbandonedAfter = 30 * TimeSpan.MillisecondsPerDay;
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(30);
 
     private static readonly TimeSpan ReleaseDelay = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromMinutes(1);
 
     private readonly SortedSet<string> _cleared = new(StringComparer.Ordinal);      // counters in which a sum of this peer has a marker
-    private bool _isStopped;
+    private bool _isStopped, _isDue;
+
+    /// <summary>How long a cleared or retired share waits for additions that this peer has not seen.</summary>
+    public static TimeSpan GracePeriodOf(CounterShare? share, TimeSpan deletionsKept) =>
+        share is { IsContinued: true } ? deletionsKept : AbandonedAfter;
 
     /// <inheritdoc cref="DocumentReplica.Changed" />
     public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
@@ -38,8 +43,30 @@ internal sealed class CounterUpkeep(
             clock.Next(() => Repeat(name, sum, () => [.. LostRuns(runs, sum, after)]));
     }
 
-    /// <summary>Releases this peer's cleared sums, once it is sure to have their latest versions.</summary>
-    public void ReleaseOwn()
+    /// <summary>This peer has compared with a member, so it can do the work that had to wait for that.</summary>
+    public void OnCompared()
+    {
+        ReleaseOwn();
+        if (_isDue && agreedNow() is not null)
+            RunMaintenance();
+    }
+
+    /// <summary>Releases the cleared sums, and absorbs the retired ones, that have waited long enough.</summary>
+    public void RunMaintenance()
+    {
+        long? now = agreedNow();
+        _isDue = now is null;
+        foreach (string name in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared && hasCompared()).Select(head => head.Name)
+            .Distinct(StringComparer.Ordinal).ToArray())
+            Release(name, share => counters.IsOwn(share.Latest) || IsAbandoned(share, now));
+        foreach (DeferredWrite write in now is null || _isStopped ? [] : retired.Settle(now.Value))
+            enqueue(write, static _ => { });
+    }
+
+    public void End() => _isStopped = true;
+
+    // Only after a comparison is this peer sure to have the latest versions of its own sums.
+    private void ReleaseOwn()
     {
         if (!hasCompared())
             return;
@@ -48,18 +75,8 @@ internal sealed class CounterUpkeep(
         _cleared.Clear();
     }
 
-    /// <summary>Releases the cleared sums that have waited long enough.</summary>
-    public void RunMaintenance()
-    {
-        foreach (string name in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared && hasCompared()).Select(head => head.Name)
-            .Distinct(StringComparer.Ordinal).ToArray())
-            Release(name, share => counters.IsOwn(share.Latest) || IsAbandoned(share));
-    }
-
-    public void End() => _isStopped = true;
-
-    private bool IsAbandoned(CounterShare share) => share.Latest.Causality is not null && share.Markers.All(
-        marker => run.Now - (marker.Clock >> Causality.LogicalBits) > (share.IsContinued ? deletionsKept.TotalMilliseconds : AbandonedAfter));
+    private bool IsAbandoned(CounterShare share, long? now) => share.Latest.Causality is not null
+        && share.Markers.All(marker => now - (marker.Clock >> Causality.LogicalBits) > GracePeriodOf(share, deletionsKept).TotalMilliseconds);
 
     private void Release(string storedName, Func<CounterShare, bool> isFinal)
     {

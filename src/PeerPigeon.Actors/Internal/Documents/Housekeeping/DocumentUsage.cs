@@ -20,6 +20,7 @@ internal static class DocumentUsage
             PendingCount = store.PendingCount,
             Unreadable = CountUnreadable(store.Table),
             CatchUp = store.Bucket.State.CatchUp,
+            IsIncomplete = store.Sync.LacksEntries,
             Shares = SharesOf(store.Bucket, store.Table.Entries.All.Where(head => !head.IsQueued)),
         };
     }

@@ -86,6 +86,9 @@ internal sealed class DocumentSync : ISyncHost
     /// <inheritdoc cref="V020Members.AreAny" />
     public bool HasV020Members => V020.AreAny;
 
+    /// <summary>Whether this peer knows that it lacks entries, because it had no room for them or has lost them since it compared.</summary>
+    public bool LacksEntries => _refused.IsFull || _refused.IsWaitingForDisk || CatchUp is { State: CatchUpState.Compared, HasCompared: false };
+
     ImmutableArray<ulong> ISyncHost.Blocked => _blocked.Prefixes;
 
     private bool IsPartial => _refused.IsPartial || !_blocked.Prefixes.IsEmpty;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
@@ -53,12 +54,11 @@ internal sealed class CounterWrites(
     }
 
     /// <summary>Moves the shares of departed writers into this peer's, and replies with <see cref="Done"/>. The value does not change.</summary>
-    /// <remarks>If two peers do this concurrently, the amounts count twice.</remarks>
+    /// <remarks>It deletes unseen additions too, and only one peer may do it. <see cref="RetiredShares"/> decides when that is safe.</remarks>
     /// <exception cref="MeshException">It cannot be written.</exception>
-    public void Absorb(string name, Func<EntryHead, bool> hasDeparted, Action<object> end)
+    public void Absorb(string name, CounterShare[] shares, Action<object> end)
     {
         DhtKey key = names.CollectionKey(name);
-        CounterShare[] shares = [.. CounterShare.AllOf(table, key.Name).Where(share => share.Amount is not null && hasDeparted(share.Latest))];
         if (shares.Length == 0)
             end(new Done());
         else
@@ -100,7 +100,26 @@ internal sealed class CounterWrites(
     /// <summary>Whether the current run has made these additions to one of this peer's sums.</summary>
     public bool IsCurrent(EntryHead sum, CounterRun run) => writers.Origins.IsOwn(sum.Causality!.Origins[0] with { Number = run.Id });
 
+    /// <summary>Creates a sum of this peer that no later addition continues.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public EntryHead MakeSum(string name, DhtKey key, Dot origin, decimal amount)
+    {
+        RequireInRange(name, amount);
+        return Make(
+            key, new(name, $"{RequireKey().Id}.{origin}", RawJson.From((long)amount)), DocumentKind.Counter, (Math.Max(writers.Run.Now, 0), 1),
+            new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = [origin] });
+    }
+
+    private static void RequireInRange(string name, decimal sum)
+    {
+        if (Math.Abs(sum) > JsonNumber.MaxSafeInteger)
+            throw new MeshException(MeshErrors.BadContent, $"counter '{name}' cannot go beyond 2^53 - 1; clear it, or use another");
+    }
+
     private static Action<MeshProtocol.Refused?> Reply(Action<object> end) => refused => end(refused ?? (object)new Done());
+
+    private IPeerKey RequireKey() => mesh.Ports.Key ?? throw new MeshException(
+        MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot add to a counter; omit the id, or use a map");
 
     private Total? TotalOf(DhtKey key)
     {
@@ -113,13 +132,10 @@ internal sealed class CounterWrites(
     private void Add(
         string name, DhtKey key, decimal amount, EntryHead[] deleted, Action<MeshProtocol.Refused?> then, IEnumerable<Dot>? ended = null)
     {
-        if (mesh.Ports.Key is not { } own)
-            throw new MeshException(
-                MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot add to a counter; omit the id, or use a map");
+        IPeerKey own = RequireKey();
         CounterShare? share = CounterShare.AllOf(table, key.Name).FirstOrDefault(one => CanContinue(one) && !deleted.Contains(one.Latest));
         (CounterRuns runs, long total) = share?.Added ?? (CounterRuns.None, 0);
-        if (Math.Abs(total + amount) > JsonNumber.MaxSafeInteger)
-            throw new MeshException(MeshErrors.BadContent, $"counter '{name}' cannot go beyond 2^53 - 1; clear it, or use another");
+        RequireInRange(name, total + amount);
         Dot origin = share?.Latest.Causality!.Origins[0] ?? writers.Origins.Next(owner: null);
         long clock = writers.Run.After(share?.Sums ?? []);
         if (mesh.HasState)
@@ -152,7 +168,8 @@ internal sealed class CounterWrites(
         var runs => Math.Max(runs.Unshared, 1) + (runs.Runs.Any(run => IsCurrent(share.Latest, run)) ? 0UL : 1UL),
     };
 
-    private EntryHead MarkerOf(string name, DhtKey key, CounterShare share)
+    /// <summary>Creates the marker that clears the known additions of a share.</summary>
+    public EntryHead MarkerOf(string name, DhtKey key, CounterShare share)
     {
         (CounterRuns runs, long total) = share.Known;
         Causality causality = new(writers.Run.NextWrite(), Math.Min(writers.Run.After(share.Markers), Causality.MaxClock))
@@ -163,7 +180,8 @@ internal sealed class CounterWrites(
         return Make(key, new(name, share.Latest.Item, RawJson.From(total)), DocumentKind.Cleared, (time, 1), causality);
     }
 
-    private EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)
+    /// <summary>Creates a sum or a marker.</summary>
+    public EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)
     {
         EntryHead head = writers.Entries.Make(amount.Label, causality, () => DocumentEntry.Create(
             key, table.Encryption.Seal(key, amount), mesh.Self, rank.Time, rank.Life, kind: kind, item: amount.Item));

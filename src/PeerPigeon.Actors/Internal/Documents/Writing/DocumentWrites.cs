@@ -55,6 +55,7 @@ internal sealed class DocumentWrites(
             EndsOrigins = space == DocumentSpace.Private
                 && table.Entries.At(EntryHead.PlaceOf(key)).Any(head => head is { IsPrivate: false, IsDeleted: false }),
             Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
+            AsOf = store.Options.AsOf,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.
         RawJson value = held is { IsDeleted: false } && LegacyDocument.TryRead(table.Cache.Load(held).Entry.Value, out LegacyDocument? legacy)

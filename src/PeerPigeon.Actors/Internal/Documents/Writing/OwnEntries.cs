@@ -46,6 +46,12 @@ internal sealed class OwnEntries(
     /// <exception cref="MeshException">There is no room.</exception>
     public void Write(string name, IReadOnlyList<EntryHead> entries, IEnumerable<EntryHead> deleted, Action<MeshProtocol.Refused?> then)
     {
+        if (entries.Count == 0)
+        {
+            then(null);
+            return;
+        }
+
         EntryHead[] replaced =
             [.. entries.SelectMany(head => table.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
         // A copy for members of version 0.2.0 shares its parts with the original, which may stay.

@@ -84,6 +84,11 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
         return removals;
     }
 
+    /// <summary>Creates the removal of all shared origins below one, in its replica.</summary>
+    public EntryHead MakeBelow(string name, Dot origin) => entries.Make(name, new(run.NextWrite(), run.After([])), () => DocumentEntry.Create(
+        DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode([new(0, origin.Number - 1)]), mesh.Self, Math.Max(run.Now, 0),
+        kind: DocumentKind.Removal, item: DocumentReplica.ItemOf(origin.Replica)));
+
     // The runs of a sum end with it, so that a restored writer can tell which of its additions were cleared.
     private static IEnumerable<Dot> OriginsOf(EntryHead head) => head.Causality?.Origins is [var first, ..] origins
         ? origins.Concat(CounterRuns.Of(head).Runs.Where(one => one.Id is >= 0 and <= JsonNumber.MaxSafeInteger)

@@ -77,7 +77,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
         time = Math.Max(time, Math.Max(life, request.HasParts && _lastPartsTime - time is >= 0 and < 60_000 ? _lastPartsTime + 1 : 0));
 
         // A rewrite changes no value, so it must not win over a concurrent edit for being later.
-        long clock = request.Rewritten is not { } rewritten ? run.After(known) : replaced.Max(head => head.Clock) + 1
+        long clock = request.Rewritten is not { } rewritten ? run.After(known, request.AsOf) : replaced.Max(head => head.Clock) + 1
             // Its new time would decide a tie, so it gets ahead of the versions that it has beaten by one.
             + (request.IsProvisional ? 0 : visible.SkipWhile(head => head != rewritten).Skip(1).Count(head => head.Clock == rewritten.Clock));
         if (clock > Causality.MaxClock)
@@ -169,6 +169,9 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
 
     /// <inheritdoc cref="Causality.Expires" />
     public long Expires { get; init; }
+
+    /// <summary>When a restored value was current, in milliseconds since 1970. It loses to concurrent versions that are later.</summary>
+    public long? AsOf { get; init; }
 
     /// <summary>The origin of a new document, if its name already states one.</summary>
     public Dot? Origin { get; init; }

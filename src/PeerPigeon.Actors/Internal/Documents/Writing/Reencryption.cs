@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
 /// <param name="names">Knows who may write.</param>
-internal sealed class Reencryption(MeshContext mesh, DocumentTable table, DocumentNames names)
+/// <param name="mayTakeOver">Whether this peer may replace the sum of another writer.</param>
+internal sealed class Reencryption(MeshContext mesh, DocumentTable table, DocumentNames names, Func<EntryHead, bool> mayTakeOver)
 {
     /// <summary>Searches one branch of the hash tree, so that other calls can run between branches.</summary>
     /// <exception cref="MeshException">The newest key is not in use yet, or the disk cannot be read.</exception>
@@ -29,5 +30,5 @@ internal sealed class Reencryption(MeshContext mesh, DocumentTable table, Docume
 
     private bool MayRewrite(EntryHead head) => head.Description.IsReadable && names.MayWrite(head.Owner)
         && (head.Kind != DocumentKind.Counter
-            || (mesh.Ports.Key is { } own && head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase)));
+            || (mesh.Ports.Key is { } own && (head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase) || mayTakeOver(head))));
 }

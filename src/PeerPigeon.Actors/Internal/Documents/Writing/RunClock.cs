@@ -41,6 +41,11 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
         versions.Select(head => head.Clock + 1).Append(Math.Max(_logical + 1, Math.Min(Now, Causality.MaxClock >> 12) << Causality.LogicalBits))
             .Max();
 
+    /// <summary>The clock for a write that comes after some versions, but is otherwise no later than a time, if one is given.</summary>
+    public long After(IEnumerable<EntryHead> versions, long? asOf) => asOf < Math.Min(Now, Causality.MaxClock >> 12)
+        ? versions.Select(head => head.Clock + 1).Append(asOf.Value << Causality.LogicalBits).Max()
+        : After(versions);
+
     /// <summary>Returns the time and life with which an entry outranks another on peers of version 0.2.0.</summary>
     /// <remarks>They reject timestamps far in the future, so such an entry is outranked by a higher life with the current time.</remarks>
     public (long Time, long Life) Outrank(EntryHead? held)

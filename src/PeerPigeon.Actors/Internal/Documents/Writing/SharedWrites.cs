@@ -50,7 +50,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Set(SetItem set, Action<object> end)
     {
-        VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, table.Encryption.HideItem(set.Item));
+        VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, table.Encryption.HideItem(set.Item)) { AsOf = set.AsOf };
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
         IReadOnlyList<EntryHead> visible = table.Replica.Visible(place);
         Changed changed = new(Existed: visible.Count > 0);

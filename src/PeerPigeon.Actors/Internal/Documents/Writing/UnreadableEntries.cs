@@ -21,12 +21,15 @@ internal sealed class UnreadableEntries(DocumentTable table, DocumentNames names
     };
 
     /// <summary>The unreadable versions that this peer may remove, each with the write that does so and replies with <see cref="Done"/>.</summary>
-    public IEnumerable<(EntryHead Head, DeferredWrite Removal)> Find() => table.Entries.All
+    /// <param name="isLocal">Drops only this peer's copies. A deletion would also delete the versions that others have re-encrypted since.</param>
+    public IEnumerable<(EntryHead Head, DeferredWrite Removal)> Find(bool isLocal) => table.Entries.All
         .Where(head => IsUnreadable(table, head) && names.MayWrite(head.Owner))
-        .Select(head => (head, new DeferredWrite(table.Shown(head.Place)?.Description.Label ?? head.Name, end => Remove(head, end))));
+        .Select(head => (head, new DeferredWrite(table.Shown(head.Place)?.Description.Label ?? head.Name, end => Remove(head, isLocal, end))));
 
-    private void Remove(EntryHead head, Action<object> end)
+    private void Remove(EntryHead head, bool isLocal, Action<object> end)
     {
+        if (isLocal)
+            table.Replica.Drop(head);
         if (!head.IsHeld)
             end(new Done());
         else if (head.Kind == DocumentKind.Counter || table.Shown(head.Place) is not { Description.Label: not null } readable)

@@ -1,0 +1,66 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Cli.Remote;
+
+/// <summary>Tracks what replacing an existing export would lose.</summary>
+internal sealed class PreviousBackup
+{
+    // The items that the new export has not repeated, by a hash of their identity. Hashes keep the memory small.
+    private readonly Dictionary<UInt128, (UInt128 Value, string Bucket, bool IsOwned, bool IsMissing)> _lost = [];
+    private int _count;
+    private bool _isDamaged;
+
+    /// <summary>The peer that wrote it; null if the file does not say.</summary>
+    public string? Peer { get; private set; }
+
+    public bool LosesAnything => _isDamaged || _lost.Count > 0;
+
+    /// <summary>Whether the new export lacks most of its items, or a document that its peer owned.</summary>
+    public bool LosesMuch =>
+        _lost.Values.Count(item => item.IsMissing) * 2 > _count || _lost.Values.Any(item => item is { IsMissing: true, IsOwned: true });
+
+    /// <summary>The buckets in which the new export lacks an item, or has another value.</summary>
+    public IEnumerable<string> ChangedBuckets =>
+        _lost.Values.Select(item => item.Bucket).Concat(_isDamaged ? ["default"] : []).Distinct(StringComparer.Ordinal);
+
+    public static async Task<PreviousBackup> ReadAsync(string path, CancellationToken stop)
+    {
+        PreviousBackup previous = new();
+        if (!File.Exists(path) || new FileInfo(path) is not { Length: > 0 } file)
+            return previous;
+        try
+        {
+            await foreach (JObject item in BackupFile.ReadAsync(file, header => previous.Peer = NodeJson.Raw(header["peer"]), stop))
+            {
+                previous._lost[IdentityOf(item)] =
+                    (HashOf(item["value"]!), NodeJson.Raw(item["bucket"]) ?? "default", NodeJson.Raw(item["space"]) is not (null or "shared"), true);
+            }
+        }
+        catch (Exception error) when (error is CliException or IOException)
+        {
+            previous._isDamaged = true;      // it may still be repairable
+        }
+
+        previous._count = previous._lost.Count;
+        return previous;
+    }
+
+    /// <summary>Records an item of the new export, and returns it.</summary>
+    public JObject Compare(JObject item)
+    {
+        UInt128 identity = IdentityOf(item);
+        if (_lost.Remove(identity, out (UInt128 Value, string Bucket, bool IsOwned, bool IsMissing) old) && old.Value != HashOf(item["value"]!))
+            _lost[identity] = old with { IsMissing = false };
+        return item;
+    }
+
+    private static UInt128 IdentityOf(JObject item) => HashOf(new JArray(
+        ((string[])["bucket", "kind", "name", "space", NodeJson.Raw(item["kind"]) == "set" ? "value" : "field"]).Select(field => item[field])));
+
+    private static UInt128 HashOf(JToken json) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(JsonText.Of(json))));
+}

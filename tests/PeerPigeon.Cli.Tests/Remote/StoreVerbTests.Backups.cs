@@ -1,0 +1,132 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore.Tests.Fakes;
+
+namespace PeerPigeon.Cli.Tests.Remote;
+
+// Exports and imports at peers that may lack data.
+public sealed partial class StoreVerbTests
+{
+    private DirectoryInfo? _backups;
+
+    private string Backup => Path.Combine((_backups ??= Directory.CreateTempSubdirectory()).FullName, "nightly.jsonl");
+
+    [Fact]
+    public async Task Exports_from_a_new_disk_keep_the_backup_every_night()
+    {
+        await FillAsync();
+        await OneAsync("store", "export", Backup);
+        await KeepAsync("default");
+
+        await AssertKeptAsync("the export is empty", "--alone");
+        Assert.Single(_backups!.GetFiles());
+        for (var night = 1; night <= 10; night++)
+        {
+            await _peers.First.Storage.StoreAsync("status", $"night {night}");
+            await AssertKeptAsync("another peer", "--alone");
+        }
+
+        await CompareAsync();
+        await AssertKeptAsync("another peer");
+        Assert.Equal(2, _backups.GetFiles().Length);
+        Assert.Contains("night 10", await File.ReadAllTextAsync($"{Backup}.unverified"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lone_peer_replaces_a_backup_only_without_loss_or_on_request()
+    {
+        foreach (string name in (string[])["apple", "pear"])
+        {
+            await OneAsync("store", "put", name, "1");
+            await OneAsync("store", "export", Backup);
+        }
+
+        await OneAsync("store", "put", "pear", "2");
+        await AssertKeptAsync("with no other member");
+        await OneAsync("store", "export", Backup, "--alone");
+
+        await OneAsync("store", "delete", "pear");
+        await CompareAsync();
+        await OneAsync("store", "export", Backup);
+        Assert.Empty(_error.Lines);
+        Assert.DoesNotContain("pear", await File.ReadAllTextAsync(Backup), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Export_from_a_full_store_keeps_the_backup()
+    {
+        await _peers.DisposeAsync();
+        _peers = await TwoPeers.StartAsync(hocon: "peerpigeon.storage { catch-up-timeout = 100 ms, documents = 16 }");
+        await OneAsync("store", "put", "pear", "1");
+        await OneAsync("store", "export", Backup);
+        await OneAsync("store", "put", "pear", "2");
+        for (var i = 0; i < 16; i++)
+            await _peers.Second.Storage.Set("fruit").AddAsync(i);
+        await CompareAsync();
+
+        await AssertKeptAsync("all of bucket 'default'", "--alone");
+    }
+
+    [Fact]
+    public async Task Export_that_skips_items_keeps_the_backup()
+    {
+        string state = Path.Combine(Path.GetDirectoryName(Backup)!, "state");
+        await RestartAsync("default, prices");
+        await OneAsync("store", "put", "pear", "1");
+        await OneAsync("store", "put", "apple", "1", "--bucket", "prices");
+        await OneAsync("store", "export", Backup);
+        await RestartAsync("default");
+
+        await AssertKeptAsync("the export is incomplete", "--alone");
+
+        async Task RestartAsync(string buckets)
+        {
+            await _peers.DisposeAsync();
+            _peers = await TwoPeers.StartAsync(state, hocon: $"peerpigeon.storage {{ catch-up-timeout = 100 ms, buckets = [{buckets}] }}");
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Older_file_warns_about_counters_and_loses_to_later_changes(int version)
+    {
+        await File.WriteAllTextAsync(Backup, $$"""
+            {"format":"peerpigeon-store","version":{{version}}}
+            {"kind":"counter","name":"visits","value":41}
+            {"kind":"map","name":"stock","field":"apple","value":1}
+            {"kind":"document","name":"price","space":"shared","value":1}
+            {"end":3}
+            """);
+        File.SetLastWriteTimeUtc(Backup, DateTime.UnixEpoch.AddYears(30));
+        await _peers.Second.Storage.Map("stock").SetAsync("apple", 2);
+        await _peers.Second.Storage.StoreAsync("price", 2, new() { Space = DocumentSpace.Shared });
+
+        await OneAsync("store", "import", Backup);
+        Assert.Contains("counter 'visits' can count twice", Assert.Single(_error.Lines), StringComparison.Ordinal);
+        await OneAsync("store", "import", Backup);
+        Assert.Empty(_error.Lines);
+        await CompareAsync();
+
+        Assert.Equal("41", await OneAsync("store", "counter", "get", "visits"));
+        Assert.Equal("2", await OneAsync("store", "map", "get", "stock", "apple"));
+        Assert.Equal(2, await _peers.First.Storage.GetAsync<int>("price"));
+    }
+
+    private async Task AssertKeptAsync(string reason, params string[] options)
+    {
+        string before = await File.ReadAllTextAsync(Backup);
+        Assert.Equal(1, await RunAsync(["store", "export", Backup, "--json", .. options]));
+        Assert.Contains(reason, Assert.Single(_error.Lines), StringComparison.Ordinal);
+        Assert.NotEqual(Backup, (string?)JObject.Parse(_out.Lines.First(line => line.Contains("\"exported\"", StringComparison.Ordinal)))["file"]);
+        Assert.Equal(before, await File.ReadAllTextAsync(Backup));
+    }
+
+    private async Task CompareAsync()
+    {
+        await _peers.LinkedAsync();
+        using CancellationTokenSource hung = new(HangGuard);
+        while (_peers.First.Storage.CatchUp != CatchUpState.Compared)
+            await Task.Delay(20, hung.Token);
+    }
+}
