@@ -76,7 +76,7 @@ public sealed class OpenApiTests : IAsyncLifetime
         JToken paths = _document["paths"]!;
 
         Assert.Equal(
-            ["name", "space", "ttl", "ifVersion", "default", "copies", "timeout", "bucket", "If-Match", "If-None-Match"],
+            ["name", "space", "ttl", "ifVersion", "default", "asOf", "copies", "timeout", "bucket", "If-Match", "If-None-Match"],
             paths["/api/storage/{name}"]!["put"]!["parameters"]!.Select(parameter => (string?)parameter["name"]));
         Assert.Equal(
             ["prefix", "owner", "space", "after", "limit", "watch", "current", "bucket"],
