@@ -20,8 +20,15 @@ internal static class BackupFile
 
     private static readonly string[] Kinds = ["document", "map", "set", "counter"];
 
-    public static JObject HeaderOf(string peer, DateTimeOffset time, bool hasBuckets) =>
-        new() { ["format"] = Format, ["version"] = hasBuckets ? VersionWithBuckets : Version, ["peer"] = peer, ["time"] = time.ToUnixTimeMilliseconds() };
+    public static JObject HeaderOf(BackupSource source, DateTimeOffset time, bool hasBuckets, bool hasCompared) => new()
+    {
+        ["format"] = Format,
+        ["version"] = hasBuckets ? VersionWithBuckets : Version,
+        ["peer"] = source.Peer,
+        ["network"] = source.Network,
+        ["time"] = time.ToUnixTimeMilliseconds(),
+        ["alone"] = !hasCompared,
+    };
 
     /// <summary>Writes the items. An existing file is replaced only when the new one is complete.</summary>
     /// <param name="path">The requested file.</param>
@@ -30,7 +37,7 @@ internal static class BackupFile
     /// <param name="choosePath">Given the number of items, returns the file to replace, or null to discard them.</param>
     /// <returns>The number of items.</returns>
     /// <exception cref="CliException">It cannot be written.</exception>
-    public static async Task<int> WriteAsync(string path, JObject header, IAsyncEnumerable<JObject> items, Func<int, string?> choosePath)
+    public static async Task<int> WriteAsync(string path, JObject header, IAsyncEnumerable<JObject> items, Func<int, Task<string?>> choosePath)
     {
         string partial = $"{path}.{Environment.ProcessId}.partial";
         var count = 0;
@@ -52,7 +59,7 @@ internal static class BackupFile
                 file.Flush(flushToDisk: true);
             }
 
-            if (choosePath(count) is { } target)
+            if (await choosePath(count) is { } target)
                 PrivateFiles.Move(partial, target, overwrite: true);
             return count;
         }
@@ -177,3 +184,6 @@ internal static class BackupFile
     private static CliException Bad(FileInfo file, string fault) => new(
         ExitCodes.UsageError, $"pigeon store import: nothing was imported from '{CliOptions.Shown(file.Name)}': {fault}; give a file that pigeon store export wrote");
 }
+
+/// <summary>The peer that an export comes from, and its home network.</summary>
+internal sealed record BackupSource(string Peer, string? Network);

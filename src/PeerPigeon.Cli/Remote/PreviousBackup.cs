@@ -15,14 +15,20 @@ internal sealed class PreviousBackup
     private int _count;
     private bool _isDamaged;
 
-    /// <summary>The peer that wrote it; null if the file does not say.</summary>
-    public string? Peer { get; private set; }
+    /// <summary>Null if the file does not say.</summary>
+    public BackupSource? Source { get; private set; }
+
+    /// <summary>Whether its peer had compared with nobody.</summary>
+    public bool WasAlone { get; private set; }
+
+    public bool IsEmpty => _count == 0;
 
     public bool LosesAnything => _isDamaged || _lost.Count > 0;
 
-    /// <summary>Whether the new export lacks most of its items, or a document that its peer owned.</summary>
-    public bool LosesMuch =>
-        _lost.Values.Count(item => item.IsMissing) * 2 > _count || _lost.Values.Any(item => item is { IsMissing: true, IsOwned: true });
+    public bool LosesMostItems => _lost.Values.Count(item => item.IsMissing) * 2 > _count;
+
+    /// <summary>Whether the new export lacks a document that the file's peer owned.</summary>
+    public bool LosesOwned => _lost.Values.Any(item => item is { IsMissing: true, IsOwned: true });
 
     /// <summary>The buckets in which the new export lacks an item, or has another value.</summary>
     public IEnumerable<string> ChangedBuckets =>
@@ -35,7 +41,7 @@ internal sealed class PreviousBackup
             return previous;
         try
         {
-            await foreach (JObject item in BackupFile.ReadAsync(file, header => previous.Peer = NodeJson.Raw(header["peer"]), stop))
+            await foreach (JObject item in BackupFile.ReadAsync(file, previous.OnHeader, stop))
             {
                 previous._lost[IdentityOf(item)] =
                     (HashOf(item["value"]!), NodeJson.Raw(item["bucket"]) ?? "default", NodeJson.Raw(item["space"]) is not (null or "shared"), true);
@@ -57,6 +63,12 @@ internal sealed class PreviousBackup
         if (_lost.Remove(identity, out (UInt128 Value, string Bucket, bool IsOwned, bool IsMissing) old) && old.Value != HashOf(item["value"]!))
             _lost[identity] = old with { IsMissing = false };
         return item;
+    }
+
+    private void OnHeader(JObject header)
+    {
+        Source = NodeJson.Raw(header["peer"]) is { } peer ? new(peer, NodeJson.Raw(header["network"])) : null;
+        WasAlone = NodeJson.Flag(header["alone"]);
     }
 
     private static UInt128 IdentityOf(JObject item) => HashOf(new JArray(

@@ -3,6 +3,7 @@ using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -48,14 +49,14 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <param name="bucket">The bucket's name.</param>
     public static bool HasCompared(JObject store, string bucket = "default") => NodeJson.Raw((Find(store, bucket) ?? store)["catchUp"]) == "compared";
 
-    /// <summary>Exports the store. If the result is in doubt, an existing file is kept, and the export is written beside it.</summary>
+    /// <summary>Exports the store. If the result is in doubt, an existing file is kept (docs/reference/files.md).</summary>
     /// <param name="path">The file to write.</param>
     /// <param name="only">The bucket to export; null for all that the peer keeps.</param>
-    /// <param name="isAlone">Whether the user vouches for a peer that has compared with nobody.</param>
-    /// <returns>The number of items, the file that has them, if any, and the reason why the existing file was kept, if it was.</returns>
-    public async Task<(int Count, string? File, string? Doubt)> ExportAsync(string path, string? only, bool isAlone)
+    /// <returns>The number of items, the file that has them, if any, and the reason why that is not the requested file.</returns>
+    public async Task<(int Count, string? File, string? Doubt)> ExportAsync(string path, string? only)
     {
         JObject store = await AwaitCatchUpAsync(node, only);
+        BackupSource source = await SourceAsync();
         // A peer that keeps all buckets accepts any name, and an empty export would replace the last backup.
         if (only is not (null or "default") && !NodeJson.Objects(store["shares"]).Any())
             throw new CliException(ExitCodes.Failed, $"pigeon store export: bucket '{CliOptions.Shown(only)}' is empty on this peer; check its name");
@@ -70,32 +71,53 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
 
         buckets = [.. buckets.Select(bucket => bucket.Name == "default" ? bucket with { Name = null } : bucket)];
-        string self = (string)(await node.GetAsync("api/status", ("peerId", JTokenType.String)))["peerId"]!;
         PreviousBackup previous = await PreviousBackup.ReadAsync(path, node.Stopping);
+        string[] names = [.. buckets.Select(bucket => bucket.Name ?? "default")];
+        string? uncompared = Array.Find(names, bucket => !HasCompared(store, bucket));
         (string? target, string? doubt) = (path, null);
         int written = await BackupFile.WriteAsync(
-            path, BackupFile.HeaderOf(self, time.GetUtcNow(), hasBuckets: buckets.Exists(bucket => bucket.Name is not null)),
+            path, BackupFile.HeaderOf(source, time.GetUtcNow(), buckets.Exists(bucket => bucket.Name is not null), hasCompared: uncompared is null),
             buckets.ToAsyncEnumerable()
-                .SelectMany(bucket => ItemsAsync(self, bucket.Name, bucket.Shares).Select(item => previous.Compare(In(bucket.Name, item)))),
-            count => target = (doubt = previous.LosesAnything ? DoubtOf(count) : null) is null ? path : count > 0 ? $"{path}.unverified" : null);
-        if (doubt is null && buckets.Select(bucket => DoubtAbout(bucket.Name ?? "default")).FirstOrDefault(one => one is not null) is { } harmless)
-            warn($"the export may lack data, because {harmless}");
+                .SelectMany(bucket => ItemsAsync(source.Peer, bucket.Name, bucket.Shares).Select(item => previous.Compare(In(bucket.Name, item)))),
+            ChooseTargetAsync);
         return (written, target, doubt);
+
+        async Task<string?> ChooseTargetAsync(int count)
+        {
+            await RequireSourceAsync(source);
+            if (previous.LosesAnything && (doubt = DoubtOf(count)) is not null)
+                return target = count > 0 ? $"{path}.unverified" : null;
+            if (names.Select(GapIn).FirstOrDefault(gap => gap is not null) is { } gap)
+                warn($"the export may lack data, because {gap}");
+            if (uncompared is not null)
+                warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{KeepPrevious()}");
+            return path;
+        }
+
+        // The last compared export has a name of its own, so that it outlasts any number of nights alone.
+        string KeepPrevious()
+        {
+            if (!File.Exists(path))
+                return "";
+            string kept = path + (previous.WasAlone || previous.IsEmpty ? ".previous" : ".compared");
+            PrivateFiles.Move(path, kept, overwrite: true);
+            return $"; the previous file is kept as '{Printable.Of(kept)}'";
+        }
 
         string? DoubtOf(int count) => count == 0 ? "the export is empty; import the file to restore its data, or move it away"
             : Failed > 0 ? "the export is incomplete; fix the skipped items, or move the file away"
             // A peer with a new disk may have compared only with members that know as little.
-            : previous is { Peer: { } other, LosesMuch: true } && other != self
-                ? $"another peer ({CliOptions.Shown(other)}) wrote it, and this one lacks much of it; import the file, or move it away"
-            : previous.ChangedBuckets.Where(bucket => (only ?? bucket) == bucket).Select(DoubtAbout).FirstOrDefault(one => one is not null);
+            : previous.Source is { } other && other != source && (uncompared is not null || previous.LosesMostItems || previous.LosesOwned)
+                ? "it comes from another peer or network, and has data that the export lacks; import the file, or move it away"
+            : uncompared is not null && previous.LosesMostItems
+                ? "the peer lacks most of its items, and has compared with no other member; start one, import the file, or move it away"
+            : previous.ChangedBuckets.Where(bucket => (only ?? bucket) == bucket).Select(GapIn).FirstOrDefault(gap => gap is not null);
 
-        string? DoubtAbout(string bucket) => (Find(store, bucket), CliOptions.Shown(bucket)) switch
+        string? GapIn(string bucket) => (Find(store, bucket), CliOptions.Shown(bucket)) switch
         {
             (null, var shown) when store["buckets"] is not null => $"the peer has no bucket '{shown}'; wait until it arrives, or move the file away",
             ({ } found, var shown) when NodeJson.Flag(found["incomplete"]) || NodeJson.Number(found["unreadable"]) > 0 =>
                 $"the peer has not stored, or cannot decrypt, all of bucket '{shown}'; check pigeon store usage, or export from another peer",
-            (_, var shown) when !isAlone && !HasCompared(store, bucket) =>
-                $"the peer has compared bucket '{shown}' with no other member; start one, or pass --alone if this peer has the only copy",
             _ => null,
         };
     }
@@ -117,9 +139,12 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         JObject store = await AwaitCatchUpAsync(node, into);
         if (buckets.Any(bucket => bucket is not null))
             RequireBuckets(store);
+        BackupSource destination = await SourceAsync();
         var count = 0;
         await foreach (JObject[] items in BackupFile.ReadAsync(file, onHeader: null, node.Stopping).Select(item => In(into, item)).Chunk(Concurrency))
         {
+            await RequireSourceAsync(destination);
+
             // Shared documents come first: one cannot be created while an own document has its name.
             foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeJson.Raw(item["space"]) == "shared"))
             {
@@ -163,6 +188,18 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         {
             return refused.Message[(refused.Message.IndexOf(": ", StringComparison.Ordinal) + 2)..];
         }
+    }
+
+    private async Task<BackupSource> SourceAsync()
+    {
+        JObject status = await node.GetAsync("api/status", ("peerId", JTokenType.String));
+        return new((string)status["peerId"]!, NodeJson.Raw(status["originalNetworkName"]));
+    }
+
+    private async Task RequireSourceAsync(BackupSource source)
+    {
+        if (await SourceAsync() != source)
+            throw new CliException(ExitCodes.Failed, "pigeon store: the peer has changed its id or its network meanwhile; check it, and try again");
     }
 
     private bool CheckSucceeded(string name, string? refusal)

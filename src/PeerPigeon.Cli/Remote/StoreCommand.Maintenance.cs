@@ -17,11 +17,6 @@ internal static partial class StoreCommand
     private static readonly Option<string?> ExportedBucket = BucketOption.One("Export only this bucket [default: all buckets that the peer keeps]");
     private static readonly Option<string?> ImportBucket = BucketOption.One("Write everything into this bucket [default: the buckets in the file]");
 
-    private static readonly Option<bool> Alone = new("--alone")
-    {
-        Description = "This peer has the only copy: replace FILE even if it has compared with no other member",
-    };
-
     private static IEnumerable<Verb> MaintenanceVerbs(CliEnvironment env) =>
     [
         NodeVerb.Sub(
@@ -38,13 +33,13 @@ internal static partial class StoreCommand
             ("Remaining entries", ["Also run it on each peer that owns documents or has added to a counter. While anything is left, the exit code is 1."])),
         Sub(
             "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", env,
-            ExportAsync, [ExportFile], [ExportedBucket, Alone], ["pigeon store export backup.jsonl"],
+            ExportAsync, [ExportFile], [ExportedBucket], ["pigeon store export backup.jsonl"],
             ["One skipped line for each omitted item (name, reason), then one exported line: count, skipped, file (null: none was written)."],
             (
                 "Existing file",
                 [
-                    "It is kept if it has data that would be lost, and the export is empty, incomplete, or compared with no other member.",
-                    "The export then goes to FILE.unverified, unless it is empty, and the exit code is 1.",
+                    "A peer that has compared with no other member keeps it as FILE.compared or FILE.previous.",
+                    "An export that is empty, incomplete or lacks much of it exits with 1, and goes to FILE.unverified unless it is empty.",
                 ]),
             ("File format", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
         Sub(
@@ -97,7 +92,7 @@ internal static partial class StoreCommand
     {
         StoreBackup backup = BackupOf(node, parsed, env);
         string path = UserPath.Of(parsed.GetValue(ExportFile)!);
-        (int count, string? file, string? doubt) = await backup.ExportAsync(path, parsed.GetValue(ExportedBucket), parsed.GetValue(Alone));
+        (int count, string? file, string? doubt) = await backup.ExportAsync(path, parsed.GetValue(ExportedBucket));
         Report("exported", new() { ["count"] = count, ["skipped"] = backup.Skipped, ["file"] = file }, parsed, env);
         if (doubt is not null)
             throw new CliException(

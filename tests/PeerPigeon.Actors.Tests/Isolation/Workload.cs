@@ -10,6 +10,9 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
 {
     private static readonly StoreOptions Shared = new() { Space = DocumentSpace.Shared };
 
+    /// <summary>The values whose calls have reported that they arrived.</summary>
+    public List<Mark> Confirmed { get; } = [];
+
     /// <summary>Starts a random share of all calls, without waiting for any.</summary>
     public void Burst(Application app, double share = 0.3)
     {
@@ -47,9 +50,6 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
         mark.HasReturned = true;
         return mark;
     }
-
-    /// <summary>The values whose calls have reported that they arrived.</summary>
-    public List<Mark> Confirmed { get; } = [];
 
     private PeerId ChooseAddressee(Application app) => random.Next(6) switch
     {
@@ -140,11 +140,14 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
 
     private void Delete(Application app)
     {
-        Mark[] stored = [.. ledger.Marks.Where(mark => mark.Home == app.Home && mark is { Feature: Feature.Document or Feature.Map, IsAccepted: true })];
+        Mark[] stored =
+            [.. ledger.Marks.Where(mark => mark.Home == app.Home && mark is { Feature: Feature.Document or Feature.Map, IsAccepted: true })];
         if (stored.Length == 0)
             return;
         Mark chosen = stored[random.Next(stored.Length)];
         chosen.IsDeleted = true;
-        _ = chosen.Feature == Feature.Map ? app.Mesh.Storage.Map(Watchers.Shared).RemoveAsync(chosen.Text) : app.Mesh.Storage.DeleteAsync(chosen.Text);
+        _ = chosen.Feature == Feature.Map
+            ? app.Mesh.Storage.Map(Watchers.Shared).RemoveAsync(chosen.Text)
+            : app.Mesh.Storage.DeleteAsync(chosen.Text);
     }
 }

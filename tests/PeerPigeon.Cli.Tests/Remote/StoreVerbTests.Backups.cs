@@ -18,12 +18,12 @@ public sealed partial class StoreVerbTests
         await OneAsync("store", "export", Backup);
         await KeepAsync("default");
 
-        await AssertKeptAsync("the export is empty", "--alone");
+        await AssertKeptAsync("the export is empty");
         Assert.Single(_backups!.GetFiles());
         for (var night = 1; night <= 10; night++)
         {
             await _peers.First.Storage.StoreAsync("status", $"night {night}");
-            await AssertKeptAsync("another peer", "--alone");
+            await AssertKeptAsync("another peer");
         }
 
         await CompareAsync();
@@ -33,19 +33,34 @@ public sealed partial class StoreVerbTests
     }
 
     [Fact]
-    public async Task Lone_peer_replaces_a_backup_only_without_loss_or_on_request()
+    public async Task Lone_peer_exports_and_keeps_the_previous_and_the_last_compared_file()
     {
-        foreach (string name in (string[])["apple", "pear"])
+        await File.WriteAllTextAsync(Backup, """
+            {"format":"peerpigeon-store","version":1}
+            {"kind":"document","name":"status","space":"private","value":"night 0"}
+            {"end":1}
+            """);
+        for (var night = 1; night <= 4; night++)
         {
-            await OneAsync("store", "put", name, "1");
+            await _peers.First.Storage.StoreAsync("status", $"night {night}");
             await OneAsync("store", "export", Backup);
+            Assert.Contains("the previous file is kept as", Assert.Single(_error.Lines), StringComparison.Ordinal);
         }
 
-        await OneAsync("store", "put", "pear", "2");
-        await AssertKeptAsync("with no other member");
-        await OneAsync("store", "export", Backup, "--alone");
+        Assert.Equal(3, _backups!.GetFiles().Length);
+        foreach ((string suffix, int night) in new[] { ("", 4), (".previous", 3), (".compared", 0) })
+            Assert.Contains($"night {night}", await File.ReadAllTextAsync(Backup + suffix), StringComparison.Ordinal);
+    }
 
+    [Fact]
+    public async Task Export_that_lacks_most_items_needs_a_comparison()
+    {
+        await OneAsync("store", "put", "pear", "1");
+        await OneAsync("store", "export", Backup);
         await OneAsync("store", "delete", "pear");
+        await OneAsync("store", "put", "apple", "1");
+        await AssertKeptAsync("with no other member");
+
         await CompareAsync();
         await OneAsync("store", "export", Backup);
         Assert.Empty(_error.Lines);
@@ -64,7 +79,7 @@ public sealed partial class StoreVerbTests
             await _peers.Second.Storage.Set("fruit").AddAsync(i);
         await CompareAsync();
 
-        await AssertKeptAsync("all of bucket 'default'", "--alone");
+        await AssertKeptAsync("all of bucket 'default'");
     }
 
     [Fact]
@@ -77,7 +92,7 @@ public sealed partial class StoreVerbTests
         await OneAsync("store", "export", Backup);
         await RestartAsync("default");
 
-        await AssertKeptAsync("the export is incomplete", "--alone");
+        await AssertKeptAsync("the export is incomplete");
 
         async Task RestartAsync(string buckets)
         {
@@ -113,10 +128,10 @@ public sealed partial class StoreVerbTests
         Assert.Equal(2, await _peers.First.Storage.GetAsync<int>("price"));
     }
 
-    private async Task AssertKeptAsync(string reason, params string[] options)
+    private async Task AssertKeptAsync(string reason)
     {
         string before = await File.ReadAllTextAsync(Backup);
-        Assert.Equal(1, await RunAsync(["store", "export", Backup, "--json", .. options]));
+        Assert.Equal(1, await RunAsync("store", "export", Backup, "--json"));
         Assert.Contains(reason, Assert.Single(_error.Lines), StringComparison.Ordinal);
         Assert.NotEqual(Backup, (string?)JObject.Parse(_out.Lines.First(line => line.Contains("\"exported\"", StringComparison.Ordinal)))["file"]);
         Assert.Equal(before, await File.ReadAllTextAsync(Backup));

@@ -28,7 +28,10 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
             return members;
         _members = members;
         Review();
-        return members with { Members = [.. members.Members.Select(one => IsSilent(one.Id) ? one with { Capabilities = Served(one.Capabilities) } : one)] };
+        return members with
+        {
+            Members = [.. members.Members.Select(one => IsSilent(one.Id) ? one with { Capabilities = Served(one.Capabilities) } : one)],
+        };
     }
 
     public LinkTable Filter(LinkTable links)
@@ -61,7 +64,8 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
 
     // Version 0.2.0 does not answer the probe.
     private static bool MayBeVisitor(ImmutableArray<string> declared) =>
-        !declared.Contains(Capabilities.Resident) && (declared.Contains(Capabilities.DocumentFeeds) || declared.Contains(Capabilities.CausalDocuments));
+        !declared.Contains(Capabilities.Resident)
+            && (declared.Contains(Capabilities.DocumentFeeds) || declared.Contains(Capabilities.CausalDocuments));
 
     private bool IsSilent(PeerId member) => _candidates.GetValueOrDefault(member) is { IsSilent: true };
 

@@ -13,6 +13,8 @@ internal sealed partial class StorageCalls
 
     public async Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default)
     {
+        if (BoundTo is null)
+            return await InCurrentNetwork().ReencryptAsync(cancellationToken);
         var rewritten = 0;
         List<StaleEntry> left = [];
         foreach (ulong id in (await AskAsync<BucketIds>(new ListBuckets(), cancellationToken)).All)
@@ -34,6 +36,8 @@ internal sealed partial class StorageCalls
 
     public async Task<PruneResult> PruneAsync(PruneOptions? options = null, CancellationToken cancellationToken = default)
     {
+        if (BoundTo is null)
+            return await InCurrentNetwork().PruneAsync(options, cancellationToken);
         options ??= new();
         if (options.Owners.Count > 0 && (options.Unreadable || options.DroppedBuckets))
             throw new MeshException(MeshErrors.BadCommand, "owners cannot be combined with unreadable entries or dropped buckets; prune them separately");
@@ -61,8 +65,9 @@ internal sealed partial class StorageCalls
     internal async Task<(long Unreadable, long Added)> ImportCounterAsync(
         string name, IEnumerable<RawJson> entries, long value, CancellationToken stop)
     {
-        MergedCounter merged = await AskAsync<MergedCounter>(new MergeCounter(name, [.. entries]), stop);
-        return (merged.Unreadable, (await AskAsync<Total>(new SetCounter(name, value, merged.Shares), stop)).Value);
+        StorageCalls home = InCurrentNetwork();
+        MergedCounter merged = await home.AskAsync<MergedCounter>(new MergeCounter(name, [.. entries]), stop);
+        return (merged.Unreadable, (await home.AskAsync<Total>(new SetCounter(name, value, merged.Shares), stop)).Value);
     }
 
     internal Task ImportFieldAsync(string name, string field, JToken value, long asOf, CancellationToken stop) =>

@@ -19,7 +19,8 @@ internal static class Watches
             yield return change;
     }
 
-    public static async IAsyncEnumerable<DocumentChange> Existing(IMeshStorage storage, string prefix, [EnumeratorCancellation] CancellationToken stop)
+    public static async IAsyncEnumerable<DocumentChange> Existing(
+        IMeshStorage storage, string prefix, [EnumeratorCancellation] CancellationToken stop)
     {
         for (DocumentQuery? query = new() { Prefix = prefix, Limit = PageSize }; query is not null;)
         {

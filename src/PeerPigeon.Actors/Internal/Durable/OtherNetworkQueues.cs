@@ -14,7 +14,8 @@ internal sealed class OtherNetworkQueues
     private ImmutableArray<NetworkName> _homes = [];
 
     /// <inheritdoc cref="MeshStatus.WaitingInOtherNetworks" />
-    public ImmutableSortedDictionary<string, int> Waiting { get; private set; } = ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, int> Waiting { get; private set; } =
+        ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
 
     /// <summary>The error for a message that was enqueued in another network; null for any other id.</summary>
     public MeshException? Explain(DurableId? id) => id is not null && _enqueued.TryGetValue(id, out NetworkName network)

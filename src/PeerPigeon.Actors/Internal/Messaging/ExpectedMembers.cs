@@ -60,7 +60,8 @@ internal sealed class ExpectedMembers(NetworkContext network)
     {
         if (_counts?.AwayIds.Contains(member) == true)
             return true;
-        bool hasLeft = _counts is { } counts && counts.Active + counts.Away <= counts.Ids.Length + counts.AwayIds.Length && !counts.Ids.Contains(member);
+        bool hasLeft = _counts is { } counts
+            && counts.Active + counts.Away <= counts.Ids.Length + counts.AwayIds.Length && !counts.Ids.Contains(member);
         return !hasLeft && !_known.Any(fact => fact.Id.SameBytes(member) && !fact.IsSuspected) && !network.IsDue(until);
     }
 }

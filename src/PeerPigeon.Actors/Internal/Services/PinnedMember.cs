@@ -37,7 +37,8 @@ internal sealed class PinnedMember
 
     private async Task ObserveAsync()
     {
-        if (Pinned is not null || _mesh.IsUsingGlobalFallback || _mesh.FindMembers(Named) is not [{ Verified: true, NetworkName.IsGlobal: false } only])
+        if (Pinned is not null || _mesh.IsUsingGlobalFallback
+            || _mesh.FindMembers(Named) is not [{ Verified: true, NetworkName.IsGlobal: false } only])
             return;
         try
         {
