@@ -53,7 +53,8 @@ public static class PeerPigeonHostingExtensions
             {
                 ShutdownSequence shutdown = services.GetService<ShutdownSequence>() ?? throw new InvalidOperationException(Unreachable);
                 services.GetService<MeshOptionsFactory>().EnsureApplied(name, MeshRegistry.Of(akka).Options);
-                await host.StartAsync(system, Supervisor((ExtendedActorSystem)system, registry, shutdown), shutdown);
+                IActorRef supervisor = Supervisor((ExtendedActorSystem)system, registry, shutdown);
+                await host.StartAsync(system, supervisor, shutdown, services.GetService<IHostNetwork>());
                 MeshPubSub pubSub = PubSubExtension.Of(system).Meshes[name] = new(system, host.Mesh, $"pigeon-mediator-{host.Mesh.PeerId}");
                 host.Mediator = pubSub.Mediator;
                 if (name == MeshRegistry.DefaultName)

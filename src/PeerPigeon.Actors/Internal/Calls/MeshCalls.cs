@@ -66,7 +66,7 @@ internal sealed class MeshCalls(MeshView view)
     {
         await _actor.Task.WaitAsync(cancellationToken);
         if (view.Managed?.Admission is { IsPending: true } admission)
-            await admission.FirstAttempt.Task.WaitAsync(cancellationToken);
+            await admission.FirstAttempt.WaitAsync(cancellationToken);
         if (Interlocked.Increment(ref _inFlight) > _maxInFlight)
         {
             OnPublicationEnded();

@@ -13,7 +13,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         await calls.Actor.WaitAsync(cancellationToken);
         try
         {
-            StreamContext context = await view.Streams.Task.WaitAsync(view.Ending.Ended);
+            StreamContext context = await view.Streams.WaitAsync(view.Ending.Ended);
             var source = new StreamSource(content, options, context);
             // Such a call cannot complete without the reader, so it waits for the reader to report how much it already has.
             bool isRestartable = content.CanSeek && (options.Confirm || options.TotalSize > LinkControl.Transfer.WindowBytes);

@@ -145,7 +145,8 @@ internal sealed class MeshHost
     /// <param name="system">The actor system to run in.</param>
     /// <param name="supervisor">The parent actor of all meshes.</param>
     /// <param name="shutdown">Stops the mesh once it has started.</param>
-    public async Task StartAsync(ActorSystem system, IActorRef supervisor, ShutdownSequence shutdown)
+    /// <param name="network">Replaces the sockets in a test.</param>
+    public async Task StartAsync(ActorSystem system, IActorRef supervisor, ShutdownSequence shutdown, IHostNetwork? network = null)
     {
         _hasStarted = true;
         try
@@ -171,9 +172,7 @@ internal sealed class MeshHost
             _view.Ports = new(Mesh, _view);
             _view.Ports.Bind(settings.Services);
             WarnOfFallback(log);
-            SharedSockets sockets = SharedSockets.Of(system);
-            ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
-            _view.PublishDtls(links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.Dtls);
+            MeshConnectors connectors = network?.Connect(Mesh.PeerId, usesLan: settings.Lan is not null) ?? await OpenSocketsAsync(system, settings);
             if (_options.StatePath is { } directory)
             {
                 _records = await SqliteRecordStorage.OpenAsync(
@@ -194,25 +193,18 @@ internal sealed class MeshHost
             _cipher = _key is null ? null : OpenCipher(log);
             _keyExpiry = TimeProvider.System.CreateTimer(
                 _ => _cipher?.EraseExpired(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, TimeSpan.FromHours(1));
-            ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
-            NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
-            // Disposed later than the rest of the mesh's state, because relayed links need it until they have all closed.
-            system.RegisterOnTermination(traversal.Dispose);
-            Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
-            if (settings.Lan is not null)
-                links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.EndpointsOf(Mesh.PeerId)?.OfferLinkLocal();
             var ports = new MeshPorts
             {
                 Networks = _view.Networks,
                 Managed = _view.Managed,
                 Cipher = _cipher,
-                Signaling = signaling,
-                Traversal = traversal,
-                Lan = settings.Lan is { } lan ? sockets.LanOf(lan) : null,
+                Signaling = connectors.Signaling,
+                Traversal = connectors.Traversal,
+                Lan = connectors.Lan,
                 LanMemory = _lanFile?.Memory ?? new(),
-                Links = links,
+                Links = connectors.Links,
                 Key = _key,
-                Verifier = sockets.Verifier,
+                Verifier = SharedSockets.Of(system).Verifier,
                 Records = _records ?? (IRecordStorage)new MemoryRecordStorage(),
                 Documents = _documents ?? (IDocumentStorage)new MemoryDocumentStorage(),
                 DocumentsClosing = _closing.Token,
@@ -274,6 +266,30 @@ internal sealed class MeshHost
             _view.Ending.End();
             await CloseStateAsync();
         }
+    }
+
+    /// <summary>Takes the place of <see cref="LeaveAsync"/> in a simulated crash: it sends nothing, and waits for no handler.</summary>
+    public async Task AbortAsync()
+    {
+        await _leaving.CancelAsync();
+        _view.Ending.End();
+        await CloseStateAsync();
+    }
+
+    private async Task<MeshConnectors> OpenSocketsAsync(ActorSystem system, MeshSettings settings)
+    {
+        SharedSockets sockets = SharedSockets.Of(system);
+        ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
+        WebRtcLinkTransport? webRtc = links.OfType<WebRtcLinkTransport>().FirstOrDefault();
+        _view.PublishDtls(webRtc?.Dtls);
+        ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
+        NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
+        // Disposed later than the rest of the mesh's state, because relayed links need it until they have all closed.
+        system.RegisterOnTermination(traversal.Dispose);
+        Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
+        if (settings.Lan is not null)
+            webRtc?.EndpointsOf(Mesh.PeerId)?.OfferLinkLocal();
+        return new(signaling, links, settings.Lan is { } lan ? sockets.LanOf(lan) : null, traversal);
     }
 
     // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.

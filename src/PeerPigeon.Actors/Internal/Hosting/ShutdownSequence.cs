@@ -18,7 +18,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     private readonly TaskCompletionSource _actorsStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
-    private ActorSystem? _system;
+    private ExtendedActorSystem? _system;
     private CancellationToken _hostTimeout;
     private Task? _leaving, _stoppingSystem;
     private volatile bool _isHostStopping, _waitsForServices;
@@ -58,6 +58,18 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
             await UntilAsync(Task.WhenAny(_stoppingSystem = stop(), _actorsStopped.Task), timeout);
         else
             await stop();
+    }
+
+    /// <summary>Ends the meshes and the actor system for a simulated crash, without any step of a clean stop.</summary>
+    public async Task AbortAsync()
+    {
+        if (_system is not { } system)
+            return;
+        _servicesStopped.TrySetResult();
+        await EndMeshesAsync(mesh => mesh.AbortAsync());
+        // Terminate would run the coordinated shutdown.
+        system.Guardian.Stop();
+        await system.WhenTerminated;
     }
 
     // The handlers finish before any service stops, because they may depend on one.
@@ -117,16 +129,18 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         await LeaveAsync();
     }
 
-    private Task LeaveAsync()
+    private Task LeaveAsync() => EndMeshesAsync(mesh => mesh.LeaveAsync(_hostTimeout));
+
+    private Task EndMeshesAsync(Func<MeshHost, Task> end)
     {
         lock (_gate)
-            return _leaving ??= LeaveAllAsync();
+            return _leaving ??= EndAllAsync(end);
     }
 
-    private async Task LeaveAllAsync()
+    private async Task EndAllAsync(Func<MeshHost, Task> end)
     {
         await Task.Yield();      // out of the lock
-        await Task.WhenAll(_meshes.Select(mesh => mesh.LeaveAsync(_hostTimeout)));
+        await Task.WhenAll(_meshes.Select(end));
         await SharedSockets.Of(_system!).CloseAsync();
     }
 }

@@ -1,0 +1,19 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A service that replaces the sockets of a host's meshes, so that a test can run the host on a simulated network.</summary>
+internal interface IHostNetwork
+{
+    MeshConnectors Connect(PeerId self, bool usesLan);
+}
+
+/// <summary>The ways in which one mesh reaches hubs and other peers.</summary>
+/// <param name="Signaling">Opens hub connections.</param>
+/// <param name="Links">The kinds of links, the preferred one first.</param>
+/// <param name="Lan">Null if LAN discovery is off.</param>
+/// <param name="Traversal">Null on a simulated network.</param>
+internal sealed record MeshConnectors(
+    ISignalingConnector Signaling, ImmutableArray<ILinkTransport> Links, ILanPort? Lan, NatTraversal? Traversal = null);
