@@ -5,7 +5,7 @@ namespace PeerPigeon.Lab;
 /// <summary>The lifecycle events of a lab's processes and machines.</summary>
 internal enum LabEventKind
 {
-    /// <summary>The process is starting. The detail is its version if it is another build.</summary>
+    /// <summary>The process is starting. The detail is its version if it is another build, or its command if a step has changed that.</summary>
     Starts,
 
     /// <summary>The process is ready.</summary>

@@ -7,6 +7,8 @@ using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
 using PeerPigeon.Lab.Clients;
 using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Managed;
+using PeerPigeon.Lab.Programs;
 using PeerPigeon.Lab.Routers;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -33,7 +35,7 @@ internal static class LabFile
     {
         try
         {
-            return Read(file.Name, HoconValue.ParseFile(file.FullName));
+            return Read(file.Name, file.DirectoryName!, HoconValue.ParseFile(file.FullName));
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or ConfigurationException)
         {
@@ -41,11 +43,11 @@ internal static class LabFile
         }
     }
 
-    private static LabPlan Read(string file, HoconValue text)
+    private static LabPlan Read(string file, string directory, HoconValue text)
     {
         LabFileSection root = new(
             file, "lab", text.GetChildObject("lab") ?? throw LabFileSection.Fault(file, "lab", "is missing; a lab file holds one object of that name"));
-        root.RejectUnknown("description", "settings", "hubs", "peers", "clients", "routers", "machines", "steps");
+        root.RejectUnknown("description", "settings", "hubs", "networks", "peers", "clients", "routers", "machines", "steps");
 
         NameResolver names = new();
         ImmutableArray<LabHub> hubs = root.Has("hubs")
@@ -53,9 +55,10 @@ internal static class LabFile
             : [.. names.Group(LabPlan.Hub, 1, root, isHubs: true).Select(name => new LabHub(name))];
         if (hubs.Length is 0 or > MaxHubs)
             throw root.Fault("hubs", $"defines {hubs.Length} hubs; there must be 1 to {MaxHubs}");
-        ImmutableArray<LabPeer> peers = [.. root.Objects("peers").SelectMany(group => ReadPeers(group.Name, group.Fields, names))];
+        ImmutableArray<LabPeer> peers = [.. root.Objects("peers").SelectMany(group => ReadPeers(group.Name, group.Fields, names, root))];
         if (peers.Length is 0 or > MaxPeers)
             throw root.Fault("peers", $"defines {peers.Length} peers; there must be 1 to {MaxPeers}");
+        ImmutableArray<LabNetwork> networks = LabNetwork.Read(root, names, peers, directory);
         ImmutableArray<LabClients> clients = root.Has("clients")
             ? [.. root.Objects("clients").Select(group => ReadClients(group.Name, group.Fields, names))]
             : [];
@@ -76,7 +79,7 @@ internal static class LabFile
             throw root.Fault("steps", $"must hold 1 to {MaxSteps} steps");
         return new(Path.GetFileNameWithoutExtension(file), root.OptionalText("description") ?? "", ReadSettings(root), peers, steps)
         {
-            Hubs = hubs, Clients = clients, Machines = machines, Routers = routers
+            Hubs = hubs, Clients = clients, Machines = machines, Routers = routers, ManagedNetworks = networks, Directory = directory
         };
     }
 
@@ -95,22 +98,36 @@ internal static class LabFile
         return new(name, fields.Number("count", 1_000, 2, MaxClients), fields.Number("networks", 10, 1, MaxClients / 2));
     }
 
-    private static IEnumerable<LabPeer> ReadPeers(string name, LabFileSection fields, NameResolver names)
+    private static IEnumerable<LabPeer> ReadPeers(string name, LabFileSection fields, NameResolver names, LabFileSection root)
     {
-        fields.RejectUnknown("network", "count", "strict", "max-peers", "link", "state", "node-type");
+        fields.RejectUnknown("network", "count", "strict", "max-peers", "link", "state", "node-type", "command", "env", "roles");
         ImmutableArray<string> members = names.Group(name, fields.Number("count", 1, 1, MaxPeers), fields);
         string link = fields.OptionalText("link") ?? DirectLinkTransport.KindName;
         if (link is not (DirectLinkTransport.KindName or WebRtcLinkTransport.KindName))
             throw fields.Fault("link", $"'{Printable.Input(link)}' is not a link type; use direct or webrtc");
-        LabPeer peer = new(
-            name, fields.Network("network", NetworkName.Global), fields.Flag("strict"), fields.Number("max-peers", 3, 1, 50), link,
-            fields.Flag("state"))
+        NetworkName network = fields.Network("network", NetworkName.Global);
+        bool isManaged = root.Objects("networks").Any(one => NetworkName.TryParse(one.Name, out NetworkName managed, out _) && managed == network);
+        if (fields.Has("roles") && !isManaged)
+            throw fields.Fault("roles", $"need a managed network, and {network} is not one; describe it in lab.networks");
+        var program = LabProgram.Read(fields);
+        bool needsState = isManaged || program.Command is not null;
+        if (needsState && fields.Has("state") && !fields.Flag("state"))
+            throw fields.Fault("state", "cannot be off with a command or in a managed network; omit it");
+        if (program.Command is not null)
+            names.Programs(members);
+        bool isStrict = fields.Has("strict") ? fields.Flag("strict") : isManaged;
+        LabPeer peer = new(name, network, isStrict, fields.Number("max-peers", 3, 1, 50), link, needsState || fields.Flag("state"))
         {
+            Program = program,
+            Roles = fields.Has("roles") ? fields.Texts("roles") : Array.Empty<string>(),
+            GivenOptions = Given("strict", LabPeerOptions.Strict) | Given("max-peers", LabPeerOptions.MaxPeers) | Given("link", LabPeerOptions.Link),
             NodeType = fields.Has("node-type")
                 ? fields.Choice("node-type", [.. Enum.GetValues<NodeType>().Select(type => (type.ToText(), type))])
                 : null,
         };
-        return members.Select(member => peer with { Name = member });
+        return members.Select((member, index) => peer with { Name = member, Number = index + 1 });
+
+        LabPeerOptions Given(string field, LabPeerOptions option) => fields.Has(field) ? option : LabPeerOptions.None;
     }
 
     // An unknown setting would be ignored, and the lab would not test what its file says.

@@ -44,6 +44,23 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
 
     public string? OptionalText(string name) => Has(name) ? Text(name) : null;
 
+    /// <summary>Reads a shell command.</summary>
+    public string Command(string name) =>
+        At(name)?.GetString() is not { } text || string.IsNullOrWhiteSpace(text) || text.Contains('\0', StringComparison.Ordinal)
+            ? throw Fault(name, "must be a shell command in quotes, such as \"dotnet Shop.dll\"")
+        : OperatingSystem.IsWindows() && text.Trim().Contains('\n', StringComparison.Ordinal)
+            ? throw Fault(name, "has several lines, and cmd.exe runs only the first; join them with &&, or move them to a script")
+        : text.Trim();
+
+    public LabFileSection? Section(string name) => At(name) is { } found ? new(file, PathOf(name), found) : null;
+
+    /// <summary>Reads all fields as environment variables. A shell would drop a variable whose name is not an identifier.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Variables() => Names.Select(name =>
+        name is [] or [>= '0' and <= '9', ..] || !name.All(character => char.IsAsciiLetterOrDigit(character) || character == '_')
+            ? throw Fault(name, "is not the name of a variable: use letters, digits and _, and __ between the parts of a configuration key")
+        : At(name)?.GetString() is { } text && !text.Contains('\0', StringComparison.Ordinal) ? KeyValuePair.Create(name, text)
+        : throw Fault(name, $"must be a single value without NUL; write a nested key as {name}__KEY"));
+
     /// <summary>The value that a required field selects by name.</summary>
     public T Choice<T>(string name, ImmutableArray<(string Name, T Value)> choices)
     {
@@ -96,9 +113,10 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
     public HoconValue? Settings(string name) => At(name) is not { } found ? null
         : found.IsObject() ? found : throw Fault(name, "is not an object; write settings with braces");
 
-    /// <summary>A field's value as one line of text.</summary>
+    /// <summary>A field's value as one line of text. An object shows only its names, because its values may be secrets.</summary>
     public string Format(string name) => At(name) is { } found && found.IsArray()
         ? string.Join(", ", found.GetArray().Select(item => item.GetString()))
+        : At(name)?.GetObject() is { } fields ? string.Join(", ", fields.Items.Keys)
         : At(name)?.GetString() ?? "";
 
     public CliException Fault(string what) => Fault(file, path, what);

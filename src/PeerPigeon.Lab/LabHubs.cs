@@ -28,6 +28,9 @@ internal sealed class LabHubs
             _certificates = new(directory, plan.Hubs.Select(hub => (hub.Name, machines.AddressOf(hub.Name).ToString())));
     }
 
+    /// <summary>Whether a hub's URL is known. Without machines, a hub chooses its port at its first start.</summary>
+    public bool HasUrls => _machines is not null || !_urls.IsEmpty;
+
     /// <summary>The port of a hub on its machine. With routers the default is 80, which an office router lets out.</summary>
     public static int PortOf(LabHub hub, ImmutableArray<LabHub> all, LabMachine machine) =>
         hub.Port ?? (machine.Router is null ? FirstPort + all.IndexOf(hub) : HttpPort);

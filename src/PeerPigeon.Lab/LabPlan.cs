@@ -3,6 +3,8 @@ using PeerPigeon.Actors;
 using PeerPigeon.Hocon;
 using PeerPigeon.Lab.Clients;
 using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Managed;
+using PeerPigeon.Lab.Programs;
 using PeerPigeon.Lab.Routers;
 using PeerPigeon.Protocol;
 
@@ -34,6 +36,12 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
     /// <summary>The routers that the machines are behind; if there are none, all machines are in one LAN.</summary>
     public ImmutableArray<LabRouter> Routers { get; init; } = [];
 
+    /// <summary>The managed networks.</summary>
+    public ImmutableArray<LabNetwork> ManagedNetworks { get; init; } = [];
+
+    /// <summary>The lab file's directory, in which commands run.</summary>
+    public string Directory { get; init; } = ".";
+
     /// <summary>The peers' home networks, and "global" if any peer may fall back to it.</summary>
     public ImmutableArray<string> Networks => [
         .. Peers.Select(peer => peer.Network.Value)
@@ -42,6 +50,13 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
 
     /// <summary>Whether waiting messages may move to another network with their peer.</summary>
     public bool CarriesOver => new HoconSettings(Settings).GetBoolean("peerpigeon.fallback.carry-over");
+
+    /// <summary>Whether a process that this step starts is ended by an <c>ends</c> step.</summary>
+    /// <param name="name">The process.</param>
+    /// <param name="step">The step's number, from 1.</param>
+    public bool AwaitsExit(string name, int step) => Steps.Skip(step).FirstOrDefault(later =>
+        (later switch { LabStep.Stop s => s.Names, LabStep.Kill s => s.Names, LabStep.Ends s => s.Names, LabStep.Restart s => s.Names, _ => [] })
+        .Any(named => named == name || named == AllPeers)) is LabStep.Ends;
 }
 
 /// <summary>A hub process in the plan.</summary>
@@ -61,6 +76,28 @@ internal sealed record LabPeer(string Name, NetworkName Network, bool IsStrict, 
 {
     /// <summary>Its node type; null leaves that to the settings, and works with builds that have no node types.</summary>
     public NodeType? NodeType { get; init; }
+
+    /// <summary>Its position in its group, from 1.</summary>
+    public int Number { get; init; } = 1;
+
+    /// <summary>Its first command and variables. Without a command it runs <c>pigeon join</c>.</summary>
+    public LabProgram Program { get; init; } = LabProgram.None;
+
+    /// <summary>Its roles in a managed network.</summary>
+    public IReadOnlyList<string> Roles { get; init; } = [];
+
+    /// <summary>The options that the file gives explicitly. A command keeps its own defaults for the others.</summary>
+    public LabPeerOptions GivenOptions { get; init; }
+}
+
+/// <summary>The options of a peer that have a default.</summary>
+[Flags]
+internal enum LabPeerOptions
+{
+    None = 0,
+    Strict = 1,
+    MaxPeers = 2,
+    Link = 4,
 }
 
 /// <summary>One step of a lab: an action or an expectation. The subtypes are named after the verbs of the lab file.</summary>
@@ -71,7 +108,17 @@ internal abstract record LabStep(string Text)
     public TimeSpan Within { get; init; }
 
     /// <summary>Starts processes and waits until they are ready.</summary>
-    public sealed record Start(string Text, ImmutableArray<string> Names, PigeonBuild? Build = null) : LabStep(Text);
+    public sealed record Start(string Text, ImmutableArray<string> Names, PigeonBuild? Build = null) : LabStep(Text)
+    {
+        /// <summary>The command and variables that the peers have from this step on.</summary>
+        public LabProgram Change { get; init; } = LabProgram.None;
+    }
+
+    /// <summary>Stops and starts one process at a time. The command <paramref name="Ready"/> must succeed on each before the next stops.</summary>
+    public sealed record Restart(string Text, ImmutableArray<string> Names, PigeonBuild? Build, LabProgram Change, string? Ready) : LabStep(Text);
+
+    /// <summary>Expects a command to exit with 0 on each peer, or outside the machines if there is none. The timeout is for one attempt.</summary>
+    public sealed record Run(string Text, string Command, ImmutableArray<string> On, bool Repeats, TimeSpan Timeout) : LabStep(Text);
 
     /// <summary>Stops processes gracefully.</summary>
     public sealed record Stop(string Text, ImmutableArray<string> Names) : LabStep(Text);

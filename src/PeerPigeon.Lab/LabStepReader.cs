@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Lab.Programs;
 using PeerPigeon.Lab.Routers;
 using PeerPigeon.Protocol;
 
@@ -13,11 +14,17 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
     public const int MaxCount = 10_000;
 
     private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinRunTime = TimeSpan.FromMilliseconds(100), DefaultRunTime = TimeSpan.FromMinutes(1);
 
     /// <summary>Each verb with its other fields, its default timeout in seconds (0 if it accepts no <c>within</c>), and its help text.</summary>
     public static readonly ImmutableArray<(string Verb, string[] Fields, int Seconds, string Meaning)> Verbs =
     [
-        ("start", ["program"], 60, "start = NAMES: start processes, hubs first, and wait until they are ready; program = PATH runs another build"),
+        ("start", ["program", "command", "env"], 60,
+            "start = NAMES: start processes, hubs first, and wait until each pigeon is ready; program = PATH runs another build; command and env as in restart"),
+        ("restart", ["program", "command", "env", "ready"], 60,
+            "restart = NAMES: stop and start one at a time; command = TEXT and env { … } change them from now on; ready = COMMAND must succeed before the next"),
+        ("run", ["on", "timeout"], 60,
+            "run = COMMAND, on = NAMES: expect exit code 0 on each peer's machine, with its variables; within = TIME repeats it until then; timeout = TIME limits an attempt"),
         ("stop", [], 10, "stop = NAMES: shut down gracefully"),
         ("kill", [], 0, "kill = NAMES: kill them simultaneously (SIGKILL)"),
         ("ends", [], 30, "ends = NAMES: expect them to exit, as a hub process does when cut off from its cluster"),
@@ -64,7 +71,11 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
 
     private LabStep Read(string verb, string text, LabFileSection fields) => verb switch
     {
-        "start" => new LabStep.Start(text, names.Read(fields, verb), PigeonBuild.Read(fields, "program")),
+        "start" => new LabStep.Start(text, Started(fields, verb), PigeonBuild.Read(fields, "program")) { Change = LabProgram.Read(fields) },
+        "restart" => new LabStep.Restart(
+            text, Started(fields, verb), PigeonBuild.Read(fields, "program"), LabProgram.Read(fields),
+            fields.Has("ready") ? fields.Command("ready") : null),
+        "run" => ReadRun(text, fields),
         "stop" => new LabStep.Stop(text, names.Read(fields, verb)),
         "kill" => new LabStep.Kill(text, names.Read(fields, verb)),
         "ends" => new LabStep.Ends(text, names.Read(fields, verb)),
@@ -117,6 +128,24 @@ internal sealed class LabStepReader(NameResolver names, RouterStepReader routers
 
     private static IEnumerable<string> Numbered(LabFileSection fields, string text) =>
         fields.Has("count") ? Enumerable.Range(1, Count(fields)).Select(number => $"{text}-{number}") : [text];
+
+    private ImmutableArray<string> Started(LabFileSection fields, string verb)
+    {
+        ImmutableArray<string> all = fields.Has("env") || fields.Has("ready") ? names.AnyPeers(fields, verb) : names.Read(fields, verb);
+        if (fields.Has("program") && names.FindProgram(all) is { } program)
+            throw fields.Fault("program", $"is for another build of pigeon, and {program} runs a command; write command = TEXT");
+        if (fields.Has("command") && names.FindPigeon(all) is { } pigeon)
+            throw fields.Fault("command", $"replaces a peer's command, and {pigeon} has none; name only peers that have one in lab.peers");
+        return all;
+    }
+
+    private LabStep.Run ReadRun(string text, LabFileSection fields)
+    {
+        TimeSpan within = fields.Time("within", DefaultRunTime, MinRunTime, MaxDuration);
+        return new(
+            text, fields.Command("run"), fields.Has("on") ? names.AnyPeers(fields, "on") : [], Repeats: fields.Has("within"),
+            fields.Time("timeout", within, MinRunTime, fields.Has("within") ? within : MaxDuration));
+    }
 
     private ImmutableArray<string> LinkEnds(LabFileSection fields)
     {

@@ -1,5 +1,6 @@
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Managed;
 using PeerPigeon.Lab.Report;
 
 namespace PeerPigeon.Lab;
@@ -26,6 +27,8 @@ internal static class LabVerb
         view.Begin(plan, machines?.ImpairmentMethod);
         await using (ProcessManager processes = new(plan, tracker, eventLog, machines, report))
         {
+            foreach (LabNetwork network in plan.ManagedNetworks)
+                await NetworkFounder.CreateAsync(network, plan, processes.Environments, stop);
             using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
             StepRunner run = new(processes, tracker, eventLog, over.Token);
             // Stops at the first failed step, because later steps depend on it.

@@ -22,8 +22,8 @@ internal sealed class LabView(CliEnvironment env, bool isJson)
         if (isJson)
             WriteLine(EventLine.Of(env.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
         WriteText($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
-        if (outcome.Fault is { } fault)
-            WriteText($"               {Printable.Of(fault)}");
+        foreach (string line in outcome.Fault?.Split('\n') ?? [])
+            WriteText($"               {Printable.Of(line)}");
     }
 
     public void End(LabResult result)

@@ -10,6 +10,7 @@ internal sealed class NameResolver
     private readonly Dictionary<string, ImmutableArray<string>> _targets = new(StringComparer.Ordinal) { [LabPlan.AllPeers] = [LabPlan.AllPeers] };
     private readonly HashSet<string> _hubs = new(StringComparer.Ordinal);
     private readonly HashSet<string> _clients = new(StringComparer.Ordinal);
+    private readonly List<string> _peers = [], _programs = [];
     private readonly List<string> _machines = [];
 
     /// <summary>Defines a group of hubs or peers.</summary>
@@ -22,8 +23,21 @@ internal sealed class NameResolver
             Add(member, [member], fields);
         if (isHubs)
             _hubs.UnionWith(members);
+        else
+            _peers.AddRange(members);
         return members;
     }
+
+    /// <summary>Records that these peers run a command instead of <c>pigeon</c>.</summary>
+    public void Programs(IEnumerable<string> peers) => _programs.AddRange(peers);
+
+    /// <summary>The first of these processes that runs a command; null if all run <c>pigeon</c>.</summary>
+    public string? FindProgram(ImmutableArray<string> processes) =>
+        _programs.Find(program => processes.Contains(program) || processes.Contains(LabPlan.AllPeers));
+
+    /// <summary>The first of these processes that runs <c>pigeon</c>; null if all run a command.</summary>
+    public string? FindPigeon(ImmutableArray<string> processes) =>
+        processes.SelectMany(name => name == LabPlan.AllPeers ? _peers : [name]).FirstOrDefault(name => !_programs.Contains(name));
 
     /// <summary>Defines a group of clients.</summary>
     public void ClientGroup(string name, LabFileSection fields)
@@ -48,8 +62,17 @@ internal sealed class NameResolver
                     : throw fields.UnknownValue(name, given, _targets.Keys))
             .Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Resolves a field that may name only peers.</summary>
+    /// <summary>Resolves a field that may name only peers that speak the JSON Lines of <c>pigeon join</c>.</summary>
     public ImmutableArray<string> Peers(LabFileSection fields, string name) =>
+        AnyPeers(fields, name) is var all && FindProgram(all) is { } program
+            ? throw fields.Fault(
+                name,
+                $"includes {program}, which runs a command, and this step needs pigeon's JSON Lines; name only peers without a command, "
+                + $"and check {program} with {{ run = COMMAND, on = {program} }}")
+            : all;
+
+    /// <summary>Resolves a field that may name only peers, with or without a command.</summary>
+    public ImmutableArray<string> AnyPeers(LabFileSection fields, string name) =>
         Read(fields, name) is var all && all.FirstOrDefault(other => _hubs.Contains(other) || _clients.Contains(other)) is { } invalid
             ? throw fields.Fault(name, $"names {invalid}, {(_hubs.Contains(invalid) ? "a hub" : "a client group")} and not a peer")
             : all;

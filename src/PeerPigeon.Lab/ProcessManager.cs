@@ -1,11 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Hosting;
-using PeerPigeon.Hocon;
 using PeerPigeon.Lab.Clients;
 using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Programs;
 
 namespace PeerPigeon.Lab;
 
@@ -21,7 +20,7 @@ internal sealed class ProcessManager : IAsyncDisposable
     private readonly LabEventLog _eventLog;
     private readonly string? _report;
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-lab-").FullName;
-    private readonly ConcurrentDictionary<string, LabProcess> _running = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, SupervisedProcess> _running = new(StringComparer.Ordinal);
     private readonly LabHubs _hubs;
 
     /// <param name="plan">Defines the processes.</param>
@@ -37,25 +36,43 @@ internal sealed class ProcessManager : IAsyncDisposable
         Machines = machines;
         _report = report;
         _hubs = new(plan, machines, _directory);
+        Environments = new(plan, _hubs, machines, _directory);
     }
+
+    /// <summary>The peers' directories, commands and variables.</summary>
+    public PeerEnvironments Environments { get; }
 
     /// <summary>The virtual machines; null if all processes use loopback.</summary>
     public LabMachines? Machines { get; }
 
     /// <summary>The running processes with these names.</summary>
     /// <exception cref="LabException">One of them is not running.</exception>
-    public IReadOnlyList<LabProcess> Find(IEnumerable<string> names) =>
+    public IReadOnlyList<SupervisedProcess> FindAny(IEnumerable<string> names) =>
         [.. Expand(names, _running.ContainsKey).Select(
-            name => _running.TryGetValue(name, out LabProcess? process) ? process : throw new LabException($"{name} is not running; start it first"))];
+            name => _running.GetValueOrDefault(name) ?? throw new LabException($"{name} is not running; start it first"))];
+
+    /// <summary>The running processes with these names, none of which has a command.</summary>
+    /// <exception cref="LabException">One of them is not running.</exception>
+    public IReadOnlyList<LabProcess> Find(IEnumerable<string> names) => [.. FindAny(names).Cast<LabProcess>()];
+
+    /// <summary>The peers among these names, running or not.</summary>
+    public IEnumerable<LabPeer> PeersOf(IEnumerable<string> names) =>
+        Expand(names, _ => true).SelectMany(name => _plan.Peers.Where(peer => peer.Name == name));
+
+    /// <summary>The path of a log in the report; null if there is no report.</summary>
+    public string? LogOf(string name) => _report is null ? null : Path.Combine(_report, $"{name}.log");
 
     /// <summary>Describes a process that exited unexpectedly; null if none did.</summary>
     public string? FindUnexpectedExit() =>
         _running.Values.Select(process => process.DescribeUnexpectedExit()).FirstOrDefault(fault => fault is not null);
 
-    /// <summary>Starts the named processes, hubs first, and waits until they are ready.</summary>
-    public async Task StartAsync(IEnumerable<string> names, PigeonBuild? build, TimeSpan within, CancellationToken stop)
+    /// <summary>Starts the named processes, hubs first, and waits until those without a command are ready.</summary>
+    /// <param name="step">Names the processes.</param>
+    /// <param name="number">The step's number.</param>
+    /// <param name="stop">Cancels the lab.</param>
+    public async Task StartAsync(LabStep.Start step, int number, CancellationToken stop)
     {
-        string[] all = [.. Expand(names, _ => true)];
+        string[] all = [.. Expand(step.Names, _ => true)];
         if (all.FirstOrDefault(_running.ContainsKey) is { } duplicate)
             throw new LabException($"{duplicate} is already running; stop or kill it first");
         ParallelOptions options = new() { MaxDegreeOfParallelism = MaxConcurrentStarts, CancellationToken = stop };
@@ -63,36 +80,45 @@ internal sealed class ProcessManager : IAsyncDisposable
             _plan.Hubs.Where(hub => all.Contains(hub.Name)), options,
             async (hub, _) =>
             {
-                JObject ready = await StartAsync(hub.Name, build, [.. _hubs.Arguments(hub), "--config", Settings(hub.Name)]);
+                JObject ready = await StartAsync(hub.Name, step.Build, [.. _hubs.Arguments(hub), "--config", Settings(hub.Name)]);
                 _hubs.SetUrl(hub, (string)ready["listen"]![0]!);
             });
+        LabPeer[] peers = [.. _plan.Peers.Where(peer => all.Contains(peer.Name))];
+        foreach (LabPeer peer in peers)
+            Environments.Change(peer, step.Change);
+        await Task.WhenAll(peers.Where(peer => peer.Program.Command is not null).Select(peer => StartProgramAsync(peer, number, stop)));
         await Parallel.ForEachAsync(
-            _plan.Peers.Where(peer => all.Contains(peer.Name)), options, async (peer, _) => await StartAsync(peer.Name, build, Arguments(peer)));
+            peers.Where(peer => peer.Program.Command is null), options,
+            async (peer, _) => await StartAsync(peer.Name, step.Build, Arguments(peer), peer));
 
         foreach (LabClients clients in _plan.Clients.Where(clients => all.Contains(clients.Name)))
             await StartAsync(clients.Name, build: null, Arguments(clients));
 
-        async Task<JObject> StartAsync(string name, PigeonBuild? build, IEnumerable<string> arguments)
+        async Task<JObject> StartAsync(string name, PigeonBuild? build, IEnumerable<string> arguments, LabPeer? peer = null)
         {
             ProcessStartInfo start = OwnProgram.Supervised(build?.Path, arguments);
             Machines?.RunInMachine(name, start);
+            if (peer is not null)
+                Environments.AddOwnVariables(peer, start);
             _eventLog.Add(name, LabEventKind.Starts, build?.Version ?? "");
-            return await (_running[name] = new(name, start, _report, _tracker.CreateHandler(name), _eventLog)).ReadyAsync(within, stop);
+            LabProcess process = new(name, start, _report, _tracker.CreateHandler(name), _eventLog);
+            _running[name] = process;
+            return await process.ReadyAsync(step.Within, stop);
         }
     }
 
     /// <summary>Kills the processes at the same moment.</summary>
-    public async Task KillAsync(IReadOnlyList<LabProcess> processes)
+    public async Task KillAsync(IReadOnlyList<SupervisedProcess> processes)
     {
-        foreach (LabProcess process in processes)
+        foreach (SupervisedProcess process in processes)
             process.Kill();
-        foreach (LabProcess process in processes)
+        foreach (SupervisedProcess process in processes)
             await RemoveAsync(process);
     }
 
     /// <summary>Stops a process gracefully, and kills it if it does not exit in time.</summary>
     /// <returns>The failure; null if it exited as expected.</returns>
-    public async Task<string?> StopAsync(LabProcess process, TimeSpan within, CancellationToken stop)
+    public async Task<string?> StopAsync(SupervisedProcess process, TimeSpan within, CancellationToken stop)
     {
         string? fault = await process.StopAsync(within, stop);
         await RemoveAsync(process);
@@ -101,18 +127,38 @@ internal sealed class ProcessManager : IAsyncDisposable
 
     /// <summary>Waits for a process to exit on its own.</summary>
     /// <returns>The failure; null if it exited in time.</returns>
-    public async Task<string?> AwaitEndAsync(LabProcess process, TimeSpan within, CancellationToken stop)
+    public async Task<string?> AwaitEndAsync(SupervisedProcess process, TimeSpan within, CancellationToken stop)
     {
         if (!await process.HasEndedAsync(within, stop))
             return $"{process.Name} is still running";
         await RemoveAsync(process);
-        return null;
+        return process.DescribeUnexpectedExit();
     }
 
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_running.Values.Select(process => StopAsync(process, ShutdownTimeout, CancellationToken.None)));
-        Directory.Delete(_directory, recursive: true);
+        try
+        {
+            Directory.Delete(_directory, recursive: true);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            // A program's read-only files must not cost the lab its result.
+            await Console.Error.WriteLineAsync(Printable.Of($"pigeon lab: {_directory} cannot be removed: {refused.Message}"));
+        }
+    }
+
+    private async Task StartProgramAsync(LabPeer peer, int step, CancellationToken stop)
+    {
+        _ = _hubs.UrlsFor(peer);        // fails if no hub has been started
+        string command = Environments.ProgramOf(peer).Command!;
+        ProcessStartInfo start = Environments.Describe(command, peer);
+        _eventLog.Add(peer.Name, LabEventKind.Starts, command == peer.Program.Command ? "" : Printable.Brief(command));
+        ShellProcess shell = await ShellProcess.StartAsync(start, LogOf(peer.Name), keepsInputOpen: true);
+        ProgramProcess process = new(peer.Name, shell, _plan.AwaitsExit(peer.Name, step), _eventLog);
+        _running[peer.Name] = process;
+        await process.SettleAsync(stop);
     }
 
     private IEnumerable<string> Expand(IEnumerable<string> names, Func<string, bool> include) =>
@@ -120,7 +166,7 @@ internal sealed class ProcessManager : IAsyncDisposable
             .SelectMany(name => name == LabPlan.AllPeers ? _plan.Peers.Select(peer => peer.Name).Where(include) : [name])
             .Distinct(StringComparer.Ordinal);
 
-    private async Task RemoveAsync(LabProcess process)
+    private async Task RemoveAsync(SupervisedProcess process)
     {
         await process.DisposeAsync();
         _running.TryRemove(process.Name, out _);
@@ -129,9 +175,14 @@ internal sealed class ProcessManager : IAsyncDisposable
     private string Settings(string name)
     {
         string file = Path.Combine(_directory, $"{name}.conf");
-        HoconValue ofMachine = HoconValue.Parse(
-            Machines is null ? "" : $"peerpigeon.direct.listen = [\"http://{new IPEndPoint(Machines.AddressOf(name), 0)}\"]");
-        File.WriteAllText(file, _plan.Settings.MergeWith(ofMachine).ToString());
+        File.WriteAllText(file, Environments.SettingsOf(name).ToString());
+        return file;
+    }
+
+    private string InvitationFile(string name, string invitation)
+    {
+        string file = Path.Combine(_directory, $"{name}.invitation");
+        File.WriteAllText(file, invitation);
         return file;
     }
 
@@ -144,6 +195,9 @@ internal sealed class ProcessManager : IAsyncDisposable
         "--network", peer.Network.Value, "--link", peer.Link, "--max-peers", $"{peer.MaxPeers}",
         .. peer.NodeType is { } type ? ["--node-type", type.ToText()] : Array.Empty<string>(),
         .. peer.IsStrict ? ["--no-fallback"] : Array.Empty<string>(),
-        .. peer.KeepsState ? ["--state", Path.Combine(_directory, $"{peer.Name}.state")] : Array.Empty<string>(),
+        .. peer.KeepsState ? ["--state", Environments.StatePathOf(peer.Name)] : Array.Empty<string>(),
+        .. Environments.Invitations.TryGetValue(peer.Name, out string? invitation)
+            ? ["--invitation-file", InvitationFile(peer.Name, invitation)]
+            : Array.Empty<string>(),
     ];
 }

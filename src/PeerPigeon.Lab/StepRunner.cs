@@ -2,13 +2,14 @@ using System.Diagnostics;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Lab.Clients;
+using PeerPigeon.Lab.Programs;
 
 namespace PeerPigeon.Lab;
 
 /// <summary>The outcome of one step.</summary>
 /// <param name="Number">The step's number, from 1.</param>
 /// <param name="Text">The step as written in the file.</param>
-/// <param name="Fault">The failure; null if the step passed.</param>
+/// <param name="Fault">The failure; null if the step passed. A command's output follows on further lines.</param>
 /// <param name="At">When it began, from the beginning of the lab.</param>
 /// <param name="Took">How long it took.</param>
 internal sealed record StepOutcome(int Number, string Text, string? Fault, TimeSpan At, TimeSpan Took);
@@ -19,6 +20,7 @@ internal sealed class StepRunner
     private readonly ProcessManager _processes;
     private readonly ConditionPoller _poller;
     private readonly MessageSteps _messageSteps;
+    private readonly CommandRunner _commands;
     private readonly LabEventLog _eventLog;
     private readonly CancellationToken _stop;
 
@@ -28,6 +30,7 @@ internal sealed class StepRunner
         _processes = processes;
         _poller = new(processes, stop);
         _messageSteps = new(processes, tracker, _poller, stop);
+        _commands = new(processes, stop);
         _stop = stop;
     }
 
@@ -51,9 +54,12 @@ internal sealed class StepRunner
     }
 
     /// <summary>Joins the first few failures into one message; null if there are none.</summary>
-    public static string? JoinFailures(IEnumerable<string?> faults) => faults.OfType<string>().ToArray() is { Length: > 0 } some
-        ? string.Join("; ", some.Take(3)) + (some.Length > 3 ? $"; and {some.Length - 3} more" : "")
-        : null;
+    public static string? JoinFailures(IEnumerable<string?> faults)
+    {
+        string[] some = [.. faults.OfType<string>()];
+        string separator = some.Any(fault => fault.Contains('\n', StringComparison.Ordinal)) ? "\n" : "; ";
+        return some.Length == 0 ? null : string.Join(separator, some.Take(3)) + (some.Length > 3 ? $"{separator}and {some.Length - 3} more" : "");
+    }
 
     private async Task<string?> RunAsync(LabStep step, int number)
     {
@@ -61,23 +67,29 @@ internal sealed class StepRunner
         switch (step)
         {
             case LabStep.Start start:
-                await _processes.StartAsync(start.Names, start.Build, start.Within, _stop);
+                await _processes.StartAsync(start, number, _stop);
                 return null;
+            case LabStep.Restart restart:
+                return await RestartAsync(restart, number);
+            case LabStep.Run run:
+                IEnumerable<LabPeer?> peers = run.On.IsEmpty ? [null] : _processes.PeersOf(run.On).Cast<LabPeer?>();
+                return JoinFailures(await Task.WhenAll(
+                    peers.Select(peer => _commands.RunAsync(run.Command, peer, run.Repeats ? run.Within : null, run.Timeout, number))));
             case LabStep.Stop end:
                 return JoinFailures(
-                    await Task.WhenAll(_processes.Find(end.Names).Select(process => _processes.StopAsync(process, end.Within, _stop))));
+                    await Task.WhenAll(_processes.FindAny(end.Names).Select(process => _processes.StopAsync(process, end.Within, _stop))));
             case LabStep.Kill kill:
-                await _processes.KillAsync(_processes.Find(kill.Names));
+                await _processes.KillAsync(_processes.FindAny(kill.Names));
                 return null;
             case LabStep.Ends ends:
                 return JoinFailures(
-                    await Task.WhenAll(_processes.Find(ends.Names).Select(process => _processes.AwaitEndAsync(process, ends.Within, _stop))));
+                    await Task.WhenAll(_processes.FindAny(ends.Names).Select(process => _processes.AwaitEndAsync(process, ends.Within, _stop))));
             case LabStep.Freeze freeze:
-                foreach (LabProcess process in _processes.Find(freeze.Names))
+                foreach (SupervisedProcess process in _processes.FindAny(freeze.Names))
                     process.Freeze();
                 return null;
             case LabStep.Thaw thaw:
-                foreach (LabProcess process in _processes.Find(thaw.Names))
+                foreach (SupervisedProcess process in _processes.FindAny(thaw.Names))
                     process.Thaw();
                 return null;
             case LabStep.Cut cut:
@@ -131,6 +143,21 @@ internal sealed class StepRunner
             default:
                 throw new UnreachableException(step.GetType().Name);
         }
+    }
+
+    private async Task<string?> RestartAsync(LabStep.Restart step, int number)
+    {
+        foreach (SupervisedProcess process in _processes.FindAny(step.Names))
+        {
+            if ((_processes.FindUnexpectedExit() ?? await _processes.StopAsync(process, step.Within, _stop)) is { } fault)
+                return fault;
+            await _processes.StartAsync(new(step.Text, [process.Name], step.Build) { Change = step.Change, Within = step.Within }, number, _stop);
+            if (step.Ready is { } ready
+                && await _commands.RunAsync(ready, _processes.PeersOf([process.Name]).Single(), step.Within, step.Within, number) is { } unready)
+                return unready;
+        }
+
+        return null;
     }
 
     // "everybody" matches no process while no peer is running.

@@ -37,7 +37,7 @@ internal static class HtmlReport
         Element(
             "section", Element("h2", "Timeline"),
             Element("div", Class("wide"), new TimelineChart(result).Draw()),
-            Legend(result.Plan)),
+            Legend(result.Plan, result.Events)),
         Element("section", Element("h2", "Steps"), Steps(result)),
         Element("section", Element("h2", "Invariants"), Element("ul", Class("invariants"), result.Invariants.Select(Invariant))),
         Element("section", Element("h2", "Processes"), Processes(result.Plan)),
@@ -71,8 +71,11 @@ internal static class HtmlReport
                 {
                     null => Element("td", "skipped"),
                     { Fault: null } => Element("td", Class("good"), "✓ passed"),
-                    { Fault: { } fault } => Element("td", Class("bad"), $"✕ {fault}"),
+                    { Fault: { } fault } => Failure(fault.Split('\n')),
                 })));
+
+    private static XElement Failure(string[] lines) =>
+        Element("td", Class("bad"), $"✕ {lines[0]}", lines.Length > 1 ? Element("pre", Lines(lines.Skip(1))) : null);
 
     private static XElement Invariant(LabInvariant invariant) => Element(
         "li",
@@ -85,9 +88,11 @@ internal static class HtmlReport
         [
             .. plan.Hubs.Select(hub => Row(hub.Name, "hub", "", "", "", "")),
             .. plan.Clients.Select(clients => Row(clients.Name, $"{clients.Count} clients", $"{clients.Networks} generated", "", "", "")),
-            .. plan.Peers.Select(peer => Row(
-                peer.Name, peer.NodeType?.ToText() ?? "peer", peer.Network.Value, $"{peer.MaxPeers} at most, {peer.Link}",
-                YesNo(peer.IsStrict), YesNo(peer.KeepsState))),
+            .. plan.Peers.Select(peer => peer.Program.Command is { } command
+                ? Row(peer.Name, command, peer.Network.Value, "", "", YesNo(peer.KeepsState))
+                : Row(
+                    peer.Name, peer.NodeType?.ToText() ?? "peer", peer.Network.Value, $"{peer.MaxPeers} at most, {peer.Link}",
+                    YesNo(peer.IsStrict), YesNo(peer.KeepsState))),
         ]);
 
     private static IEnumerable<XElement> Machines(LabResult result) =>
@@ -108,13 +113,13 @@ internal static class HtmlReport
 
     private static XElement Row(params IEnumerable<string> cells) => Element("tr", cells.Select(cell => Element("td", cell)));
 
-    private static XElement Legend(LabPlan plan) => Element(
+    private static XElement Legend(LabPlan plan, IEnumerable<LabEvent> events) => Element(
         "p", Class("legend"),
         plan.Networks.Select(network => Sample(TimelineChart.ColorClass(plan, network), network)),
         Sample(TimelineChart.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "suspended"),
         plan.Machines.IsEmpty ? null : Sample("cut", "cut off"),
         Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "exited"),
-        plan.Steps.OfType<LabStep.Start>().Any(start => start.Build is not null) ? Element("span", "pale: another version") : null);
+        events.Any(entry => entry is { Kind: LabEventKind.Starts, Detail.Length: > 0 }) ? Element("span", "pale: another version") : null);
 
     private static XElement Sample(string kind, string text) => Element("span", Element("i", Class(kind), ""), text);
 

@@ -40,7 +40,7 @@ internal static class JUnitReport
         Element("testcase", At("classname", $"pigeon.lab.{result.Plan.Name}"), At("name", name), At("time", Seconds(took)), verdict);
 
     private static XElement? Failure(IReadOnlyList<string> faults) => faults.Count == 0 ? null
-        : Element("failure", At("message", faults[0]), At("type", "did not hold"), string.Join("; ", faults));
+        : Element("failure", At("message", faults[0].Split('\n')[0]), At("type", "did not hold"), Lines(string.Join("; ", faults).Split('\n')));
 
     private static string Seconds(TimeSpan time) => time.TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
 }

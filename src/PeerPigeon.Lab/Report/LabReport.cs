@@ -46,7 +46,11 @@ internal static class LabReport
             page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Machines.Length, "machine")}; delay and loss by {means}\n\n");
         page.Append("| step | | seconds | |\n|---|---|---|---|\n");
         foreach (StepOutcome outcome in result.Outcomes)
-            page.Append(CultureInfo.InvariantCulture, $"| {outcome.Number} | {Cell(outcome.Text)} | {outcome.Took.TotalSeconds:0.0} | {(outcome.Fault is { } fault ? $"**{Cell(fault)}**" : "ok")} |\n");
+            page.Append(CultureInfo.InvariantCulture, $"| {outcome.Number} | {Cell(outcome.Text)} | {outcome.Took.TotalSeconds:0.0} | {(outcome.Fault is { } fault ? $"**{Cell(fault.Split('\n')[0])}**" : "ok")} |\n");
+
+        // Markdown interprets nothing in an indented block.
+        if (result.Outcomes is [.., { Fault: { } last }] && last.Split('\n') is [_, _, ..] lines)
+            page.Append('\n').AppendJoin("", lines.Skip(1).Select(line => $"    {Printable.Of(line)}\n"));
         foreach (string violation in result.Violations)
             page.Append(CultureInfo.InvariantCulture, $"\n**{violation}**\n");
         Write(directory, "report.md", page.ToString());
@@ -58,5 +62,6 @@ internal static class LabReport
     private static void Write(string directory, string name, string text) =>
         File.WriteAllText(Path.Combine(directory, name), text, new UTF8Encoding(false));
 
-    private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal).Replace('\n', ' ');
+    private static string Cell(string text) =>
+        string.Concat(Printable.Of(text.ReplaceLineEndings(" ")).Select(c => @"\`*_[<&|~$".Contains(c, StringComparison.Ordinal) ? $@"\{c}" : $"{c}"));
 }

@@ -13,6 +13,9 @@ internal static class Markup
     public static XElement Element(string name, params IEnumerable<object?> content) =>
         new(name, content.Select(part => part is string text ? Text(text) : part));
 
+    /// <summary>Escaped text that keeps its line feeds.</summary>
+    public static XText Lines(IEnumerable<string> lines) => new(string.Join('\n', lines.Select(Text)));
+
     public static XAttribute At(string name, string value) => new(name, Text(value));
 
     public static XAttribute At(string name, IFormattable value) => new(name, value.ToString(null, CultureInfo.InvariantCulture));

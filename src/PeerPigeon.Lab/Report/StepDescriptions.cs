@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
+using PeerPigeon.Lab.Programs;
 
 namespace PeerPigeon.Lab.Report;
 
@@ -12,7 +13,12 @@ internal static class StepDescriptions
 
     public static string Of(LabStep step) => step switch
     {
-        LabStep.Start start => $"Start {Names(start.Names)}{(start.Build is { } build ? $" with version {build.Version}" : "")}",
+        LabStep.Start start => $"Start {Names(start.Names)}{With(start.Build, start.Change)}",
+        LabStep.Restart restart =>
+            $"Restart {Names(restart.Names)}{With(restart.Build, restart.Change)}{(restart.Names is [not LabPlan.AllPeers] ? "" : ", one at a time")}"
+            + (restart.Ready is null ? "" : $"; expect “{restart.Ready}” to succeed"),
+        LabStep.Run run =>
+            $"Expect “{run.Command}” to succeed{(run.On.IsEmpty ? "" : $" on {Names(run.On)}")}{(run.Repeats ? $" within {Time(run.Within)}" : "")}",
         LabStep.Stop stop => $"Stop {Names(stop.Names)} gracefully",
         LabStep.Kill kill => $"Kill {Names(kill.Names)}{(kill.Names is [not LabPlan.AllPeers] ? "" : " simultaneously")}",
         LabStep.Ends ends => $"Expect {Names(ends.Names)} to exit",
@@ -70,6 +76,10 @@ internal static class StepDescriptions
     public static string Time(TimeSpan time) => time < TimeSpan.FromSeconds(1)
         ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.#} ms")
         : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.##} s");
+
+    private static string With(PigeonBuild? build, LabProgram change) =>
+        (build is not null ? $" with version {build.Version}" : change.Command is { } command ? $" as “{command}”" : "")
+        + (change.Environment.IsEmpty ? "" : $", setting {string.Join(", ", change.Environment.Keys.Order(StringComparer.Ordinal))}");
 
     // The length of the run of consecutively numbered names that starts at this index.
     private static int Range(ImmutableArray<string> names, int from)

@@ -62,7 +62,8 @@ internal sealed class TimelineChart(LabResult result)
 
     private IEnumerable<XElement> Draw(string name, int y)
     {
-        bool isMachine = result.Plan.Machines.Any(machine => machine.Name == name), isPeer = result.Plan.Peers.Any(peer => peer.Name == name);
+        bool isMachine = result.Plan.Machines.Any(machine => machine.Name == name);
+        LabPeer? peer = result.Plan.Peers.FirstOrDefault(peer => peer.Name == name);
         yield return Label(isMachine ? "name machine" : "name", Left - 10, y + Row / 2 + 4, name);
         foreach (TimelineSpan span in TimelineSpans.Of(_events[name], result.StepsDuration))
         {
@@ -71,7 +72,8 @@ internal sealed class TimelineChart(LabResult result)
             {
                 SpanState.Cut => "cut",
                 SpanState.Frozen => "frozen",
-                SpanState.Running when span.Detail.Length > 0 || !isPeer => ColorClass(result.Plan, span.Detail),
+                SpanState.Running when peer?.Program.Command is not null => ColorClass(result.Plan, peer.Network.Value),
+                SpanState.Running when span.Detail.Length > 0 || peer is null => ColorClass(result.Plan, span.Detail),
                 _ => "starting",
             };
             yield return Element(

@@ -44,8 +44,8 @@ public sealed class LabFileTests : IDisposable
         Assert.Equal<LabPeer>(
             [
                 new("gamer-1", gaming, IsStrict: false, 3, "direct", KeepsState: true),
-                new("gamer-2", gaming, IsStrict: false, 3, "direct", KeepsState: true),
-                new("loner", NetworkName.Global, IsStrict: true, 3, "direct", KeepsState: false),
+                new("gamer-2", gaming, IsStrict: false, 3, "direct", KeepsState: true) { Number = 2 },
+                new("loner", NetworkName.Global, IsStrict: true, 3, "direct", KeepsState: false) { GivenOptions = LabPeerOptions.Strict },
             ],
             plan.Peers);
         Assert.Equal<string>(["gamer-1", "gamer-2", "hub"], Assert.IsType<LabStep.Kill>(plan.Steps[0]).Names);
@@ -113,6 +113,21 @@ public sealed class LabFileTests : IDisposable
     [InlineData("peers { p {} }, machines { a { runs = p, delay = 5 ms, jitter = 6 ms } }", "lab.machines.a.jitter '6 ms' must be from 0 s to 0.005 s")]
     [InlineData("peers { p {} }, steps = [ { cut = a } ]", "lab.steps[1].cut needs machines; describe them in lab.machines")]
     [InlineData("peers { p {} }, machines { a { runs = [hub, p] } }, steps = [ { cut = a } ]", "lab.steps[1] names every machine")]
+    [InlineData("peers { p { command = [a, b] } }", "lab.peers.p.command must be a shell command in quotes")]
+    [InlineData("peers { p { command = a, state = off } }", "lab.peers.p.state cannot be off with a command")]
+    [InlineData("peers { p { command = a, env { A-B = 1 } } }", "lab.peers.p.env.A-B is not the name of a variable")]
+    [InlineData("peers { p { command = a, env { A.B = 1 } } }", "lab.peers.p.env.A must be a single value without NUL; write a nested key as A__KEY")]
+    [InlineData("peers { p { command = a } }, steps = [ { linked = p } ]", "and check p with { run = COMMAND, on = p }")]
+    [InlineData("peers { p { command = a }, q {} }, steps = [ { say = x, from = q, heard-by = everybody } ]", "heard-by includes p, which runs a command")]
+    [InlineData("peers { p { command = a } }, steps = [ { start = p, program = b } ]", "p runs a command; write command = TEXT")]
+    [InlineData("peers { p { command = a }, q {} }, steps = [ { restart = everybody, command = b } ]", "replaces a peer's command, and q has none")]
+    [InlineData("peers { p {} }, steps = [ { run = a, on = hub } ]", "lab.steps[1].on names hub, a hub and not a peer")]
+    [InlineData("peers { p {} }, steps = [ { run = a, within = 5 s, timeout = 6 s } ]", "lab.steps[1].timeout '6 s' must be from 0.1 s to 5 s")]
+    [InlineData("peers { p { network = n, roles = shop } }", "lab.peers.p.roles need a managed network, and n is not one")]
+    [InlineData("networks.n.admin = p, peers { p { network = n, count = 2 } }", "lab.networks.n.admin must name one peer")]
+    [InlineData("networks.n.admin = p, peers { p {} }", "lab.networks.n.admin names p, whose network is global; give it network = n")]
+    [InlineData("networks.global.admin = p, peers { p {} }", "lab.networks.global is public")]
+    [InlineData("networks.n { admin = p, policy = nowhere }, peers { p { network = n } }", "lab.networks.n.policy cannot be read")]
     public void Invalid_file_is_reported_with_the_field_and_a_remedy(string text, string named)
     {
         var refused = Assert.Throws<CliException>(() => Read(text));

@@ -33,6 +33,20 @@ public sealed class LabReportTests : IDisposable
     }
 
     [Fact]
+    public void Output_of_a_command_keeps_its_lines_and_stays_text()
+    {
+        LabReport.Write(_directory, Result("run <b>|*", fault: "it failed:\n<img src=x>\n```\u001b[2J"));
+
+        Assert.Contains("✕ it failed:<pre>&lt;img src=x&gt;\n```\\u001b[2J</pre>", Read("report.html"), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "| run \\<b>\\|\\* | 1.0 | **it failed:** |\n\n    <img src=x>\n    ```\\u001b[2J\n", Read("report.md"), StringComparison.Ordinal);
+        XElement failure = XDocument.Parse(Read("junit.xml")).Descendants("failure").First();
+        Assert.Equal(("it failed:", "it failed:\n<img src=x>\n```\\u001b[2J"), ((string?)failure.Attribute("message"), failure.Value));
+
+        string Read(string name) => File.ReadAllText(Path.Combine(_directory, name)).ReplaceLineEndings("\n");
+    }
+
+    [Fact]
     public void Each_step_and_each_invariant_is_a_test_case()
     {
         XElement suite = JUnitReport.Of(Result("one", fault: "gamer-1 did not receive 'one'", "bob heard 'one' of ada more than once")).Root!.Element("testsuite")!;

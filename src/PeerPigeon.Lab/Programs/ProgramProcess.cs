@@ -1,0 +1,55 @@
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Lab.Programs;
+
+/// <summary>A running peer that has a <c>command</c>. The lab knows only its output and its exit code.</summary>
+internal sealed class ProgramProcess : SupervisedProcess
+{
+    // A shell needs a moment to find that a program is missing, and the start step should report that.
+    private static readonly TimeSpan StartFailureTimeout = TimeSpan.FromMilliseconds(300);
+
+    private readonly ShellProcess _shell;
+
+    /// <param name="name">Its name in the lab.</param>
+    /// <param name="shell">Its command.</param>
+    /// <param name="mayExit">Whether an <c>ends</c> step will wait for it. A short program can exit before that step begins.</param>
+    /// <param name="eventLog">Records its lifecycle events.</param>
+    public ProgramProcess(string name, ShellProcess shell, bool mayExit, LabEventLog eventLog) : base(name, eventLog)
+    {
+        _shell = shell;
+        eventLog.Add(name, LabEventKind.Ready);
+        End = AwaitExitAsync(mayExit);
+    }
+
+    protected override Task<int> End { get; }
+
+    protected override int SignalTarget => -_shell.Id;
+
+    /// <summary>Waits briefly for a failure to start, which <see cref="SupervisedProcess.DescribeUnexpectedExit"/> then reports.</summary>
+    public Task SettleAsync(CancellationToken stop) => WaitAsync(StartFailureTimeout, stop);
+
+    protected override string? DescribeExit(int code) =>
+        ShellProcess.IsStartFailure(code) ? _shell.Output.Explain($"{Name} cannot be started (exit code {code})")
+        : ExitKind == LabEventKind.Lost ? _shell.Output.Explain($"{Name} exited unexpectedly with code {code}")
+        : null;
+
+    protected override void SendKill() => _shell.Kill();
+
+    protected override void RequestStop() => _shell.Terminate();
+
+    protected override string? CheckStop(int? code) =>
+        code is null ? _shell.Output.Explain($"{Name} did not exit in time after SIGTERM")
+        : code is ExitCodes.Success or ExitCodes.Terminated || OperatingSystem.IsWindows() ? null
+        : _shell.Output.Explain($"{Name} exited with code {code} instead of {ExitCodes.Success} or {ExitCodes.Terminated}");
+
+    protected override ValueTask ReleaseAsync() => _shell.DisposeAsync();
+
+    private async Task<int> AwaitExitAsync(bool mayExit)
+    {
+        int code = await _shell.Exited;
+        if (mayExit && ExitKind == LabEventKind.Lost && !ShellProcess.IsStartFailure(code))
+            ExitKind = LabEventKind.Ended;
+        RecordExit();
+        return code;
+    }
+}
