@@ -92,6 +92,7 @@ public sealed class MeshRoster
     /// <exception cref="MeshException"><see cref="MeshErrors.Forbidden"/>, with the reason, if it is refused or has been removed.</exception>
     public async Task WaitUntilAdmittedAsync(CancellationToken cancellationToken = default)
     {
+        _view.EarlyStart.OnCall();
         await WaitWhileAsync(static state => state == Admission.Waiting, cancellationToken);
         if (Network.Admission.Error is { } error)
             throw error;

@@ -84,6 +84,15 @@ internal sealed class HostedNetwork : IAsyncDisposable
         return next.Task;
     }
 
+    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+
+    public static async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        using CancellationTokenSource hang = new(HangGuard);
+        while (!await condition())
+            await Task.Delay(20, hang.Token);
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (IHost host in _hosts)

@@ -102,7 +102,7 @@ public sealed class WebRtcHostingTests
         builder.Services.AddAkka("backend", akka =>
         {
             akka.AddHocon(HoconConfig.Parse($"peerpigeon {{ {setting} }}\nakka {{ loglevel = OFF, stdout-loglevel = OFF }}"), HoconAddMode.Prepend);
-            akka.WithWebRtc(create).WithPeerPigeon(_ => { });
+            akka.WithPeerPigeon(_ => { }).WithWebRtc(create);
         });
         return builder.Build();
     }

@@ -16,7 +16,7 @@ internal static class MetricsPage
     {
         GeneratedPage page = new("Metrics reference", "the instruments in src");
         page.Add("Each metric has its OpenTelemetry name first and its Prometheus name second. The [guide](../telemetry.md) shows how to collect them.");
-        foreach (IGrouping<string, Metric> area in (await ReadAsync()).GroupBy(metric => metric.Instrument.Name.Split('.')[1]))
+        foreach (IGrouping<string, Metric> area in (await ReadAsync()).GroupBy(metric => AreaOf(metric.Instrument.Name)))
         {
             page.Add($"## {area.Key}");
             page.AddTable(["Metric", "Kind", "Unit", "Description", "Tags"], area.Select(metric => new[]
@@ -64,6 +64,9 @@ internal static class MetricsPage
                 RuntimeHelpers.RunClassConstructor(type.TypeHandle);
         }
     }
+
+    // The names of OpenTelemetry's conventions have no prefix.
+    private static string AreaOf(string name) => name.Split('.') is ["peerpigeon", var area, ..] ? area : name.Split('.')[0];
 
     private static string Describe(string tag, IEnumerable<KeyValuePair<string, object?>> measured) => tag is "network" or "addressee"
         ? tag

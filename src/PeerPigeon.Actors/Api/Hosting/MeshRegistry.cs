@@ -32,6 +32,9 @@ public sealed class MeshRegistry
     /// <summary>The options with which each mesh was created.</summary>
     internal IReadOnlyDictionary<string, MeshOptions> Options => _options;
 
+    /// <summary>The services of the host, once a mesh has been created or resolved through them.</summary>
+    internal IServiceProvider? Services { get; set; }
+
     /// <summary>The meshes of one actor system.</summary>
     internal static MeshRegistry Of(AkkaConfigurationBuilder akka) => Registries.GetOrCreateValue(akka);
 
@@ -41,7 +44,9 @@ public sealed class MeshRegistry
     {
         if (BuilderScope.Services is not null)
             throw new InvalidOperationException("the mesh was resolved inside the AddAkka delegate or by a dependency of its options, before it exists; resolve services that need it in WithActors, or after the host has started");
-        return BuilderScope.Run(services, provider => provider.GetService<AkkaConfigurationBuilder>()) is { } akka ? Of(akka) : new();
+        MeshRegistry meshes = BuilderScope.Run(services, provider => provider.GetService<AkkaConfigurationBuilder>()) is { } akka ? Of(akka) : new();
+        meshes.Services = services;
+        return meshes;
     }
 
     internal void Add(string name, MeshOptions options, IPeerPigeonMesh mesh)

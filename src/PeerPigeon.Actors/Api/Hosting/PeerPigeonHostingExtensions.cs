@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -14,9 +13,6 @@ public static class PeerPigeonHostingExtensions
 {
     // The host handles termination signals and stops its services in order. Akka.NET's own hook would stop the meshes while they are still in use.
     private static readonly Config HostsLifetime = HoconConfig.Parse("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
-
-    private const string Unreachable = "IPeerPigeonMesh is not registered in this host; call services.AddPeerPigeon() after AddAkka, or move "
-        + "'using Akka.Hosting;' out of the namespace { } block, to the top of the file";
 
     /// <summary>Adds the default mesh of the host. Inject it as <see cref="IPeerPigeonMesh"/>.</summary>
     /// <exception cref="ValidationException">
@@ -46,15 +42,15 @@ public static class PeerPigeonHostingExtensions
         MeshHost host = MeshHost.Create(options);
         provider?.GetRequiredService<OwnedMeshes>().Add(host);
         MeshRegistry.Of(akka).Add(name, options, host.Mesh);
+        MeshRegistry.Of(akka).Services ??= provider;
+        MeshStarter starter = new(name, host, MeshRegistry.Of(akka));
+        host.Mesh.View.EarlyStart.Enable(() => _ = starter.StartEarlyAsync());
         return akka
             .AddHocon(MeshSettings.Reference, HoconAddMode.Append)
             .AddHocon(HostsLifetime, HoconAddMode.Append)
             .WithActors(async (system, registry, services) =>
             {
-                ShutdownSequence shutdown = services.GetService<ShutdownSequence>() ?? throw new InvalidOperationException(Unreachable);
-                services.GetService<MeshOptionsFactory>().EnsureApplied(name, MeshRegistry.Of(akka).Options);
-                IActorRef supervisor = Supervisor((ExtendedActorSystem)system, registry, shutdown);
-                await host.StartAsync(system, supervisor, shutdown, services.GetService<IHostNetwork>());
+                await starter.StartInTurnAsync(services.GetService<IServiceProvider>());
                 MeshPubSub pubSub = PubSubExtension.Of(system).Meshes[name] = new(system, host.Mesh, $"pigeon-mediator-{host.Mesh.PeerId}");
                 host.Mediator = pubSub.Mediator;
                 if (name == MeshRegistry.DefaultName)
@@ -110,19 +106,6 @@ public static class PeerPigeonHostingExtensions
                 section.Bind(options);
                 configure?.Invoke(options);
             });
-    }
-
-    private static IActorRef Supervisor(ExtendedActorSystem system, IActorRegistry registry, ShutdownSequence shutdown)
-    {
-        if (registry.TryGet<MeshesKey>(out IActorRef found))
-            return found;
-        // Warn once here, because all meshes of an actor system share its settings.
-        UnknownSettings.Warn(system);
-        shutdown.Attach(system);
-        // A system actor outlives the user's actors, which may send until their PostStop.
-        IActorRef supervisor = system.SystemActorOf(MeshSupervisor.Props(), "pigeon");
-        registry.Register<MeshesKey>(supervisor);
-        return supervisor;
     }
 }
 

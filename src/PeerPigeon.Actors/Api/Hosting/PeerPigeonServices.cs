@@ -48,7 +48,7 @@ public static class PeerPigeonServices
         services.AddSingleton<ShutdownSequence>();
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider =>
         {
-            // Akka.Hosting's own AddAkka is not decorated if it is called later, so its service would create the meshes outside a BuilderScope.
+            // Akka.Hosting's own AddAkka has no BuilderScope if it is called later, so the meshes must be created from here.
             provider.GetRequiredService<MeshRegistry>();
             return provider.GetRequiredService<ShutdownSequence>();
         }));

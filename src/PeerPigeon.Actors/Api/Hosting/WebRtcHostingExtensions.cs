@@ -12,11 +12,10 @@ public static class WebRtcHostingExtensions
     /// <param name="akka">The builder of the host's actor system.</param>
     /// <param name="create">Creates the stack. If it throws because a library or an address is unavailable, startup fails with a message that
     /// suggests a workaround.</param>
-    /// <remarks>Call it before <c>WithPeerPigeon</c>.</remarks>
     public static AkkaConfigurationBuilder WithWebRtc(this AkkaConfigurationBuilder akka, Func<RtcStackOptions, IRtcStack> create)
     {
         ArgumentNullException.ThrowIfNull(akka);
         ArgumentNullException.ThrowIfNull(create);
-        return akka.WithActors((system, _) => SharedSockets.Of(system).UseWebRtc(create));
+        return akka.AddSetup(new SharedSockets.WebRtcSetup(create));
     }
 }

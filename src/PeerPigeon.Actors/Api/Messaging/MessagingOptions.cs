@@ -96,7 +96,7 @@ public sealed record ReceiveOptions
     /// </summary>
     public int Capacity { get; init => field = Positive(value, nameof(Capacity)); } = 65_536;
 
-    /// <summary>How many requests a handler runs at once. The default is 64.</summary>
+    /// <summary>How many messages a handler runs at once. Publications run one at a time. The default is 64.</summary>
     public int MaxConcurrency { get; init => field = Positive(value, nameof(MaxConcurrency)); } = 64;
 
     /// <summary>
@@ -133,6 +133,9 @@ public sealed record ReceiveOptions
 
     /// <summary>Whether a handler's requests start in the order of their arrival. It must then return its task quickly.</summary>
     internal bool StartsInline { get; init; }
+
+    /// <summary>Whether these are the options of a handler that also gets publications, or of the subscription that feeds it.</summary>
+    internal bool AcceptsPublications { get; init; }
 
     internal static int? CheckAttempts(int? value) => value is { } limit ? Positive(limit, nameof(MaxAttempts)) : null;
 

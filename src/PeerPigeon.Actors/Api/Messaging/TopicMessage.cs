@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -33,7 +34,24 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// <summary>For a durable message, the number of this delivery attempt, starting at 1; otherwise 0.</summary>
     public int Attempt { get; init; }
 
+    /// <summary>For a durable message, the sender's <see cref="CallOptions.DeduplicationKey"/>, which is unique only for that sender.</summary>
+    /// <remarks>It is null if the sender gave none, runs version 0.4.0 or earlier, or left no room for it within the limits of headers.</remarks>
+    public string? DeduplicationKey { get; init; }
+
     internal DeliveryHandle Handle { get; init; }
+
+    /// <summary>Starts a span that continues the sender's trace, with its baggage. An actor needs this, as a mailbox carries no context.</summary>
+    /// <param name="source">The application's source.</param>
+    /// <param name="name">The name of the span.</param>
+    /// <returns>The span, which is now <see cref="Activity.Current"/>, or null if no listener samples it.</returns>
+    public Activity? StartActivity(ActivitySource source, string name)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        Activity? span = source.StartActivity(name, ActivityKind.Internal, Handle.Span?.Context ?? default);
+        foreach ((string key, string? value) in Handle.Span?.Baggage.Reverse() ?? [])
+            span?.SetBaggage(key, value);
+        return span;
+    }
 
     /// <summary>Rejects a durable message for good. It takes effect when the handler returns, or the loop asks for the next message.</summary>
     /// <remarks>A request fails with <see cref="MeshErrors.HandlerFailed"/>, and a published message is not affected.</remarks>
@@ -53,6 +71,8 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, DurableId.MaxLifetime);
         Handle.Set(new("the receiver asked for a later retry", delay));
     }
+
+    internal TopicMessage<T> In(Activity? span) => span is null ? this : this with { Handle = Handle with { Span = span } };
 }
 
 /// <summary>The outcome of a request at one member: a value or an error.</summary>

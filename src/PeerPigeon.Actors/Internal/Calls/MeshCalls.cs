@@ -19,6 +19,7 @@ internal sealed class MeshCalls(MeshView view)
     private int _inFlight;
     private TaskCompletionSource? _idle;
 
+    /// <summary>The state of the start. A call waits with <see cref="WhenStarted"/> instead.</summary>
     public Task<IActorRef> Actor => _actor.Task;
 
     /// <summary>Whether code that awaits a broadcast currently continues without blocking; null if the host does not promise that.</summary>
@@ -37,6 +38,13 @@ internal sealed class MeshCalls(MeshView view)
             _beforeStart.Clear();
             _actor.TrySetResult(actor);
         }
+    }
+
+    /// <summary>Completes when the actor has started. If the host does not start it soon, this call does.</summary>
+    public Task<IActorRef> WhenStarted()
+    {
+        view.EarlyStart.OnCall();
+        return _actor.Task;
     }
 
     /// <summary>Makes all calls fail with this exception, because the actor did not start.</summary>
@@ -64,7 +72,7 @@ internal sealed class MeshCalls(MeshView view)
     /// <summary>Sends a request that counts against the in-flight limit.</summary>
     public async Task<T> PublishAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
-        await _actor.Task.WaitAsync(cancellationToken);
+        await WhenStarted().WaitAsync(cancellationToken);
         if (view.Managed?.Admission is { IsPending: true } admission)
             await admission.FirstAttempt.WaitAsync(cancellationToken);
         if (Interlocked.Increment(ref _inFlight) > _maxInFlight)
@@ -87,7 +95,7 @@ internal sealed class MeshCalls(MeshView view)
     /// <summary>Sends a request and waits for the reply.</summary>
     public async Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
-        IActorRef actor = await _actor.Task.WaitAsync(cancellationToken);
+        IActorRef actor = await WhenStarted().WaitAsync(cancellationToken);
         object answer = await AskUntilEndedAsync(actor, command, cancellationToken);
         return answer switch
         {

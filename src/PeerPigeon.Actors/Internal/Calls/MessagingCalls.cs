@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using PeerPigeon.Protocol;
@@ -33,20 +32,26 @@ internal sealed class MessagingCalls
 
     public async Task PublishAsync(string topic, object? value, CallOptions options, CancellationToken cancellationToken)
     {
-        using Activity? span = MeshActivities.StartSender("peerpigeon.topic.publish", ActivityKind.Producer, topic, _view);
-        var publication = new Publication(Payload(topic, value, options), _window);
+        var operation = SendOperation.Publish(topic, _view);
+        Publication? unsent = null;
         try
         {
+            Publication publication = unsent = new(Payload(topic, value, options), _window);
             await SubmitAsync(publication, options, cancellationToken);
+            unsent = null;
+            if (publication.Released is { } released)
+                await WaitAsync(released, publication, cancellationToken);
         }
-        catch
+        catch (Exception error)
         {
-            publication.Release();
+            unsent?.Release();
+            operation.Fail(error);
             throw;
         }
-
-        if (publication.Released is { } released)
-            await WaitAsync(released, publication, cancellationToken);
+        finally
+        {
+            operation.End();
+        }
     }
 
     public IAsyncEnumerable<TopicMessage<T>> Subscribe<T>(string topic, ReceiveOptions options, CancellationToken cancellationToken)
@@ -62,6 +67,13 @@ internal sealed class MessagingCalls
         RequireRule(Permission.Serve, handler.Pattern, handler.Options);
         _view.Endpoints.Add(handler);
         return handler;
+    }
+
+    /// <summary>Registers a handler that also gets publications, until the host stops.</summary>
+    public void RegisterWithPublications(RequestHandler handler)
+    {
+        Register(handler);
+        PublicationPump.Start(_view, handler);
     }
 
     public Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken) =>
@@ -87,7 +99,7 @@ internal sealed class MessagingCalls
 
     public async Task<MemberReply<T>> AskAsync<T>(To to, string topic, object? request, CallOptions options, CancellationToken cancellationToken)
     {
-        using Activity? span = MeshActivities.StartSender("peerpigeon.ask", ActivityKind.Client, topic, _view);
+        var operation = SendOperation.Ask(topic, _view);
         try
         {
             bool resumesOnPool = HasStarted && SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default;
@@ -95,17 +107,51 @@ internal sealed class MessagingCalls
             await SubmitAsync(call, options, cancellationToken);
             return await ReadReplyAsync<T>(call, cancellationToken);
         }
-        catch (Exception error) when (span is not null)
+        catch (Exception error)
         {
-            MeshActivities.SetError(span, error);
+            operation.Fail(error);
             throw;
+        }
+        finally
+        {
+            operation.End();
         }
     }
 
     public async IAsyncEnumerable<MemberReply<T>> AskAllAsync<T>(
         To to, string topic, object? request, CallOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using Activity? span = MeshActivities.StartSender("peerpigeon.ask", ActivityKind.Client, topic, _view);
+        var operation = SendOperation.AskAll(topic, _view);
+        try
+        {
+            // An iterator cannot yield inside a try block that has a catch clause.
+            await using IAsyncEnumerator<MemberReply<T>> replies =
+                CollectRepliesAsync<T>(to, topic, request, options, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            while (await MoveNextAsync(replies))
+                yield return replies.Current;
+        }
+        finally
+        {
+            operation.End();
+        }
+
+        async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<MemberReply<T>> replies)
+        {
+            try
+            {
+                return await replies.MoveNextAsync();
+            }
+            catch (Exception error)
+            {
+                operation.Fail(error);
+                throw;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<MemberReply<T>> CollectRepliesAsync<T>(
+        To to, string topic, object? request, CallOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         TopicPayload payload = Payload(topic, request, options);
         var lookup = new Lookup(to, topic, options.Timeout * 0.75);
         Found found = await CallAsync(lookup, options, cancellationToken);
@@ -219,8 +265,9 @@ internal sealed class MessagingCalls
         await step.Done.Task;
     }
 
-    private TopicPayload Payload(string topic, object? value, CallOptions options) =>
-        Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer)).With(options.SortedHeaders);
+    public TopicPayload Payload(string topic, object? value, CallOptions options, bool isDurable = false) =>
+        Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer))
+            .With(MessageMetadata.HeadersOf(options, _view.Status.OriginalNetworkName, isDurable));
 
     private async Task<PeerId> FindAsync(To member, CancellationToken cancellationToken) =>
         (await CallAsync(new Lookup(member, topic: null, CallOptions.Default.Timeout), CallOptions.Default, cancellationToken)).Members[0].Id;
@@ -271,7 +318,7 @@ internal sealed class MessagingCalls
         async Task SubmitAfterAsync(Task previous)
         {
             await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            await _calls.Actor;
+            await _calls.WhenStarted();
             if (_view.Managed?.Admission is { IsPending: true } admission)
                 await admission.FirstAttempt.Task;
             Submit(call, options, cancellationToken);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
@@ -19,10 +18,22 @@ public sealed partial class PeerPigeonMesh
         if (expiresIn <= TimeSpan.Zero || expiresIn > DurableId.MaxLifetime)
             throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "expiresIn must be positive and at most 365 days");
         cancellationToken.ThrowIfCancellationRequested();
-        using Activity? span = MeshActivities.StartSender("peerpigeon.enqueue", ActivityKind.Producer, topic, _view);
         options ??= CallOptions.Default;
-        TopicPayload payload = Payloads.Create(topic, value, _view.Serializer.Or(options.Serializer)).With(options.SortedHeaders);
-        return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options), cancellationToken);
+        var operation = SendOperation.Enqueue(topic, _view);
+        try
+        {
+            TopicPayload payload = _messaging.Payload(topic, value, options, isDurable: true);
+            return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options), cancellationToken);
+        }
+        catch (Exception error)
+        {
+            operation.Fail(error);
+            throw;
+        }
+        finally
+        {
+            operation.End();
+        }
     }
 
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)

@@ -14,6 +14,9 @@ public sealed partial class PeerPigeonMesh
     /// <inheritdoc cref="MessagingCalls.FlushFinallyAsync" />
     internal Task FlushFinallyAsync(CancellationToken giveUp) => _messaging.FlushFinallyAsync(giveUp);
 
+    /// <inheritdoc cref="MessagingCalls.RegisterWithPublications" />
+    internal void AddHandler(RequestHandler handler) => _messaging.RegisterWithPublications(handler);
+
     IReadOnlyList<MeshMember> IPeerPigeonMesh.FindMembers(To filter) => _view.FindMembers(filter);
 
     Task<PeerId> IPeerPigeonMesh.ResolveAsync(To member, CancellationToken cancellationToken) => _messaging.ResolveAsync(member, cancellationToken);

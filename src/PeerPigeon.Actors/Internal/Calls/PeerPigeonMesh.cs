@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Implements the public API on top of a <see cref="MeshActor"/>: turns calls into messages and replies into results, and raises the events.
 /// </summary>
-/// <remarks>Calls made before the actor system has started wait for it.</remarks>
+/// <remarks>A call that is made before the host has started the mesh waits for that, and soon starts it itself.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 {
@@ -137,7 +137,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Whether the application has explicitly allowed or forbidden fallback.</summary>
     internal bool IsFallbackChosen { get; set; }
 
-    internal Task<IActorRef> Actor => _calls.Actor;
+    internal Task<IActorRef> Actor => _calls.WhenStarted();
 
     /// <summary>The error of the last record or document write; null if both succeeded, or without a state directory.</summary>
     internal Func<string?> StorageFault { get; set; } = static () => null;
@@ -232,7 +232,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         Activate(true);
         try
         {
-            await _calls.Actor.WaitAsync(cancellationToken);
+            await _calls.WhenStarted().WaitAsync(cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
         }
         catch
@@ -248,7 +248,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     public async Task DisconnectAsync(CancellationToken cancellationToken = default)
     {
         bool isHandling = _view.Handlers.IsHandling;
-        await _calls.Actor.WaitAsync(cancellationToken);
+        await _calls.WhenStarted().WaitAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         Task flush = _messaging.FlushAsync();
         await (flush.IsCompleted ? LeaveAsync(flush) : _delayedLeave = LeaveAsync(flush)).WaitAsync(cancellationToken);
@@ -391,6 +391,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     {
         var feed = new MessageFeed(capacity);
         _view.Add(feed);
+        _view.EarlyStart.OnReader();
         CancellationTokenRegistration ending = _view.Ending.Answers.UnsafeRegister(static feed => ((MessageFeed)feed!).Complete(), feed);
         try
         {

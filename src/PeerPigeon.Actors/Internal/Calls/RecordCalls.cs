@@ -95,7 +95,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
     {
         if (!options.Readers.IsDefaultOrEmpty)
         {
-            await calls.Actor.WaitAsync(stop);
+            await calls.WhenStarted().WaitAsync(stop);
             await Task.WhenAll(options.Readers.Select(reader => messaging.LearnAsync(reader, stop)));
             json = view.Readers!.Seal(LabelOf(name), json, options.Readers);
         }

@@ -153,6 +153,8 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     /// <summary>Fails if the bucket is not kept, because a subscription would wait for ever.</summary>
     internal async Task RequireKeptAsync(CancellationToken stop)
     {
+        view.EarlyStart.OnReader();
+
         // The settings are known once the mesh has started.
         if (view.Documents.Settings is null)
             await calls.Actor.WaitAsync(stop);

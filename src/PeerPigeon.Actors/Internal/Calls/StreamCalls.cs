@@ -10,7 +10,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
     public async Task<SentStream> SendAsync(
         PeerId to, Stream content, StreamOptions options, IProgress<StreamProgress>? progress, CancellationToken cancellationToken)
     {
-        await calls.Actor.WaitAsync(cancellationToken);
+        await calls.WhenStarted().WaitAsync(cancellationToken);
         try
         {
             StreamContext context = await view.Streams.WaitAsync(view.Ending.Ended);

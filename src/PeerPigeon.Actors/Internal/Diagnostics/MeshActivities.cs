@@ -36,7 +36,7 @@ public static class MeshActivities
         : null;
 
     /// <summary>
-    /// Starts the span in which the application processes a message. A sender's trace continues even if this source has no listener.
+    /// Starts the span in which the application processes a message. A sender's trace and baggage continue even if this source has no listener.
     /// </summary>
     internal static Activity? StartConsumer(Delivery delivery)
     {
@@ -46,7 +46,10 @@ public static class MeshActivities
         Activity? span = Source.HasListeners()
             ? Source.StartActivity(Name, ActivityKind.Consumer, parent, [.. TopicTags(topic), new("peerpigeon.from", delivery.From.ToString())])
             : null;
-        return span ?? (hasParent ? new Activity(Name) { TraceStateString = parent.TraceState }.SetParentId(traceParent).Start() : null);
+        span ??= hasParent ? new Activity(Name) { TraceStateString = parent.TraceState }.SetParentId(traceParent).Start() : null;
+        if (MessageMetadata.BaggageOf(delivery) is { } baggage)
+            MessageMetadata.AddBaggage(span ??= new Activity(Name).Start(), baggage);
+        return span;
     }
 
     internal static void SetError(Activity? span, Exception error) => span

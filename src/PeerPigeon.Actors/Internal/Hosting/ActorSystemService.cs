@@ -8,45 +8,61 @@ namespace PeerPigeon.Actors;
 /// Decorates the hosted service of Akka.Hosting. The original stops the whole actor system in its turn, which would take the meshes away from the
 /// services that were registered before it.
 /// </summary>
-internal sealed class ActorSystemService(IHostedService akka, ShutdownSequence sequence) : IHostedLifecycleService
+/// <remarks>
+/// It uses nothing of its base class. It is registered as that type so that a later call of Akka.Hosting's own <c>AddAkka</c>, which no code of
+/// ours follows, finds its service present and adds no undecorated one.
+/// </remarks>
+/// <param name="akka">The original; null if the host has no actor system, or runs it with a service that could not be decorated.</param>
+/// <param name="sequence">Stops the meshes.</param>
+internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequence sequence)
+    : AkkaHostedService(null!, null!, null!, null), IHostedLifecycleService
 {
+    private static readonly object OriginalKey = new();
+
     private IHostedLifecycleService? Lifecycle => akka as IHostedLifecycleService;
 
-    /// <summary>Decorates the service that <c>AddAkka</c> has registered, if any, and keeps its position.</summary>
-    public static IServiceCollection Decorate(IServiceCollection services)
+    /// <summary>Takes the position of the service that <c>AddAkka</c> has registered, or the last one if it has not been called yet.</summary>
+    public static void Decorate(IServiceCollection services)
     {
-        foreach (ServiceDescriptor original in services.Where(IsAkka).ToArray())
+        foreach (ServiceDescriptor original in services.Where(IsOriginal).ToArray())
         {
-            Type type = original.ImplementationType!;
-            int position = services.IndexOf(original);
-            services.RemoveAt(position);
-            // A second AddAkka adds no second service.
-            if (services.Any(service => service.IsKeyedService && service.ServiceType == type && service.ServiceKey is Key))
-                continue;
-            Key key = new();
-            services.Insert(position, ServiceDescriptor.Singleton<IHostedService>(provider => new ActorSystemService(
-                (IHostedService)provider.GetRequiredKeyedService(type, key), provider.GetRequiredService<ShutdownSequence>())));
-            services.AddKeyedSingleton(type, key, type);
+            services.Remove(original);
+            services.AddKeyedSingleton(typeof(AkkaHostedService), OriginalKey, original.ImplementationType!);
         }
 
-        return services;
+        ServiceDescriptor? decorator = services.FirstOrDefault(one => one is { IsKeyedService: false, ImplementationFactory.Target: Factory });
+        if (decorator is null)
+            services.Add(decorator = ServiceDescriptor.Singleton<IHostedService, AkkaHostedService>(new Factory(services).Create));
+        if (services.FirstOrDefault(IsBuilder) is not { } builder)
+            return;
+        services.Remove(decorator);
+        services.Insert(services.IndexOf(builder) + 1, decorator);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Lifecycle?.StartingAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public Task StartAsync(CancellationToken cancellationToken) => akka.StartAsync(cancellationToken);
+    public override Task StartAsync(CancellationToken cancellationToken) => akka?.StartAsync(cancellationToken) ?? Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken) => Lifecycle?.StartedAsync(cancellationToken) ?? Task.CompletedTask;
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Lifecycle?.StoppingAsync(cancellationToken) ?? Task.CompletedTask;
 
-    public Task StopAsync(CancellationToken cancellationToken) =>
-        sequence.StopActorsAsync(() => akka.StopAsync(cancellationToken), cancellationToken);
+    public override Task StopAsync(CancellationToken cancellationToken) =>
+        akka is null ? Task.CompletedTask : sequence.StopActorsAsync(() => akka.StopAsync(cancellationToken), cancellationToken);
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Lifecycle?.StoppedAsync(cancellationToken) ?? Task.CompletedTask;
 
-    private static bool IsAkka(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(IHostedService)
+    private static bool IsOriginal(ServiceDescriptor service) => !service.IsKeyedService && service.ServiceType == typeof(IHostedService)
         && service.ImplementationType?.IsAssignableTo(typeof(AkkaHostedService)) == true;
 
-    private sealed class Key;
+    private static bool IsBuilder(ServiceDescriptor service) => service.ServiceType == typeof(AkkaConfigurationBuilder);
+
+    private sealed class Factory(IServiceCollection services)
+    {
+        public ActorSystemService Create(IServiceProvider provider) => new(
+            services.Any(IsBuilder) && !services.Any(IsOriginal)
+                ? provider.GetKeyedService<AkkaHostedService>(OriginalKey) ?? ActivatorUtilities.CreateInstance<AkkaHostedService>(provider)
+                : null,
+            provider.GetRequiredService<ShutdownSequence>());
+    }
 }

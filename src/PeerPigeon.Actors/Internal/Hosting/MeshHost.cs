@@ -28,7 +28,7 @@ internal sealed class MeshHost
     private readonly EcdsaPeerKey? _key;
     private readonly MeshView _view;
     private readonly HandlerQueue _handlers = new();
-    private bool _hasStarted;
+    private bool _isClaimed;      // by the start, or by the release of a mesh that never started
     private SqliteRecordStorage? _records;
     private SqliteDocumentStorage? _documents;
     private MessageCipher? _cipher;
@@ -131,7 +131,8 @@ internal sealed class MeshHost
     /// <summary>Called when the host is disposed. A mesh that never started fails its calls and releases its state directory.</summary>
     public void Release()
     {
-        if (_hasStarted)
+        _view.EarlyStart.Disable();
+        if (Interlocked.Exchange(ref _isClaimed, true))
             return;
         Mesh.Fail(new MeshException(MeshErrors.NotConnected, "the mesh has not started, and its host is disposed"));
         _traced.Dispose();
@@ -148,7 +149,7 @@ internal sealed class MeshHost
     /// <param name="network">Replaces the sockets in a test.</param>
     public async Task StartAsync(ActorSystem system, IActorRef supervisor, ShutdownSequence shutdown, IHostNetwork? network = null)
     {
-        _hasStarted = true;
+        ObjectDisposedException.ThrowIf(Interlocked.Exchange(ref _isClaimed, true), this);
         try
         {
             if (system.Settings.SerializeAllMessages)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.Protocol;
@@ -18,7 +19,7 @@ internal sealed class SharedSockets : IExtension
     private readonly Lock _starting = new();
     private readonly SettingsReader _read;
     private readonly ILoggingAdapter _log;
-    private Func<RtcStackOptions, IRtcStack> _rtc = static options => new RtcStack(options);
+    private readonly Func<RtcStackOptions, IRtcStack> _rtc;
     private readonly NetworkMonitor _monitor = new(TimeProvider.System);
     private NatTraversalOptions _traversal = new(UsesRelay: false, UsesIceServers: false);
     private Task<ImmutableArray<ILinkTransport>>? _links;
@@ -30,6 +31,7 @@ internal sealed class SharedSockets : IExtension
     {
         _read = SettingsReader.Of(system.Settings.Config);
         _log = Logging.GetLogger(system, typeof(SharedSockets));
+        _rtc = system.Settings.Setup.Get<WebRtcSetup>().GetOrElse(new(static options => new RtcStack(options))).Create;
         Verifier = new EcdsaSignatureVerifier();
     }
 
@@ -58,17 +60,6 @@ internal sealed class SharedSockets : IExtension
     public ILanPort LanOf(LanSettings settings) => new SocketLan(settings.Port, settings.Interfaces, _monitor, TimeProvider.System);
 
     public static SharedSockets Of(ActorSystem system) => system.WithExtension<SharedSockets, Id>();
-
-    /// <summary>Replaces the built-in WebRTC stack. Must be called before the first mesh starts.</summary>
-    public void UseWebRtc(Func<RtcStackOptions, IRtcStack> create)
-    {
-        lock (_starting)
-        {
-            if (_links is not null)
-                throw new InvalidOperationException("a mesh has started already; call WithWebRtc before WithPeerPigeon");
-            _rtc = create;
-        }
-    }
 
     /// <summary>Starts the link transports on first use and returns them, the preferred one first. Completes when their sockets are bound.</summary>
     /// <exception cref="ConfigurationException">A setting is invalid.</exception>
@@ -144,5 +135,11 @@ internal sealed class SharedSockets : IExtension
     public sealed class Id : ExtensionIdProvider<SharedSockets>
     {
         public override SharedSockets CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+
+    /// <summary>Replaces the built-in WebRTC stack.</summary>
+    internal sealed class WebRtcSetup(Func<RtcStackOptions, IRtcStack> create) : Setup
+    {
+        public Func<RtcStackOptions, IRtcStack> Create => create;
     }
 }

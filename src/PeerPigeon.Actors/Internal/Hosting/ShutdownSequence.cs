@@ -17,11 +17,17 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     private readonly ConcurrentQueue<MeshHost> _meshes = [];
     private readonly TaskCompletionSource _actorsStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _hostStarting = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private ExtendedActorSystem? _system;
     private CancellationToken _hostTimeout;
     private Task? _leaving, _stoppingSystem;
     private volatile bool _isHostStopping, _waitsForServices;
+
+    /// <summary>Completes when the host begins to start its services.</summary>
+    public Task HostStarting => _hostStarting.Task;
+
+    public bool IsStopping => _isHostStopping || lifetime?.ApplicationStopping.IsCancellationRequested == true;
 
     /// <summary>Adds a mesh that has started.</summary>
     public void Add(MeshHost mesh)
@@ -98,7 +104,11 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         await UntilAsync(finished, gracePeriod.Token);
     }
 
-    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken)
+    {
+        _hostStarting.TrySetResult();
+        return Task.CompletedTask;
+    }
 
     Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

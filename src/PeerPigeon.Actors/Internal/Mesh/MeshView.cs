@@ -100,6 +100,8 @@ public sealed class MeshView
     /// <summary>The shutdown state of the mesh.</summary>
     internal MeshShutdown Ending { get; } = new();
 
+    internal EarlyStart EarlyStart { get; } = new();
+
     /// <summary>Whether no link of any kind is open.</summary>
     internal bool IsAlone => Status.ConnectedCount == 0 && _counters?.OnDemandLinks.Open.Count is null or 0;
 

@@ -23,7 +23,8 @@ internal class RosterAccess(ManagedNetwork network)
 
     /// <summary>Whether a member's endpoint could receive anything. Durable messages need the rule for subscribing, also at a handler.</summary>
     public static bool CanReceive(RosterEntry member, Permission permission, string pattern, ReceiveOptions options) =>
-        member.AllowsSomeOf(permission, pattern) || (options.AcceptDurable && member.AllowsSomeOf(Permission.Subscribe, pattern));
+        member.AllowsSomeOf(permission, pattern)
+        || ((options.AcceptDurable || options.AcceptsPublications) && member.AllowsSomeOf(Permission.Subscribe, pattern));
 
     /// <summary>Checks without reporting, for choosing among members.</summary>
     public virtual bool Allows(PeerId member, Permission permission, string subject) => network.Roster.Allows(member, permission, subject);

@@ -68,6 +68,9 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, MeshVi
     {
         foreach (Endpoint endpoint in self is null ? [] : view.Endpoints.Current.Endpoints)
         {
+            // A subscription that feeds a handler is judged with that handler, for which either right is enough.
+            if (endpoint is Subscription { Options.AcceptsPublications: true })
+                continue;
             (Permission needed, string pattern) =
                 endpoint is Subscription ? (Permission.Subscribe, endpoint.Pattern) : (Permission.Serve, ServiceNames.SubjectOf(endpoint.Pattern));
             if (before is null || RosterAccess.CanReceive(before, needed, pattern, endpoint.Options))

@@ -170,6 +170,7 @@ internal sealed class V030Outbox
             after.Add(id);
         }
 
-        return new(after, content.FromName, content.Payload);
+        // Version 0.3.0 rejects a message with headers, so it gets no metadata.
+        return new(after, content.FromName, content.Payload.With(MessageMetadata.Strip(content.Payload.Headers)));
     }
 }

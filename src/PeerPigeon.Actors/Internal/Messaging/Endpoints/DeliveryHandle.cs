@@ -1,7 +1,11 @@
+using System.Diagnostics;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>Connects a <see cref="TopicMessage{T}"/> to its delivery. All handles are equal, so that messages compare by their content.</summary>
-internal readonly record struct DeliveryHandle(Delivery? Delivery)
+/// <param name="Delivery">Null for a publication, which cannot be declined.</param>
+/// <param name="Span">The span in which the mesh passed the message to the application, if any.</param>
+internal readonly record struct DeliveryHandle(Delivery? Delivery, Activity? Span = null)
 {
     public void Set(Decline decline) => Delivery?.Decline = decline;
 

@@ -20,7 +20,7 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>When the endpoint was registered. The registry sets it.</summary>
     public TimeSpan? StartedAt { get; set; }
 
-    /// <summary>Passes a durable message to the application, and reports how that ended. The task never fails.</summary>
+    /// <summary>Passes a durable message, or a handler's publication, to the application, and reports how that ended. It never fails.</summary>
     public abstract Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel);
 
     /// <summary>Hands back the shared work that has not started.</summary>
@@ -35,6 +35,12 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
 
     /// <inheritdoc cref="TopicMessage{T}.Attempt" />
     public int Attempt { get; init; }
+
+    /// <summary>Whether it is a publication on its way to a handler. No other member could take it, so the handler does not refuse it.</summary>
+    public bool IsPublication { get; init; }
+
+    /// <inheritdoc cref="TopicMessage{T}.Missed" />
+    public long Missed { get; init; }
 
     /// <summary>Set by the application before it completes a request or a durable message.</summary>
     public Decline? Decline { get; set; }
@@ -59,7 +65,9 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             MessageId = MessageId,
             Attempt = Attempt,
             Handle = MessageId is null && timeLeft is null ? default : new(this),
-            Headers = Payload.Headers,
+            DeduplicationKey = MessageMetadata.KeyOf(this),
+            Headers = MessageMetadata.Strip(Payload.Headers),
+            Missed = Missed,
             TimeLeft = timeLeft,
         };
 }

@@ -14,13 +14,17 @@ internal sealed class EndpointRegistry
 
     private readonly Lock _gate = new();
     private readonly Dictionary<NetworkName, PublicationJournal> _journals = [];
+    private readonly TaskCompletionSource<bool> _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _journalCount;
     private long? _run;
-    private volatile bool _isStopping;
+    private volatile bool _isStopping, _isHeld;
     private volatile Snapshot _current = new([], 0);
 
     /// <summary>Raised after each change, on the thread that made it.</summary>
     public event Action? Changed;
+
+    /// <summary>Raised when the host begins to stop, before it waits for <see cref="Running"/>.</summary>
+    public event Action? Stopping;
 
     /// <summary>Null until the mesh has started.</summary>
     public MessagingContext? Context { get; private set; }
@@ -39,6 +43,14 @@ internal sealed class EndpointRegistry
 
     /// <summary>Whether the host is stopping, so that the draining is final.</summary>
     public bool IsStopping => _isStopping;
+
+    /// <summary>If the mesh started before its host: completes when handlers may run, or with false if the mesh stops first.</summary>
+    public Task<bool>? Hold => _isHeld ? _released.Task : null;
+
+    /// <summary>Makes the messages of other members wait, because the program may still be preparing what its handlers use.</summary>
+    public void HoldHandlers() => _isHeld = true;
+
+    public void ReleaseHandlers() => _released.TrySetResult(true);
 
     /// <summary>The <see cref="MemberProfile.Run"/> that the versions belong to. Only the messaging actor uses it.</summary>
     public long GetRun(Lazy<Random> random) => _run ??= random.Value.NextInt64(1L << 52);
@@ -121,6 +133,10 @@ internal sealed class EndpointRegistry
         if (isFinal)
             _isStopping = true;
         SetDraining(true);
+        if (!isFinal)
+            return;
+        _released.TrySetResult(false);
+        Stopping?.Invoke();
     }
 
     /// <summary>Makes this peer announce a profile from now on, so that the members that hold its receipts see when it is present.</summary>

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One request or durable message at a <see cref="RequestHandler"/>, whose lock guards its state.</summary>
+/// <summary>One message at a <see cref="RequestHandler"/>, whose lock guards its state.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and the application may keep its token.")]
 internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
 {
@@ -11,7 +11,7 @@ internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
 
     public Delivery Delivery => delivery;
 
-    /// <summary>The caller's deadline on the clock of <see cref="MessagingContext.Now"/>. A durable message has none.</summary>
+    /// <summary>The caller's deadline on the clock of <see cref="MessagingContext.Now"/>. Only a request has one.</summary>
     public TimeSpan? Deadline { get; init; }
 
     /// <summary>The last moment at which a reply would still reach the caller before the deadline.</summary>

@@ -4,30 +4,40 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Deserializes a request, calls the application's delegate in a consumer span, and serializes its result or exception.</summary>
-internal sealed class RequestHandler<TRequest, TReply>(
-    MeshView view, string pattern, ReceiveOptions options, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler)
+/// <summary>Deserializes a message, calls the application in a consumer span, and turns its result or exception into a reply.</summary>
+internal abstract class RequestHandler<TRequest>(MeshView view, string pattern, ReceiveOptions options)
     : RequestHandler(view.Endpoints, pattern, options)
 {
-    protected override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
+    /// <summary>Runs the application's code.</summary>
+    /// <returns>The result of <see cref="ReplyTo"/>.</returns>
+    protected abstract ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<TRequest> message, CancellationToken cancel);
+
+    /// <summary>Serializes the application's result. Only a request has a caller that reads it.</summary>
+    protected ReadOnlyMemory<byte> ReplyTo(TopicMessage<TRequest> message, object? result) =>
+        message.TimeLeft is null || message.Handle.Delivery?.Decline is not null ? default : Payloads.Serialize(result, Serializer);
+
+    protected sealed override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
     {
-        PayloadSerializer serializer = view.Serializer.Or(Options.Serializer);
         using Activity? span = MeshActivities.StartConsumer(delivery);
+        long? started = MessagingMeters.StartProcessing();
         TopicMessage<TRequest>? request = null;
+        string? errorType = null;
         try
         {
-            request = delivery.Read<TRequest>(serializer, timeLeft);
-            TReply reply = await handler(request.Value, request, cancel);
-            if (delivery is { MessageId: null, Decline: { } decline })
-                return new(0, ReplyStatus.Failed, typeof(MeshException).ToString(), BodyOf(decline.Reason));
-            return new(0, ReplyStatus.Ok, Body: delivery.MessageId is null ? Payloads.Serialize(reply, serializer) : default);
+            request = delivery.Read<TRequest>(Serializer, timeLeft).In(span);
+            ReadOnlyMemory<byte> reply = await CallAsync(request, cancel);
+            return delivery is { MessageId: null, Decline: { } decline }
+                ? new(0, ReplyStatus.Failed, typeof(MeshException).ToString(), BodyOf(decline.Reason))
+                : new(0, ReplyStatus.Ok, Body: reply);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
+            errorType = MeshErrors.Cancelled;
             return new(0, ReplyStatus.Cancelled);
         }
         catch (Exception error)
         {
+            errorType = MessagingMeters.TypeOf(error);
             MeshActivities.SetError(span, error);
             if (request is not null)
                 MeshLog.RequestHandlerThrew.To(delivery.Context.Log, error, delivery.Payload.Topic, delivery.Sender);
@@ -35,7 +45,22 @@ internal sealed class RequestHandler<TRequest, TReply>(
                 0, request is null ? ReplyStatus.BadContent : ReplyStatus.Failed, Labels.Escape(error.GetType().ToString(), 256),
                 BodyOf(error.Message));
         }
+        finally
+        {
+            MessagingMeters.EndProcessing(started, this, delivery, isRequest: timeLeft is not null, errorType);
+        }
     }
 
+    private PayloadSerializer Serializer => view.Serializer.Or(Options.Serializer);
+
     private static byte[] BodyOf(string text) => Encoding.UTF8.GetBytes(Labels.Escape(text, ProtocolLimits.MaxTextLength));
+}
+
+/// <summary>The handler that <c>Handle</c> registers.</summary>
+internal sealed class RequestHandler<TRequest, TReply>(
+    MeshView view, string pattern, ReceiveOptions options, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler)
+    : RequestHandler<TRequest>(view, pattern, options)
+{
+    protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<TRequest> message, CancellationToken cancel) =>
+        ReplyTo(message, await handler(message.Value, message, cancel));
 }

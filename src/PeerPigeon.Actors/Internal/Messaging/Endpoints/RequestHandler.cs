@@ -29,7 +29,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         lock (_gate)
         {
             bool hasSlot = _usedSlots < Options.MaxConcurrency;
-            if (_isDisposed || (!hasSlot && !MayWait(run)))
+            if (_isDisposed || (!hasSlot && !run.Delivery.IsPublication && !MayWait(run)))
             {
                 run.Complete(new(0, _isDisposed ? ReplyStatus.NoHandler : ReplyStatus.Busy));
                 return;
@@ -72,14 +72,14 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     {
         lock (_gate)
         {
-            while (_waiting.First?.Value is { } run)
+            foreach (HandlerRun run in _waiting.Where(run => !run.Delivery.IsPublication).ToArray())
                 Refuse(run, ReplyStatus.NoHandler);
         }
     }
 
     public override async Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel)
     {
-        DurableRun run = new(this, delivery);
+        AwaitedRun run = new(this, delivery);
         Start(run);
         await using CancellationTokenRegistration cancelled = cancel.UnsafeRegister(_ => Cancel(run), null);
         return await run.Outcome.Task;
@@ -140,14 +140,19 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         MessagingContext context = run.Delivery.Context;
         TimeSpan start = context.Now;
         run.Outcomes?.OnStarted(start);
-        SessionMessage.Reply? reply = run.IsPending ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token) : null;
+        var mayRun = true;
+        if (registry.Hold is { } hold && run.Delivery.From != context.Mesh.Self)
+            (mayRun, start) = (await hold, context.Now);
+        SessionMessage.Reply reply = mayRun && run.IsPending
+            ? await InvokeAsync(run.Delivery, run.Deadline - start, run.Cancellation.Token)
+            : new(0, ReplyStatus.NoHandler);
         lock (_gate)
         {
             _shedder.OnFinished(context.Now - start, wasCancelled: !run.IsPending);
             _admittedBytes -= run.Delivery.Payload.Cost;
             _usedSlots--;
             if (run.IsPending)
-                Finish(run, reply!);
+                Finish(run, reply);
             LaunchNext();
         }
     }
@@ -187,7 +192,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
         registry.Running.Exit();
     }
 
-    private sealed class DurableRun(RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
+    private sealed class AwaitedRun(RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
     {
         public TaskCompletionSource<SessionMessage.Reply> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -21,12 +21,14 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
         private TopicMessage<T>? _current;
         private Delivery? _delivery;
         private Activity? _span;
+        private long? _started;
 
         public Enumerator(MeshView view, Subscription subscription, CancellationToken callToken, CancellationToken loopToken)
         {
             (_view, _subscription, _callToken, _loopToken) = (view, subscription, callToken, loopToken);
             _ended = CancellationTokenSource.CreateLinkedTokenSource(callToken, loopToken, view.Ending.Answers);
             view.Endpoints.Add(subscription);
+            view.EarlyStart.OnReader();
             _ended.Token.UnsafeRegister(_ => Close(), null);
         }
 
@@ -34,8 +36,8 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
         {
             get
             {
-                if (_delivery is not null)
-                    _span ??= MeshActivities.StartConsumer(_delivery);
+                if (_delivery is not null && _span is null)
+                    _current = _current!.In(_span = MeshActivities.StartConsumer(_delivery));
                 return _current!;
             }
         }
@@ -66,6 +68,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
                 {
                     TopicMessage<T> message = delivery.Read<T>(_view.Serializer.Or(_subscription.Options.Serializer));
                     (_current, _delivery) = (missed == 0 ? message : message with { Missed = missed }, delivery);
+                    _started = MessagingMeters.StartProcessing();
                     delivery.Context.Count(MessagingEvent.Delivered);
                     return true;
                 }
@@ -96,7 +99,12 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
 
         private void EndMessage(ReplyStatus status)
         {
-            _delivery?.Completion?.TrySetResult(new(0, status));
+            if (_delivery is null)
+                return;
+            // Leaving the loop is an error only for a durable message, which is then delivered again.
+            string? errorType = status == ReplyStatus.Failed && _delivery.MessageId is not null ? MeshErrors.Cancelled : null;
+            MessagingMeters.EndProcessing(_started, _subscription, _delivery, isRequest: false, errorType);
+            _delivery.Completion?.TrySetResult(new(0, status));
             _span?.Dispose();
             (_span, _delivery) = (null, null);
         }

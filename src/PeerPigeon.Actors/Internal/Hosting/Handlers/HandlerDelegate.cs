@@ -1,0 +1,111 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Calls a delegate of <c>AddMeshHandler</c>: supplies its parameters, and awaits its result. It generates no code.</summary>
+internal sealed class HandlerDelegate
+{
+    private readonly Delegate _handler;
+    private readonly MethodInvoker _invoker;
+    private readonly Parameter[] _parameters;
+    private readonly Func<object?, ValueTask<object?>> _await;
+
+    /// <exception cref="ArgumentException">The signature is not supported.</exception>
+    public HandlerDelegate(string pattern, Delegate handler)
+    {
+        MethodInfo invoke = handler.GetType().GetMethod(nameof(Action.Invoke))!;
+        ParameterInfo[] formal = invoke.GetParameters(), declared = handler.Method.GetParameters();
+
+        // The method has the names and attributes. If it is an extension method, its first parameter is already bound.
+        _parameters = Array.ConvertAll(declared.Length >= formal.Length ? declared[^formal.Length..] : formal, one => new Parameter(one));
+        if (FindFault(handler, invoke.ReturnType) is { } fault)
+            throw new ArgumentException($"the handler of '{pattern}' {fault}", nameof(handler));
+        (_handler, _invoker, _await) = (handler, MethodInvoker.Create(invoke), AwaiterOf(invoke.ReturnType));
+        ValueType = _parameters.Single(one => one.IsMessage).Type.GenericTypeArguments[0];
+    }
+
+    /// <summary>The type argument of its <see cref="TopicMessage{T}"/>.</summary>
+    public Type ValueType { get; }
+
+    /// <summary>The parameters that dependency injection must supply.</summary>
+    public IEnumerable<Parameter> RequiredServices => _parameters.Where(one => one is { IsMessage: false, IsToken: false, IsOptional: false });
+
+    /// <returns>The reply, or null if the delegate returns none.</returns>
+    public ValueTask<object?> InvokeAsync(object message, IServiceProvider services, CancellationToken cancel)
+    {
+        var arguments = new object?[_parameters.Length];
+        for (var i = 0; i < arguments.Length; i++)
+            arguments[i] = _parameters[i].IsMessage ? message : _parameters[i].IsToken ? cancel : _parameters[i].Resolve(services);
+        return _await(_invoker.Invoke(_handler, arguments.AsSpan()));
+    }
+
+    private static Func<object?, ValueTask<object?>> AwaiterOf(Type returned) =>
+        returned == typeof(Task) ? static task => NoReplyAsync(new((Task)task!))
+        : returned == typeof(ValueTask) ? static task => NoReplyAsync((ValueTask)task!)
+        : ResultOf(returned) is { } reply ? ((IResultAwaiter)Activator.CreateInstance(typeof(ResultAwaiter<>).MakeGenericType(reply))!).AwaitAsync
+        : static result => new(result);
+
+    private static async ValueTask<object?> NoReplyAsync(ValueTask task)
+    {
+        await task;
+        return null;
+    }
+
+    private static Type? ResultOf(Type task) => Is(task, typeof(Task<>)) || Is(task, typeof(ValueTask<>)) ? task.GenericTypeArguments[0] : null;
+
+    private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+
+    private string? FindFault(Delegate handler, Type returned)
+    {
+        if (_parameters.Count(one => one.IsMessage) is not 1 and var count)
+            return $"has {count} parameters of type TopicMessage<T>; declare exactly one, as in (TopicMessage<Sale> sale, Ledger ledger) => …";
+        if (Array.Find(_parameters, one => one.Type.IsByRef || one.Type.IsByRefLike || one.Type.IsPointer) is { } reference)
+            return $"takes '{reference.Name}' by reference; pass it by value";
+        if (!handler.HasSingleTarget)
+            return "combines several delegates, and only the last would be awaited; call them from one delegate";
+
+        // In these cases, the message would be acknowledged and its scope disposed before the work has ended.
+        if (returned == typeof(void) && handler.Method.IsDefined(typeof(AsyncStateMachineAttribute)))
+            return "is 'async void', so it cannot be awaited; return a Task";
+        Type? reply = returned == typeof(Task) || returned == typeof(ValueTask) ? null : ResultOf(returned) ?? returned;
+        return reply is not null && (reply.GetMethod(nameof(Task.GetAwaiter), Type.EmptyTypes) is not null || Is(reply, typeof(IAsyncEnumerable<>)))
+            ? $"would reply with a {reply.Name}, which has not completed; await it in the handler, and return its result"
+            : null;
+    }
+
+    /// <summary>A parameter of the delegate: the message, the token or a service.</summary>
+    internal sealed class Parameter(ParameterInfo info)
+    {
+        public string? Name => info.Name;
+
+        public Type Type { get; } = info.ParameterType;
+
+        public bool IsMessage { get; } = Is(info.ParameterType, typeof(TopicMessage<>));
+
+        public bool IsToken { get; } = info.ParameterType == typeof(CancellationToken);
+
+        public bool IsOptional { get; } = info.HasDefaultValue;
+
+        public object? Key { get; } = info.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
+
+        public object? Resolve(IServiceProvider services) => (Key, IsOptional) switch
+        {
+            (null, false) => services.GetRequiredService(Type),
+            (null, true) => services.GetService(Type) ?? info.DefaultValue,
+            (_, false) => services.GetRequiredKeyedService(Type, Key),
+            (_, true) => services.GetKeyedService(Type, Key) ?? info.DefaultValue,
+        };
+    }
+
+    private interface IResultAwaiter
+    {
+        ValueTask<object?> AwaitAsync(object? task);
+    }
+
+    private sealed class ResultAwaiter<T> : IResultAwaiter
+    {
+        public async ValueTask<object?> AwaitAsync(object? task) => task is ValueTask<T> value ? await value : await (Task<T>)task!;
+    }
+}

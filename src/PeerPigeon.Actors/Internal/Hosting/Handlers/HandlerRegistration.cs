@@ -1,0 +1,56 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>One call of <c>AddMeshHandler</c>. It is a service of the host.</summary>
+internal sealed record HandlerRegistration(string MeshName, string Pattern, ReceiveOptions Options, HandlerDelegate Handler)
+{
+    /// <summary>Adds the handlers of a mesh that is about to start, so that its first announcement has them.</summary>
+    public static void AttachAll(IServiceProvider services, string meshName, PeerPigeonMesh mesh)
+    {
+        foreach (HandlerRegistration registration in services.GetServices<HandlerRegistration>().Where(one => one.MeshName == meshName))
+        {
+            registration.Validate(services);
+            mesh.AddHandler((RequestHandler)Activator.CreateInstance(
+                typeof(ScopedHandler<>).MakeGenericType(registration.Handler.ValueType),
+                mesh.View, registration, services.GetRequiredService<IServiceScopeFactory>())!);
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The host lacks the mesh, or a service that the handler needs.</exception>
+    public void Validate(IServiceProvider services)
+    {
+        MeshRegistry meshes = services.GetService<MeshRegistry>() ?? new();
+        if (!meshes.TryGet(MeshName, out _))
+        {
+            throw Fault(MeshName.Length == 0
+                ? "needs the default mesh, which this host does not have; call AddPeerPigeon(options), or pass the name of a mesh to AddMeshHandler"
+                : $"needs the mesh '{MeshName}', which this host does not have; call WithPeerPigeon(\"{MeshName}\", …) inside AddAkka");
+        }
+
+        if (Handler.RequiredServices.FirstOrDefault(parameter => !IsRegistered(parameter)) is { } missing)
+        {
+            throw Fault($"has the parameter '{missing.Name}', but no service {missing.Type}"
+                + $"{(missing.Key is null ? "" : $" with the key '{missing.Key}'")} is registered; register it, or remove the parameter");
+        }
+
+        // A third-party container may be unable to tell. IPeerPigeonMesh is registered for every key.
+        bool IsRegistered(HandlerDelegate.Parameter parameter) =>
+            parameter.Type == typeof(IPeerPigeonMesh) ? meshes.TryGet(parameter.Key?.ToString() ?? MeshRegistry.DefaultName, out _)
+            : parameter.Key is null ? services.GetService<IServiceProviderIsService>()?.IsService(parameter.Type) != false
+            : services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.Type, parameter.Key) != false;
+    }
+
+    private InvalidOperationException Fault(string reason) => new($"the handler of '{Pattern}' {reason}");
+
+    private sealed class ScopedHandler<T>(MeshView view, HandlerRegistration registration, IServiceScopeFactory scopes)
+        : RequestHandler<T>(view, registration.Pattern, registration.Options with { AcceptsPublications = true })
+    {
+        // The reply is serialized inside the scope, because it may be a lazy query on a scoped service.
+        protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel)
+        {
+            await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+            return ReplyTo(message, await registration.Handler.InvokeAsync(message, scope.ServiceProvider, cancel));
+        }
+    }
+}

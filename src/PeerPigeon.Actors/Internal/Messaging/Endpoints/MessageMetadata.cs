@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Text;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// The baggage and the deduplication key of a message. They travel as reserved headers, which version 0.4.0 accepts, and are hidden from
+/// <see cref="TopicMessage{T}.Headers"/>.
+/// </summary>
+internal static class MessageMetadata
+{
+    private const string BaggageHeader = "peerpigeon-baggage", KeyHeader = "peerpigeon-deduplication-key";
+
+    // The sizes that W3C Baggage requires a platform to propagate.
+    private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
+
+    /// <summary>The headers of an outgoing message. Metadata that would exceed the limits of headers is left out.</summary>
+    /// <param name="options">The options of the call.</param>
+    /// <param name="home">The sender's home network.</param>
+    /// <param name="isDurable">Whether it is a durable message, which never leaves that network.</param>
+    public static ImmutableSortedDictionary<string, string> HeadersOf(CallOptions options, NetworkName home, bool isDurable)
+    {
+        ImmutableSortedDictionary<string, string> headers = Strip(options.SortedHeaders);
+        if (isDurable)
+            headers = AddIfValid(headers, KeyHeader, options.DeduplicationKey);
+
+        // Baggage often identifies users or tenants, and anyone can subscribe in "global".
+        bool mayReachStrangers = home.IsGlobal || (options.InGlobal && !isDurable);
+        return mayReachStrangers ? headers : AddIfValid(headers, BaggageHeader, FormatBaggage(Activity.Current));
+    }
+
+    /// <summary>The application's own headers.</summary>
+    public static ImmutableSortedDictionary<string, string> Strip(ImmutableSortedDictionary<string, string> headers) =>
+        headers.IsEmpty ? headers : headers.Remove(BaggageHeader).Remove(KeyHeader);
+
+    public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : delivery.Payload.Headers.GetValueOrDefault(KeyHeader);
+
+    /// <summary>The encoded baggage of a message. That of a stranger is ignored, because this peer's own calls would pass it on.</summary>
+    public static string? BaggageOf(Delivery delivery) =>
+        delivery.Payload.Headers.GetValueOrDefault(BaggageHeader) is { Length: <= MaxBaggageBytes } baggage && !delivery.Network.IsGlobal
+            ? baggage
+            : null;
+
+    /// <summary>Adds encoded baggage to a span. Malformed items are skipped.</summary>
+    public static void AddBaggage(Activity span, string baggage)
+    {
+        // An activity lists its newest item first.
+        foreach (string item in baggage.Split(',').Take(MaxBaggageItems).Reverse())
+        {
+            if (item.Split(';')[0].Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value])
+                span.SetBaggage(Uri.UnescapeDataString(name), Uri.UnescapeDataString(value));
+        }
+    }
+
+    private static string? FormatBaggage(Activity? span)
+    {
+        if (span is null || !span.Baggage.Any())
+            return null;
+        StringBuilder text = new();
+        foreach ((string name, string? value) in span.Baggage.DistinctBy(item => item.Key, StringComparer.Ordinal).Take(MaxBaggageItems))
+        {
+            if (string.IsNullOrEmpty(name) || name.Length + (value?.Length ?? 0) > MaxBaggageBytes)
+                continue;
+            string item = $"{(text.Length > 0 ? "," : "")}{Uri.EscapeDataString(name)}={Uri.EscapeDataString(value ?? "")}";
+            if (text.Length + item.Length <= MaxBaggageBytes)
+                text.Append(item);
+        }
+
+        return text.Length > 0 ? text.ToString() : null;
+    }
+
+    private static ImmutableSortedDictionary<string, string> AddIfValid(
+        ImmutableSortedDictionary<string, string> headers, string name, string? value) =>
+        value is not null && headers.Add(name, value) is var added && MessageHeaders.Validate(added) is null ? added : headers;
+}
