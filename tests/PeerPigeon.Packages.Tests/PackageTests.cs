@@ -43,6 +43,7 @@ public sealed class PackageTests(Feed feed)
     [InlineData("PeerPigeon.Protocol", "5ec7c0a1")]
     [InlineData("PeerPigeon.Core", "00:00:0")]
     [InlineData("PeerPigeon.Storage", "the file is sound")]
+    [InlineData("PeerPigeon.Testing", "anna waits in global")]
     [InlineData("PeerPigeon.Transport", "True")]
     [InlineData("PeerPigeon.WebRtc", "hello")]
     public async Task Program_in_the_package_readme_runs(string package, string prints)

@@ -14,7 +14,7 @@ public sealed class ArchitectureTests
     {
         string[] shipped = [
             "PeerPigeon.Protocol", "PeerPigeon.Core", "PeerPigeon.Transport", "PeerPigeon.Actors", "PeerPigeon.Hub", "PeerPigeon.Hocon",
-            "PeerPigeon.TestKit", "Akka", "Newtonsoft.Json"];
+            "PeerPigeon.Testing", "Akka", "Newtonsoft.Json"];
 
         Assert.All(
             Simulator.GetReferencedAssemblies(),

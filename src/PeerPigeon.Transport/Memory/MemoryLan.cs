@@ -7,11 +7,13 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Transport;
 
 /// <summary>A simulated LAN segment for discovery. It follows the partitions of an <see cref="InMemoryNetwork"/>, and runs on its clock.</summary>
+/// <remarks>The lock is for real clocks, under which peers call from any thread.</remarks>
 internal sealed class MemoryLan(InMemoryNetwork network)
 {
     private const long LatencyMs = 1, DeadAfterMs = 4_000;
     private const int FirstPort = 40_000;
 
+    private readonly Lock _gate = new();
     private readonly SortedDictionary<PeerId, LanInterface> _interfaces = [];
     private readonly List<Host> _hosts = [];
     private int _ports;
@@ -28,6 +30,7 @@ internal sealed class MemoryLan(InMemoryNetwork network)
     /// <summary>The sockets of a peer, which keeps its address when it restarts.</summary>
     public ILanPort PortOf(PeerId peer)
     {
+        using Lock.Scope locked = _gate.EnterScope();
         int number = _interfaces.Count + 1;
         _interfaces.TryAdd(peer, new("lan", [(new IPAddress([10, 0, (byte)(number >> 8), (byte)number]), 16)]));
         return new Port(this, peer);
@@ -38,6 +41,7 @@ internal sealed class MemoryLan(InMemoryNetwork network)
     /// <param name="isNoticed">Whether its connections are reset, as when a process dies.</param>
     public void Crash(PeerId peer, bool isNoticed)
     {
+        using Lock.Scope locked = _gate.EnterScope();
         foreach (Host host in _hosts.FindAll(host => host.Peer == peer))
         {
             host.Dispose();
@@ -48,12 +52,17 @@ internal sealed class MemoryLan(InMemoryNetwork network)
 
     private bool Passes(Host from, Host to) => !network.Blocks(from.Peer, to.Peer);
 
-    private void After(long milliseconds, Action action) => network.MemoryScheduler.After(milliseconds, action);
+    private void After(long milliseconds, Action action) => network.MemoryScheduler.After(milliseconds, () =>
+    {
+        lock (_gate)
+            action();
+    });
 
     private sealed class Port(MemoryLan lan, PeerId peer) : ILanPort
     {
         public ILanEndpoint Open(int lastPort, ILanReceiver receiver)
         {
+            using Lock.Scope locked = lan._gate.EnterScope();
             var host = new Host(lan, peer, lan._interfaces[peer], lastPort > 0 ? lastPort : FirstPort + lan._ports++, receiver);
             lan._hosts.Add(host);
             receiver.OnInterfaces([host.Interface]);
@@ -77,6 +86,7 @@ internal sealed class MemoryLan(InMemoryNetwork network)
 
         public void Send(LanInterface via, ReadOnlyMemory<byte> datagram, IPEndPoint? to = null)
         {
+            using Lock.Scope locked = lan._gate.EnterScope();
             if (!lan._hosts.Contains(this))
                 return;
             lan.Sent?.Invoke(datagram);
@@ -116,7 +126,11 @@ internal sealed class MemoryLan(InMemoryNetwork network)
             // A simulated interface never changes.
         }
 
-        public void Dispose() => lan._hosts.Remove(this);
+        public void Dispose()
+        {
+            lock (lan._gate)
+                lan._hosts.Remove(this);
+        }
     }
 
     // One end of a connection. A message that cannot be delivered ends it after a while, as an unanswered ping would.
@@ -136,12 +150,14 @@ internal sealed class MemoryLan(InMemoryNetwork network)
 
         public void Start(ISignalingReceiver receiver)
         {
+            using Lock.Scope locked = lan._gate.EnterScope();
             _receiver = receiver;
             lan.After(0, Deliver);
         }
 
         public SendOutcome TrySend(ReadOnlyMemory<byte> utf8)
         {
+            using Lock.Scope locked = lan._gate.EnterScope();
             if (_isClosed)
                 return SendOutcome.Closed;
             lan.Sent?.Invoke(utf8);
@@ -161,6 +177,7 @@ internal sealed class MemoryLan(InMemoryNetwork network)
 
         private void End(int? code, bool notifiesOther = false)
         {
+            using Lock.Scope locked = lan._gate.EnterScope();
             if (_isClosed)
                 return;
             _isClosed = true;

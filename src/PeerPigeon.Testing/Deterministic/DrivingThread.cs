@@ -62,7 +62,8 @@ internal sealed class DrivingThread(ulong seed)
     {
         string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
             + $"(seed {seed}): the run would not be repeatable. Keep all work in the runtime: no Task.Run, no ConfigureAwait(false), "
-            + "no PipeTo without useConfigureAwait: true, no real timers or sockets; or send only while the runtime is not being driven.";
+            + "no PipeTo without useConfigureAwait: true, no real timers or sockets; or send only while the runtime is not being driven. "
+            + "Hosts, background services and databases run in a RealTimeWorld.";
         Fail(text);
         return text;
     }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
-using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
 using PeerPigeon.ActorKernel;
@@ -17,6 +16,7 @@ namespace PeerPigeon.TestKit;
 /// A complete network in a test: the production hub and peers, running on the test's thread in virtual time, with fault injection for links and hubs.
 /// It only runs while the test drives it with <see cref="Advance"/>, <see cref="WaitUntil"/> or <see cref="Run(Func{Task}, TimeSpan?)"/>.
 /// </summary>
+/// <remarks>A <see cref="RealTimeWorld"/> runs code that needs real threads: hosts, background services, databases and files.</remarks>
 /// <example>
 /// <code>
 /// using var world = new TestWorld(seed: 7);
@@ -49,7 +49,7 @@ public sealed class TestWorld : IDisposable
             seed) => _ownsSystem = true;
 
     /// <summary>
-    /// Creates a world in an existing actor system, such as that of a <see cref="DeterministicTestKit"/>. Disposing the world does not terminate that
+    /// Creates a world in an existing actor system, such as that of a <c>DeterministicTestKit</c>. Disposing the world does not terminate that
     /// system.
     /// </summary>
     /// <param name="system">A deterministic actor system. Its configuration applies to every peer and hub.</param>
@@ -106,10 +106,7 @@ public sealed class TestWorld : IDisposable
 
     private TestHub AddHub(string name, HubSettings settings)
     {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var address = new Uri(string.Create(CultureInfo.InvariantCulture, $"ws://{name}.test:3000/"));
-        if (_hubs.Exists(known => known.Address == address))
-            throw new ArgumentException($"a hub '{name}' already exists; give each its own name", nameof(name));
+        Uri address = TestHub.NewAddress(name, _hubs);
         var hub = new TestHub(address, new(System, settings, _random.Fork, _keys, name), new(Runtime.TimeProvider, _random.NextUInt64()));
         _hubs.Add(hub);
         return hub;
@@ -209,7 +206,7 @@ public sealed class TestWorld : IDisposable
     /// <inheritdoc cref="Run(Func{Task}, TimeSpan?)" />
     public T Run<T>(Func<Task<T>> work, TimeSpan? within = null) => Runtime.Run(work, within ?? TimeSpan.FromMinutes(5));
 
-    /// <summary>Starts background work that makes progress whenever the world is driven.</summary>
+    /// <summary>Starts background work that makes progress whenever the world is driven. See also <see cref="TestPeer.Begin"/>.</summary>
     /// <returns>A task that completes when the work does.</returns>
     public Task Begin(Func<Task> work) => Runtime.Begin(work);
 
@@ -220,8 +217,10 @@ public sealed class TestWorld : IDisposable
             Runtime.Terminate();
     }
 
-    internal (PeerPigeonMesh Mesh, IActorRef Actor) Begin(TestPeer peer, MeshOptions options, IPeerKey? key, ILinkTransport links)
+    internal (PeerPigeonMesh Mesh, IActorRef Actor, RuntimeTaskScheduler Process) Begin(
+        TestPeer peer, MeshOptions options, IPeerKey? key, ILinkTransport links)
     {
+        RuntimeTaskScheduler process = _meshes.StartProcess(peer.Id);
         (ManagedNetwork? managed, options) =
             key is null || peer.State is null ? (null, options) : peer.State.Roster.Open(options, key, _keys, _random.Fork);
         MeshSettings settings = MeshSettings.Parse(_config, options);
@@ -240,8 +239,8 @@ public sealed class TestWorld : IDisposable
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
             options, settings, peer.Id, peer.UsesHub ? peer.Hub.Address : null, peer.State?.Attach(ports) ?? ports, formerIds: [],
-            options.IsUnlisted(options.AllowGlobalFallback));
-        return (mesh, actor);
+            options.IsUnlisted(options.AllowGlobalFallback), handlers: new ProcessHandlers(process));
+        return (mesh, actor, process);
     }
 
     /// <summary>The LAN of this name.</summary>

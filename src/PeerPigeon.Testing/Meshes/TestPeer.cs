@@ -21,6 +21,7 @@ public sealed class TestPeer
     private ILinkTransport _links = null!;
     private IActorRef _actor = ActorRefs.Nobody;
     private PeerPigeonMesh _mesh = null!;
+    private RuntimeTaskScheduler _process = null!;
     private MeshPubSub? _pubSub;
 
     internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub, VirtualRosterStore roster)
@@ -33,7 +34,7 @@ public sealed class TestPeer
             State =
                 new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action))) { Roster = roster };
         Id = key?.Id ?? PeerId.Parse(options.PeerId!);
-        Begin();
+        StartProcess();
     }
 
     /// <summary>The peer's id, which stays the same across restarts.</summary>
@@ -53,6 +54,9 @@ public sealed class TestPeer
 
     /// <summary>How far the peer's wall clock is ahead, or behind if negative. A change applies at once, and does not affect timers.</summary>
     public TimeSpan ClockOffset { get; set; }
+
+    /// <summary>The clock for this peer's application. It includes <see cref="ClockOffset"/>, and a crash ends its timers and replaces it.</summary>
+    public TimeProvider Time { get; private set; } = null!;
 
     /// <summary>Whether the simulated disk refuses documents, durable messages and roster changes.</summary>
     /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
@@ -87,7 +91,19 @@ public sealed class TestPeer
     private TestState RequiredState =>
         State ?? throw new InvalidOperationException($"the peer {Id} has no disk; set MeshOptions.StatePath to any text to give it one");
 
+    /// <summary>Starts background work, such as a subscription loop, as a part of this peer's process, so that a crash stops it.</summary>
+    /// <returns>A task that completes when the work does, which is never if the peer crashes first.</returns>
+    /// <exception cref="InvalidOperationException">The peer is not running.</exception>
+    public Task Begin(Func<Task> work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        return IsRunning
+            ? _world.Begin(() => _process.Enter(work, static work => work()))
+            : throw new InvalidOperationException($"the peer {Id} is not running; call Start first");
+    }
+
     /// <summary>Simulates a crash: the peer sends no goodbye, and its unsent messages are lost.</summary>
+    /// <remarks>Its handlers, and the work of <see cref="Begin"/>, never resume from their current <c>await</c>.</remarks>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
     /// detects after a minute or two.</param>
     public void Crash(bool isNoticed = true)
@@ -95,18 +111,15 @@ public sealed class TestPeer
         if (!IsRunning)
             return;
         // Throws before anything has changed if called from an actor or an event handler.
+        _world.Runtime.RunUntilIdle(maxSteps: 0);
+        _process.HasEnded = true;
         _world.Advance(TimeSpan.Zero);
         IsRunning = false;
         State?.Disk.Crash();
         _world.Links.Crash(_links);
         _world.Segment(Lan).Crash(Id, isNoticed);
         foreach (TestHub hub in _world.Hubs)
-        {
-            if (isNoticed)
-                hub.Connections.Crash(Id);
-            else
-                hub.Connections.Vanish(Id);
-        }
+            hub.OnCrashed(Id, isNoticed);
 
         // Disconnect the peer before stopping its actors, so that messages sent during shutdown are not delivered.
         _world.Advance(DisconnectDelay);
@@ -137,7 +150,7 @@ public sealed class TestPeer
     public void Start()
     {
         if (!IsRunning)
-            Begin();
+            StartProcess();
     }
 
     /// <summary>Takes a backup of the documents, durable messages and roster on the simulated disk.</summary>
@@ -155,12 +168,7 @@ public sealed class TestPeer
     }
 
     /// <inheritdoc />
-    public override string ToString()
-    {
-        MeshStatus status = _mesh.GetStatus();
-        return $"{Id.ToString()[..8]} of {status.OriginalNetworkName}: {(IsRunning ? "" : "crashed, was ")}{status.Fallback.State} in {status.NetworkName}, "
-            + $"{status.ConnectedCount} links, hub {(status.Connected ? "connected" : "not connected")}";
-    }
+    public override string ToString() => PeerDescription.Of(_mesh, IsRunning);
 
     // Running a stream blocks its thread until the materializer's actor has started, and a world has only one thread.
     private MeshPubSub StartPubSub()
@@ -171,10 +179,11 @@ public sealed class TestPeer
         return new(_world.System, _mesh, actorName: null);
     }
 
-    private void Begin()
+    private void StartProcess()
     {
         _links = _world.Links.CreateTransport(Id);
-        (_mesh, _actor) = _world.Begin(this, _options, _key, _links);
+        (_mesh, _actor, _process) = _world.Begin(this, _options, _key, _links);
+        Time = new ProcessTime(_world.Time, _process, () => ClockOffset);
         (IsRunning, _pubSub) = (true, null);
         if (_options.AutoConnect)
             _ = _world.Begin(() => _mesh.ConnectAsync());

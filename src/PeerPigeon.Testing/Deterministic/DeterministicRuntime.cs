@@ -22,6 +22,7 @@ public sealed class DeterministicRuntime
 
     private readonly ReadyItems _ready;
     private readonly RuntimeTaskScheduler _tasks;
+    private readonly Dictionary<ActorPath, RuntimeTaskScheduler> _processes = [];
     private ActorSystem? _system;
     private long _now;
     private long _stepsNow;     // steps run at the instant _now
@@ -151,10 +152,24 @@ public sealed class DeterministicRuntime
     }
 
     /// <summary>Schedules the continuation of an await.</summary>
-    internal void Add(Task continuation)
+    internal void Add(RuntimeTaskScheduler.Continuation continuation)
     {
         if (!Thread.Refuses(continuation))
             _ready.Add(continuation, long.MaxValue);
+    }
+
+    /// <summary>Starts a simulated process, to which the actors that are created at or below a path from now on belong.</summary>
+    internal RuntimeTaskScheduler StartProcess(ActorPath root) => _processes[root] = new(this);
+
+    internal RuntimeTaskScheduler? ProcessOf(IActorRef? actor)
+    {
+        for (ActorPath? path = _processes.Count == 0 ? null : actor?.Path; path is not null; path = path.Parent)
+        {
+            if (_processes.TryGetValue(path, out RuntimeTaskScheduler? process))
+                return process;
+        }
+
+        return null;
     }
 
     private T Drive<TState, T>(TState state, Func<TState, T> loop)
@@ -248,15 +263,15 @@ public sealed class DeterministicRuntime
             (_now, _stepsNow) = (Scheduler.Ticks, 0);
         if (++_stepsNow > Scheduler.MaxSteps)
             throw LivelockError(item);
-        if (item is Akka.Dispatch.IRunnable mailbox)
-        {
-            // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
-            if (item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue })
-                queue.BeginTurn();
-            mailbox.Run();
-        }
+        // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
+        var queue = (item as Akka.Dispatch.Mailbox)?.MessageQueue as SeededQueue;
+        queue?.BeginTurn();
+        if (item is not Akka.Dispatch.IRunnable mailbox)
+            ((RuntimeTaskScheduler.Continuation)item).Run();
+        else if (queue?.Process is { } process)
+            process.Enter(mailbox, static mailbox => mailbox.Run());
         else
-            _tasks.Execute((Task)item);
+            mailbox.Run();
         return true;
     }
 

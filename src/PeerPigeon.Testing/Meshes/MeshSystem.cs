@@ -15,6 +15,9 @@ internal sealed class MeshSystem(ActorSystem system)
 
     public DeterministicRuntime Runtime { get; } = DeterministicRuntime.Of(system)!;
 
+    /// <summary>Makes the next mesh of a peer a process of its own, which can crash.</summary>
+    public RuntimeTaskScheduler StartProcess(PeerId peer) => Runtime.StartProcess(_supervisor.Path / peer.ToString());
+
     /// <summary>Starts a mesh. This call drives the runtime.</summary>
     /// <param name="options">The host's options. A state directory is ignored.</param>
     /// <param name="settings">The settings of its actors.</param>
@@ -24,9 +27,10 @@ internal sealed class MeshSystem(ActorSystem system)
     /// <param name="formerIds">Ids that it had before.</param>
     /// <param name="isUnlisted">Whether hubs omit its network from their listings.</param>
     /// <param name="watch">Called with the mesh before it starts.</param>
+    /// <param name="handlers">Runs its event handlers; null to run them inline.</param>
     public (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) Start(
         MeshOptions options, MeshSettings settings, PeerId self, Uri? hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
-        Action<PeerPigeonMesh>? watch = null)
+        Action<PeerPigeonMesh>? watch = null, IHandlers? handlers = null)
     {
         NetworkName network = NetworkName.Parse(options.NetworkName);
         if (options.NetworkKey is not null)
@@ -51,6 +55,7 @@ internal sealed class MeshSystem(ActorSystem system)
             EncryptsDirectMessages = ports.Cipher is not null,
         }))
         {
+            Handlers = handlers ?? InlineHandlers.Instance,
             Networks = ports.Networks,
             Managed = ports.Managed,
             Serializer = MeshSerializer.Of(options.Serializer),

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
-using Akka.TestKit;
 
 namespace PeerPigeon.TestKit;
 
@@ -17,11 +16,15 @@ internal sealed class SeededMailbox(Settings settings, Config config) : MailboxT
         ArgumentNullException.ThrowIfNull(system);
         VirtualScheduler scheduler = DeterministicSystem.Scheduler(system.Scheduler);
         if (owner is ActorRefWithCell { Underlying.Props.Dispatcher: var id }
-            && id != Dispatchers.DefaultDispatcherId && system.Dispatchers.Lookup(id) is not (SeededDispatcher or CallingThreadDispatcher))
+            && id != Dispatchers.DefaultDispatcherId && HasThreads(system.Dispatchers.Lookup(id)))
             scheduler.Runtime.Thread.Fail(
                 $"{owner} runs on the dispatcher '{id}', which has its own threads, but a deterministic system is single-threaded; {Remedy(id)}");
         return new SeededQueue(owner, scheduler);
     }
+
+    // By name, because this assembly does not depend on Akka.TestKit.
+    private static bool HasThreads(MessageDispatcher dispatcher) =>
+        dispatcher is not SeededDispatcher && dispatcher.GetType().FullName != "Akka.TestKit.CallingThreadDispatcher";
 
     // A dispatcher without threads would not help Akka.Persistence: its journals and snapshot stores wait on the thread pool too.
     private static string Remedy(string dispatcher) => dispatcher.StartsWith("akka.persistence.", StringComparison.Ordinal)
@@ -44,7 +47,7 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     private Stack<Envelope>? _first;
 
     internal SeededQueue(IActorRef owner, VirtualScheduler scheduler) =>
-        (Owner, _thread, Number) = (owner, scheduler.Runtime.Thread, scheduler.NextQueueNumber());
+        (Owner, _thread, Number, Process) = (owner, scheduler.Runtime.Thread, scheduler.NextQueueNumber(), scheduler.Runtime.ProcessOf(owner));
 
     /// <inheritdoc />
     public bool HasMessages => _hasHead || _first is { Count: > 0 };
@@ -55,6 +58,9 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
     internal IActorRef Owner { get; }
 
     internal long Number { get; }
+
+    /// <summary>The simulated process that the actor is part of, if any.</summary>
+    internal RuntimeTaskScheduler? Process { get; }
 
     /// <summary>
     /// Starts a mailbox run in which only one message can be dequeued. Under a dispatcher that never calls this, there is no limit.

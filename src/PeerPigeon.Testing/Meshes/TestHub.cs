@@ -1,4 +1,5 @@
 using PeerPigeon.Hub;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
@@ -54,4 +55,21 @@ public sealed class TestHub
     {
         MinLatency = most / 2, MaxLatency = most
     } : DefaultOptions;
+
+    internal static Uri NewAddress(string name, IEnumerable<TestHub> others)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        Uri address = new($"ws://{name}.test:3000/");
+        return others.Any(known => known.Address == address)
+            ? throw new ArgumentException($"a hub '{name}' already exists; give each its own name", nameof(name))
+            : address;
+    }
+
+    internal void OnCrashed(PeerId peer, bool isNoticed)
+    {
+        if (isNoticed)
+            Connections.Crash(peer);
+        else
+            Connections.Vanish(peer);
+    }
 }

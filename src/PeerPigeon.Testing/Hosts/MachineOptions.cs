@@ -1,0 +1,21 @@
+using Microsoft.Extensions.Options;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.TestKit;
+
+/// <summary>Applies a machine's disk and invitation to a program that sets its options in code, and so ignores the configuration.</summary>
+internal sealed class MachineOptions(string disk, string? statePath, string? invitation) : IPostConfigureOptions<MeshOptions>
+{
+    public void PostConfigure(string? name, MeshOptions options)
+    {
+        bool isDefault = string.IsNullOrEmpty(name);
+        if (isDefault && !string.IsNullOrEmpty(invitation))
+            options.Invitation = invitation;
+        if (options.StatePath?.StartsWith(disk + Path.DirectorySeparatorChar, StringComparison.Ordinal) == true)
+            return;
+
+        // A path in the program's code would be shared by all machines, and may hold the state of a real peer.
+        if (options.StatePath is not null || (isDefault && (options.Invitation is not null || Directory.Exists(statePath))))
+            options.StatePath = isDefault && statePath is not null ? statePath : Path.Combine(disk, $"state-{Uri.EscapeDataString(name ?? "")}");
+    }
+}
