@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Xml.Linq;
 using PeerPigeon.Cli.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -10,15 +11,15 @@ public sealed class FleetSampleTests(Feed feed, ITestOutputHelper output) : IAsy
 {
     private NatLab _lab = null!;
 
-    // The symmetric NAT forces the links of edge-2 through the hub's relay.
+    // The symmetric NAT forces the links of shop-2 through the hub's relay.
     public async Task InitializeAsync() => _lab = await NatLab.CreateAsync("""
-        peers { office {}, edge { count = 2 } }
+        peers { office {}, shop { count = 2 } }
         routers { cloud { kind = public }, north { kind = home }, south { kind = home }, carrier { kind = symmetric } }
         machines {
           server { runs = hub, behind = cloud }
           desktop { runs = office, behind = north }
-          shop { runs = edge-1, behind = south }
-          truck { runs = edge-2, behind = carrier }
+          store { runs = shop-1, behind = south }
+          truck { runs = shop-2, behind = carrier }
         }
         """);
 
@@ -31,41 +32,55 @@ public sealed class FleetSampleTests(Feed feed, ITestOutputHelper output) : IAsy
     [RoutersFact]
     public async Task Fleet_runs_on_packages_behind_NATs()
     {
+        const string Token = "0123456789abcdef0123456789abcdef", EntityFramework = "Microsoft.EntityFrameworkCore.Sqlite";
         string sample = Repository.PathOf("docs/samples/Fleet");
-        string[] files = [.. Directory.GetFiles(sample, "*.cs"), .. Directory.GetFiles(sample, "appsettings*.json")];
+        string[] files =
+        [
+            .. Directory.GetFiles(sample, "*.cs"), .. Directory.GetFiles($"{sample}/Office"), .. Directory.GetFiles($"{sample}/Shop"),
+            $"{sample}/appsettings.json", $"{sample}/policy.json",
+        ];
+        string version = XDocument.Load(Repository.PathOf("Directory.Packages.props")).Descendants("PackageVersion")
+            .Single(package => package.Attribute("Include")!.Value == EntityFramework).Attribute("Version")!.Value;
         string assembly = await feed.BuildAsync(
-            "fleet", "Microsoft.NET.Sdk.Web", files.Select(file => (Path.GetFileName(file), File.ReadAllText(file))), ("PeerPigeon.Actors", null));
+            "fleet", "Microsoft.NET.Sdk.Web", files.Select(file => (Path.GetFileName(file), File.ReadAllText(file))),
+            ("PeerPigeon.AspNetCore", null), (EntityFramework, version));
         string directory = Path.GetDirectoryName(assembly)!, pigeon = Path.Combine(directory, "tool", "pigeon");
         await feed.InstallToolAsync("PeerPigeon.Cli", Path.GetDirectoryName(pigeon)!);
-        string key = await Feed.RunAsync(directory, pigeon, "key", "new"), hub = $"http://{_lab.AddressOf("hub")}:3000";
-        string[] secondEdge = ["--PeerPigeon:Name", "edge-2", "--PeerPigeon:StatePath", "state/edge-2"];
+        string hub = $"{_lab.AddressOf("hub")}:3000";
 
-        _lab.Start("hub", new(pigeon, ["hub", "--listen", hub]));
-        Start("office", "--environment", "Office");
-        Start("edge-1");
-        Start("edge-2", secondEdge);
-        await _lab.ExpectAsync("office", "edges", """["edge-1","edge-2"]""");
+        _lab.Start("hub", new(pigeon, ["hub", "--listen", $"http://{hub}"]));
+        await Feed.RunAsync(directory, pigeon, "init", $"ws://{hub}", "--network", "fleet", "--name", "office", "--state", "state/office");
+        Start("office", "--Fleet:Role", "office", "--ApiToken", Token);
+        await _lab.ExpectAsync("office", "sales", "[]");
+        Start("shop-1", "--PeerPigeon:Invitation", await InviteAsync("shop-1"), "--Fleet:SaleVersion", "1");
+        Start("shop-2", "--PeerPigeon:Invitation", await InviteAsync("shop-2"));
+        await SellAsync("shop-1", """{"receipt":"1041","amount":9.99}""");
+        await SellAsync("shop-2", """{"receipt":"1041","amount":2.5,"cashier":"Ada"}""");
+        await _lab.ExpectAsync(
+            "office", "sales", """{"shop":"shop-1","receipt":"1041","amount":9.99,""",
+            """{"shop":"shop-2","receipt":"1041","amount":2.5,"cashier":"Ada"}""");
 
-        await _lab.CurlAsync("office", "settings", "-X", "PUT", "--json", """{"targetCelsius":21.5}""");
-        await _lab.ExpectAsync("office", "readings", "\"edge-1\":{\"celsius\":21.5", "\"edge-2\":{\"celsius\":21.5");
-        await _lab.ExpectAsync("office", "alarms", "[]");
-
+        await _lab.KillAsync("shop-2");
         byte[] image = RandomNumberGenerator.GetBytes(5_000_000);
         await File.WriteAllBytesAsync(Path.Combine(directory, "image.bin"), image);
-        await _lab.CurlAsync("office", "firmware/edge-2", "--upload-file", Path.Combine(directory, "image.bin"));
-        await _lab.ExpectAsync("office", "status", "\"edge-1\":{", Convert.ToHexStringLower(SHA256.HashData(image)));
+        await _lab.CurlAsync("office", "update", "--upload-file", Path.Combine(directory, "image.bin"));
+        Start("shop-2");
+        await _lab.ExpectAsync("shop-1", "update", Convert.ToHexStringLower(SHA256.HashData(image)));
+        await _lab.ExpectAsync("shop-2", "update", Convert.ToHexStringLower(SHA256.HashData(image)));
 
-        await _lab.KillAsync("edge-2");
-        await _lab.CurlAsync("office", "commands/edge-2", "--json", """{"text":"first"}""");
-        await _lab.CurlAsync("office", "commands/edge-2", "--json", """{"text":"second"}""");
-        Start("edge-2", secondEdge);
-        await _lab.ExpectAsync("office", "status/edge-2", """["first","second"]""", "21.5");
+        void Start(string name, params string[] arguments) =>
+            _lab.Start(name, new("dotnet", [assembly, "--PeerPigeon:StatePath", $"state/{name}", .. arguments]) { WorkingDirectory = directory });
 
-        void Start(string name, params string[] arguments) => _lab.Start(name, new("dotnet", [assembly, .. arguments])
+        async Task<string> InviteAsync(string name) => (await _lab.RunBesideAsync(
+            "office", new(pigeon, ["invite", "--name", name, "--role", "shop", "--node", "http://127.0.0.1:5000"])
+            {
+                Environment = { ["PIGEON_TOKEN"] = Token },
+            })).Trim();
+
+        async Task SellAsync(string shop, string sale)
         {
-            WorkingDirectory = directory,
-            // Few links make it likely that the firmware's recipient is not a neighbour of the office.
-            Environment = { ["PeerPigeon__NetworkKey"] = key, ["PeerPigeon__SignalingUrl"] = hub, ["PeerPigeon__MaxPeers"] = "2" },
-        });
+            await _lab.ExpectAsync(shop, "sales", "[]");
+            await _lab.CurlAsync(shop, "sales", "--json", sale);
+        }
     }
 }

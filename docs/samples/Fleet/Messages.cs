@@ -1,14 +1,15 @@
 namespace Fleet;
 
-internal sealed record Reading(decimal Celsius, DateTimeOffset At);
+/// <summary>A sale as version 1 sends and reads it. The receipt number is unique within its shop.</summary>
+internal sealed record SaleV1(string Receipt, decimal Amount);
 
-/// <summary>A command to show a text on an edge's display.</summary>
-internal sealed record ShowText(string Text);
+/// <summary>Version 2 only adds an optional field, so each version can read the other, and machines can be upgraded in any order.</summary>
+internal sealed record SaleV2(string Receipt, decimal Amount, string? Cashier = null);
 
-/// <summary>A sale at an edge's till. The receipt number is unique within its shop.</summary>
-internal sealed record Sale(string Receipt, decimal Amount);
+/// <summary>The shared document that names the current update. It reaches shops that were off, unlike a publication.</summary>
+internal sealed record Update(byte[] Sha256, long Length)
+{
+    public const string DocumentName = "update";
 
-internal sealed record FleetSettings(decimal TargetCelsius, int ReportSeconds = 5);
-
-/// <summary>An edge's settings, the last lines of its display, and the SHA-256 of its firmware.</summary>
-internal sealed record EdgeStatus(FleetSettings Settings, IReadOnlyList<string> Display, string? Firmware);
+    public string GetFileName() => Convert.ToHexStringLower(Sha256);
+}

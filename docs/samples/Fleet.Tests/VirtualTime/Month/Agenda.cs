@@ -1,6 +1,6 @@
 using PeerPigeon.TestKit;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
 /// <summary>Runs planned actions at their virtual times. They run outside the actors, so they may crash and start peers.</summary>
 internal sealed class Agenda(TestWorld world, int seed, Action<string>? trace)

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Xunit.Abstractions;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
-/// <summary>A month in the life of two office instances and 50 shops. The README of the sample lists the faults and the checks.</summary>
+/// <summary>A month in the life of two office instances and 50 shops. This project's README lists the faults and the checks.</summary>
 [Trait("Category", "Long")]
 public sealed class MonthTests(ITestOutputHelper output)
 {
@@ -12,13 +12,7 @@ public sealed class MonthTests(ITestOutputHelper output)
     // Fewer shops get the same number of faults, and find most violations much faster.
     private static readonly int ShopCount = int.Parse(Environment.GetEnvironmentVariable("FLEET_SHOPS") ?? "50", CultureInfo.InvariantCulture);
 
-    /// <summary>The seeds in <c>FLEET_SEEDS</c>, such as 7 or 1-50.</summary>
-    public static TheoryData<int> Seeds()
-    {
-        string seeds = Environment.GetEnvironmentVariable("FLEET_SEEDS") ?? "1";
-        int[] range = [.. seeds.Split('-').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))];
-        return [.. Enumerable.Range(range[0], range[^1] - range[0] + 1)];
-    }
+    public static TheoryData<int> Seeds() => SeedRange.From("FLEET_SEEDS");
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
 /// <summary>Records each day what the fleet uses, and checks that it has stopped growing.</summary>
 /// <param name="chain">The fleet, which has stored nothing but its roster yet.</param>

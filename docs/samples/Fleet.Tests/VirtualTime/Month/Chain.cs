@@ -4,13 +4,13 @@ using Microsoft.Extensions.Configuration;
 using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
-/// <summary>Two office instances and their shops in a managed network, with the sample's configuration and policy.</summary>
+/// <summary>Two office instances and their shops in a managed network, with the edges' configuration and policy.</summary>
 internal sealed class Chain : IDisposable
 {
     private static readonly IConfiguration Configuration =
-        new ConfigurationBuilder().AddJsonFile("appsettings.json").Build().GetSection("PeerPigeon");
+        new ConfigurationBuilder().AddJsonFile("edge-settings.json").Build().GetSection("PeerPigeon");
 
     private readonly int _leaves;
     private readonly List<Machine> _machines = [];
@@ -30,7 +30,7 @@ internal sealed class Chain : IDisposable
         World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new LogReader(this))), typeof(LogEvent));
 
         Offices = [AddOffice("office-1", World.AddFirstAdmin(options => Configure(options, "office-1", "office")))];
-        World.Run(() => Offices[0].Mesh.Roster.SetPolicyAsync(File.ReadAllText("policy.json")));
+        World.Run(() => Offices[0].Mesh.Roster.SetPolicyAsync(File.ReadAllText("edge-policy.json")));
         Offices.Add(AddOffice("office-2", Invite(Offices[0], "office-2", "office", "admin", replace: false)));
         Shops = [.. Enumerable.Range(0, shops).Select(number => AddShop(Offices[number % 2], number, replace: false))];
     }

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Streams.Dsl;
 using PeerPigeon.Actors;
 
-namespace Fleet;
+namespace Fleet.VirtualTime;
 
 /// <summary>An actor that tracks overheated and offline edges, and answers the topic "alarms". It uses only the mediator and a stream.</summary>
 internal sealed class Alarms : ReceiveActor

@@ -1,6 +1,6 @@
 using PeerPigeon.Actors;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
 /// <summary>Sends commands to shops, and checks that each gets one outcome, which agrees with what the shop did.</summary>
 internal sealed class Commands(Chain chain)

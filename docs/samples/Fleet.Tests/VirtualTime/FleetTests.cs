@@ -5,7 +5,7 @@ using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 
-namespace Fleet;
+namespace Fleet.VirtualTime;
 
 public sealed class FleetTests : IDisposable
 {
@@ -154,7 +154,7 @@ public sealed class FleetTests : IDisposable
 
     private TestPeer AddPeer(string name, string role) => _world.AddPeer(mesh =>
     {
-        new ConfigurationBuilder().AddJsonFile("appsettings.json").Build().GetSection("PeerPigeon").Bind(mesh);
+        new ConfigurationBuilder().AddJsonFile("edge-settings.json").Build().GetSection("PeerPigeon").Bind(mesh);
         (mesh.Name, mesh.Tags["role"], mesh.StatePath, mesh.NetworkKey) = (name, role, $"state/{name}", Key);
         mesh.SignalingUrl = null;       // the world's hub
     });

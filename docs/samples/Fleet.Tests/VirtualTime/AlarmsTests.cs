@@ -2,7 +2,7 @@ using Akka.Actor;
 using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 
-namespace Fleet;
+namespace Fleet.VirtualTime;
 
 public sealed class AlarmsTests
 {

@@ -1,9 +1,9 @@
 using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
-/// <summary>A computer that runs the sample. It knows since when nothing has been wrong with it, which the checks need.</summary>
+/// <summary>A computer that runs the application. It knows since when nothing has been wrong with it, which the checks need.</summary>
 internal abstract class Machine(string name, TestPeer peer, TestWorld world, Agenda agenda) : IDisposable
 {
     /// <summary>How long the mesh may take to recover from any fault.</summary>

@@ -1,6 +1,6 @@
 using PeerPigeon.Actors;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
 /// <summary>Plans what goes wrong each day. The faults are independent, so they also overlap.</summary>
 internal sealed class Faults(Chain chain, Sales sales)

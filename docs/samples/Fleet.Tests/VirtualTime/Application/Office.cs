@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
 
-namespace Fleet;
+namespace Fleet.VirtualTime;
 
 /// <summary>Collects the readings and sales of the edges, and controls them by name.</summary>
 internal sealed class Office(IPeerPigeonMesh mesh, Ledger ledger) : BackgroundService

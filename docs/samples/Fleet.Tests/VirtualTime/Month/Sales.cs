@@ -1,6 +1,6 @@
 using PeerPigeon.Actors;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
 /// <summary>Operates the tills, and checks that every sale reaches the ledger as soon as its shop can reach an office.</summary>
 internal sealed class Sales(Chain chain)

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
 
-namespace Fleet;
+namespace Fleet.VirtualTime;
 
 /// <summary>The computer in a shop, with a till, a thermostat and a display. It reports to the office, and follows its commands.</summary>
 internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : BackgroundService

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Fleet.Month;
+namespace Fleet.VirtualTime.Month;
 
 /// <summary>Changes settings, sends firmware and polls the shops, and checks that every steady shop follows.</summary>
 internal sealed class Operator(Chain chain)

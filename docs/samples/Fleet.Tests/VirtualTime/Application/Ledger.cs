@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Fleet;
+namespace Fleet.VirtualTime;
 
 /// <summary>Stands for the database that all office instances share. A sale can arrive twice, so its shop and receipt number are the key.</summary>
 internal sealed class Ledger

@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using PeerPigeon.Actors;
+using PeerPigeon.TestKit;
+
+namespace Fleet.RealTime;
+
+/// <summary>Offices and shops that run the sample's Program.cs in one managed network.</summary>
+internal sealed class Chain : IAsyncDisposable
+{
+    /// <summary>Generous enough for a busy machine; only a hang takes this long.</summary>
+    public static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(4);
+
+    private const int MaxWarnings = 200;
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly ConcurrentQueue<string> _warnings = [];
+    private readonly ConcurrentDictionary<string, TestMachine> _machines = new(StringComparer.Ordinal);
+    private int _replacements;
+
+    public RealTimeWorld World { get; } = new();
+
+    /// <summary>The configuration of the machines that are added from now on.</summary>
+    public Dictionary<string, string> Settings { get; } = new(StringComparer.Ordinal) { ["Fleet:RetryDelay"] = "00:00:01" };
+
+    /// <summary>Whether offices are servers, and shops leaves.</summary>
+    public bool HasLeaves { get; init; }
+
+    /// <summary>The names of the offices. The first one is the admin.</summary>
+    public List<string> Offices { get; } = [];
+
+    public List<string> Shops { get; } = [];
+
+    /// <summary>The directory that the offices share, which no crash affects.</summary>
+    public string OfficeData => Path.Combine(World.Directory, "office-data");
+
+    public Database Ledger => new(Path.Combine(OfficeData, "ledger.db"));
+
+    public string Time => _clock.Elapsed.ToString(@"mm\:ss\.f", CultureInfo.InvariantCulture);
+
+    /// <summary>The last warnings and errors that the machines have logged.</summary>
+    public IEnumerable<string> Warnings => _warnings;
+
+    /// <summary>The machine that has a name now.</summary>
+    public TestMachine this[string name] => _machines[name];
+
+    public static string DataOf(TestMachine shop) => Path.Combine(shop.Directory, "state-data");
+
+    public static Database JournalOf(TestMachine shop) => new(Path.Combine(DataOf(shop), "shop.db"));
+
+    public async Task<TestMachine> AddOfficeAsync(Action<IServiceCollection>? configure = null)
+    {
+        string name = $"office-{Offices.Count + 1}";
+        TestMachine office = AddMachine(name, name, "office", "Server");
+        office.Settings["Fleet:DataPath"] = OfficeData;
+        if (Offices.Count == 0)
+            office.CreateNetwork("fleet");
+        else
+            office.Settings["PeerPigeon:Invitation"] = await InviteAsync(name, "office");
+        Offices.Add(name);
+        await StartAsync(name, office, configure);
+        await office.Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(HangGuard);
+        return office;
+    }
+
+    public async Task<TestMachine> AddShopAsync(Action<IServiceCollection>? configure = null)
+    {
+        string name = $"shop-{Shops.Count + 1}";
+        Shops.Add(name);
+        TestMachine shop = await StartShopAsync(name, name, configure);
+        await shop.Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(HangGuard);
+        return shop;
+    }
+
+    /// <summary>Gives a shop's name to a machine with an empty disk. The admin must be running.</summary>
+    public Task ReplaceShopAsync(string name) => StartShopAsync(name, $"{name}-{Interlocked.Increment(ref _replacements)}", configure: null);
+
+    public Task WaitUntilAsync(Func<bool> condition) => World.WaitUntilAsync(condition, HangGuard);
+
+    public ValueTask DisposeAsync() => World.DisposeAsync();
+
+    private async Task<TestMachine> StartShopAsync(string name, string machine, Action<IServiceCollection>? configure)
+    {
+        TestMachine shop = AddMachine(name, machine, "shop", "Leaf");
+        shop.Settings["PeerPigeon:Invitation"] = await InviteAsync(name, "shop");
+        await StartAsync(name, shop, configure);
+        return shop;
+    }
+
+    private Task<string> InviteAsync(string name, string role)
+    {
+        MeshRoster roster = this[Offices[0]].Mesh.Roster;
+        return roster.InviteAsync(name, [role], replace: roster.GetSnapshot().Members.Any(member => member.Name == name));
+    }
+
+    private TestMachine AddMachine(string name, string machineName, string role, string nodeType)
+    {
+        TestMachine machine = World.AddMachine(machineName);
+        foreach ((string key, string value) in Settings)
+            machine.Settings[key] = value;
+        machine.Settings["Fleet:Role"] = role;
+        machine.Settings["PeerPigeon:Name"] = name;
+        machine.Settings["PeerPigeon:NodeType"] = HasLeaves ? nodeType : "Member";
+        return machine;
+    }
+
+    private async Task StartAsync(string name, TestMachine machine, Action<IServiceCollection>? configure)
+    {
+        await machine.StartAsync<Program>(services =>
+        {
+            services.AddLogging(logging => logging.ClearProviders().AddProvider(new WarningLog(this, machine.Name)));
+            configure?.Invoke(services);
+        });
+        _machines[name] = machine;
+    }
+
+    private sealed class WarningLog(Chain chain, string machine) : ILoggerProvider, ILogger
+    {
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (!IsEnabled(logLevel))
+                return;
+            chain._warnings.Enqueue($"{chain.Time} {machine} {logLevel}: {formatter(state, exception)} {exception?.Message}");
+            if (chain._warnings.Count > MaxWarnings)
+                chain._warnings.TryDequeue(out _);
+        }
+
+        public void Dispose()
+        {
+        }
+    }
+}

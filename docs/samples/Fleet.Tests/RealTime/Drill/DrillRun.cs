@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using PeerPigeon.TestKit;
+
+namespace Fleet.RealTime.Drill;
+
+/// <summary>One run of the drill: the tills sell while events happen, and then the ledger is audited.</summary>
+internal sealed class DrillRun(Chain chain, int seed)
+{
+    private const int ConcurrentEvents = 2;
+
+    private readonly ConcurrentQueue<string> _history = [];
+    private readonly ConcurrentDictionary<string, SemaphoreSlim> _reservations = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(TestMachine Machine, string Receipt), bool> _destroyed = [];
+
+    public Chain Chain => chain;
+
+    public IReadOnlyList<Till> Tills { get; } = [.. chain.Shops.Select((shop, number) => new Till(chain, shop, new(seed * 1000 + number)))];
+
+    public IEnumerable<string> History => _history;
+
+    public void Log(string text) => _history.Enqueue($"{chain.Time} {text}");
+
+    /// <summary>Excuses sales that a machine has confirmed. Call it only for those of which the drill has destroyed every readable copy.</summary>
+    public void Excuse(TestMachine shop, IEnumerable<string> receipts)
+    {
+        foreach (string receipt in receipts)
+            _destroyed[(shop, receipt)] = true;
+    }
+
+    /// <summary>Keeps other events away from some machines, lines or the hub during an action.</summary>
+    public async Task ReserveAsync(IEnumerable<string> names, Func<Task> action)
+    {
+        // One order for all events rules out a deadlock.
+        SemaphoreSlim[] reservations = [.. names.Order(StringComparer.Ordinal).Select(name => _reservations.GetOrAdd(name, _ => new(1)))];
+        foreach (SemaphoreSlim reservation in reservations)
+            await reservation.WaitAsync();
+        try
+        {
+            await action();
+        }
+        finally
+        {
+            Array.ForEach(reservations, reservation => reservation.Release());
+        }
+    }
+
+    public async Task<Audit> RunAsync(int eventCount)
+    {
+        using CancellationTokenSource abort = new();
+        Task events = RunEventsAsync(eventCount);
+        Task selling = Task.WhenAll(Tills.Select(till => till.RunAsync(closing: events, abort.Token)));
+        try
+        {
+            await events;
+            await selling;
+        }
+        finally
+        {
+            await abort.CancelAsync();
+        }
+
+        Log("the tills close");
+        try
+        {
+            await chain.WaitUntilAsync(() => chain.Shops.TrueForAll(shop => Chain.JournalOf(chain[shop]).ReadOutbox().Count == 0));
+            Log("the outboxes are empty");
+        }
+        catch (TimeoutException)
+        {
+            Log($"some outboxes are not empty after {Chain.HangGuard}");
+        }
+
+        var confirmed = Tills.SelectMany(till => till.Confirmed).ToDictionary();
+        return Audit.Of(confirmed.Keys, chain.Ledger.ReadBookings(), sale => _destroyed.ContainsKey((confirmed[sale], sale.Receipt)));
+    }
+
+    private async Task RunEventsAsync(int count)
+    {
+        await chain.WaitUntilAsync(() => Tills.All(till => till.Confirmed.Count > 0));
+        await Parallel.ForEachAsync(Draw().Take(count), new ParallelOptions { MaxDegreeOfParallelism = ConcurrentEvents }, async (next, cancel) =>
+        {
+            await Task.Delay(next.Random.Next(1500), cancel);
+            await next.Event(new(this, next.Random));
+        });
+    }
+
+    // Shuffled rounds give even a short drill every event. Each event has its own generator, so that timing does not change its choices.
+    private IEnumerable<(Func<Events, Task> Event, Random Random)> Draw()
+    {
+        Random random = new(seed);
+        while (true)
+        {
+            Func<Events, Task>[] round = [.. Events.All];
+            random.Shuffle(round);
+            foreach (Func<Events, Task> next in round)
+                yield return (next, new(random.Next()));
+        }
+    }
+}

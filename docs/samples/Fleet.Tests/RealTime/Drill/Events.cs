@@ -1,0 +1,96 @@
+using PeerPigeon.TestKit;
+
+namespace Fleet.RealTime.Drill;
+
+/// <summary>What can happen during the drill. Each event reserves what it affects, and leaves it working.</summary>
+internal sealed class Events(DrillRun drill, Random random)
+{
+    private const string Version = "Fleet:SaleVersion";
+
+    private readonly Chain _chain = drill.Chain;
+
+    public static IReadOnlyList<Func<Events, Task>> All { get; } =
+    [
+        events => events.CrashAsync([events.AnyShop()], isNoticed: true),
+        events => events.CrashAsync([events.AnyShop()], isNoticed: false),
+        events => events.CrashAsync([events.AnyOffice()], isNoticed: true),
+        events => events.CrashAsync([events.AnyOffice()], isNoticed: false),
+        events => events.CrashAllOfficesAsync(),
+        events => events.CutLineAsync(events.AnyShop()),
+        events => events.CutLineAsync(events.AnyOffice()),
+        events => events.StopHubAsync(),
+        events => events.DeployAsync(),
+        events => events.LoseDiskAsync(events.AnyShop()),
+    ];
+
+    private string AnyShop() => _chain.Shops[random.Next(_chain.Shops.Count)];
+
+    private string AnyOffice() => _chain.Offices[random.Next(_chain.Offices.Count)];
+
+    private Task OutageAsync() => Task.Delay(random.Next(500, 5000));
+
+    private Task CrashAllOfficesAsync() => CrashAsync(_chain.Offices, isNoticed: random.Next(2) == 0);
+
+    private Task CrashAsync(IReadOnlyList<string> names, bool isNoticed) => drill.ReserveAsync(names, async () =>
+    {
+        drill.Log($"{(isNoticed ? "noticed" : "unnoticed")} crash of {string.Join(" and ", names)}");
+        await Task.WhenAll(names.Select(name => _chain[name].CrashAsync(isNoticed)));
+        await OutageAsync();
+        await Task.WhenAll(names.Select(name => _chain[name].StartAsync()));
+        drill.Log($"restart of {string.Join(" and ", names)}");
+    });
+
+    private Task CutLineAsync(string name) => drill.ReserveAsync([$"line of {name}"], async () =>
+    {
+        drill.Log($"the line of {name} is cut");
+        using (_chain.World.Disconnect(_chain[name]))
+            await OutageAsync();
+        drill.Log($"the line of {name} is back");
+    });
+
+    private Task StopHubAsync() => drill.ReserveAsync(["hub"], async () =>
+    {
+        drill.Log("the hub crashes");
+        _chain.World.Hub.Crash();
+        await OutageAsync();
+        _chain.World.Hub.Start();
+        drill.Log("the hub is back");
+    });
+
+    private Task DeployAsync() => drill.ReserveAsync(["deployment"], async () =>
+    {
+        string version = _chain.Settings[Version] = _chain.Settings[Version] == "1" ? "2" : "1";
+        string[] order = [.. _chain.Offices, .. _chain.Shops];
+        random.Shuffle(order);
+        foreach (string name in order)
+        {
+            await drill.ReserveAsync([name], async () =>
+            {
+                drill.Log($"deployment of version {version} at {name}");
+                await _chain[name].StopAsync();
+                _chain[name].Settings[Version] = version;
+                await _chain[name].StartAsync();
+            });
+        }
+    });
+
+    private Task LoseDiskAsync(string name) => drill.ReserveAsync(["deployment", name, $"line of {name}", _chain.Offices[0]], async () =>
+    {
+        TestMachine lost = _chain[name];
+        Till till = drill.Tills.Single(till => till.Shop == name);
+        drill.Log($"{name} sells without a line");
+        using (_chain.World.Disconnect(lost))
+        {
+            int sold = till.Confirmed.Count;
+            await _chain.WaitUntilAsync(() => till.Confirmed.Count >= sold + 3);
+            await lost.CrashAsync(isNoticed: false);
+        }
+
+        // Work has no custodians, so the outbox had the only copies. A sale that had left it must be in the ledger, and is not excused.
+        List<string> waiting = Chain.JournalOf(lost).ReadOutbox();
+        drill.Excuse(lost, waiting);
+        drill.Log($"{name} loses its disk with {waiting.Count} sales in the outbox");
+        await _chain.ReplaceShopAsync(name);
+        drill.Log($"{name} has a new machine");
+    });
+}
