@@ -142,6 +142,7 @@ public sealed class PackageTests(Feed feed)
         string firstRun = await Feed.RunAsync(start), secondRun = await Feed.RunAsync(start);
 
         Assert.Contains($"message: {Order}", firstRun, StringComparison.Ordinal);
+        Assert.Contains($"reply: {Order}", firstRun, StringComparison.Ordinal);
         Assert.Contains($"document: {Order}", firstRun, StringComparison.Ordinal);
         Assert.Contains($"on disk: {Order}", secondRun, StringComparison.Ordinal);
     }

@@ -1,4 +1,4 @@
-// A hub and two peers with state directories. It uses what trimming can break: bound configuration, typed content and HTTP endpoints.
+// A hub and two peers with state directories. It uses what trimming can break: bound configuration, typed content, handlers and HTTP endpoints.
 using Akka.Hosting;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
@@ -30,6 +30,8 @@ JToken order = JToken.FromObject(new Order(7, 1.10m, ["tea"], new() { ["door"] =
 await sender.SendDirectMessageAsync(receiver.PeerId, order);
 Console.WriteLine($"message: {(await received.Task).GetContent<Order>()}");
 
+Console.WriteLine($"reply: {await sender.AskAsync<Order>(receiver.PeerId, "orders", order, new CallOptions { Timeout = TimeSpan.FromMinutes(2) })}");
+
 await sender.Storage.StoreAsync("order", order, new() { Space = DocumentSpace.Shared });
 await sender.Storage.WaitForCopiesAsync(1, TimeSpan.FromMinutes(2));
 Console.WriteLine($"document: {await receiver.Storage.GetAsync<Order>("order")}");
@@ -50,6 +52,8 @@ async Task<WebApplication> StartPeerAsync(string statePath)
         "--PeerPigeon:NetworkName=published", "--PeerPigeon:AllowGlobalFallback=false", "--PeerPigeon:AutoConnect=false",
         "--PeerPigeon:WebRtc:Bind=127.0.0.1", $"--PeerPigeon:SignalingUrl={hub.Urls.Single()}", $"--PeerPigeon:StatePath={statePath}");
     peer.Services.AddAkka("peer", akka => akka.WithPeerPigeon(peer.Configuration));
+    peer.Services.AddMeshHandler(
+        "orders", (TopicMessage<Order> order, ILogger<Order> log, CancellationToken cancel) => ValueTask.FromResult(order.Value));
     WebApplication app = peer.Build();
     app.MapPeerPigeonApi();
     await app.StartAsync();
