@@ -14,7 +14,9 @@ public sealed class MeshHandlerRegistrationTests
         ["no message"] = ((int value) => value, "declare exactly one"),
         ["two messages"] = ((TopicMessage<int> one, TopicMessage<string> other) => 0, "has 2 parameters"),
         ["reference"] = ((TopicMessage<int> message, ref int count) => count++, "pass it by value"),
+#pragma warning disable MA0147      // This is the mistake under test.
         ["async void"] = (new Action<TopicMessage<int>>(async _ => await Task.Yield()), "return a Task"),
+#pragma warning restore MA0147
         ["nested task"] = ((TopicMessage<int> message) => Task.FromResult(Task.CompletedTask), "await it in the handler"),
         ["stream"] = ((TopicMessage<int> message) => AsyncEnumerable.Empty<int>(), "await it in the handler"),
         ["multicast"] = (Ignore + Ignore, "call them from one delegate"),

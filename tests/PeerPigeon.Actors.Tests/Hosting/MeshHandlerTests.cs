@@ -215,6 +215,55 @@ public sealed class MeshHandlerTests : IAsyncLifetime
         await ExpectAsync("handled", "handled", "handled");
     }
 
+    [Fact]
+    public async Task Stop_waits_for_a_handler_whose_caller_has_given_up()
+    {
+        await StartAsync(services => services
+            .AddMeshHandler("sales", async (TopicMessage<string> sale, CancellationToken cancel) =>
+            {
+                Note("began");
+                await Task.Delay(Timeout.Infinite, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                Note("cancelled");
+                await _release.Task;
+            }));
+        using CancellationTokenSource giveUp = new();
+        Task asked = _shop.AskAsync<string>(Office, "sales", "", Patient, giveUp.Token);
+        await ExpectAsync("began");
+        await giveUp.CancelAsync();
+        await ExpectAsync("cancelled");
+
+        Task idle = ((PeerPigeonMesh)Of(_office)).View.Endpoints.Running.WhenIdle();
+
+        Assert.False(idle.IsCompleted);
+        _release.SetResult();
+        await Task.WhenAll(idle, _office.StopAsync()).WaitAsync(HangGuard);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked);
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public async Task Publications_that_a_stop_cannot_wait_for_are_logged()
+    {
+        await StartAsync(services => services
+            .AddMeshHandler("sales", async (TopicMessage<int> sale) =>
+            {
+                Note("began");
+                await _release.Task;
+            })
+            .AddMeshHandler("ping", (TopicMessage<int> _) => { }));
+        Channel<string> warnings = Warnings(_office);
+        for (var sale = 0; sale < 3; sale++)
+            await Of(_office).PublishAsync("sales", sale);
+        await Of(_office).AskAsync<string>(Office, "ping", 0, Patient);
+        await ExpectAsync("began");
+
+        Task drained = ((PeerPigeonMesh)Of(_office)).DrainHandlersAsync(CancellationToken.None);
+        await Task.Delay(CallLimits.StallTimeout + TimeSpan.FromSeconds(0.5));
+        _release.SetResult();
+
+        await drained.WaitAsync(HangGuard);
+        await ReadUntilAsync(warnings, "before its handler had taken 2 of them");
+    }
+
     [Theory, InlineData("subscribe"), InlineData("serve")]
     public async Task Member_with_one_right_gets_what_that_right_allows(string right)
     {
@@ -224,7 +273,9 @@ public sealed class MeshHandlerTests : IAsyncLifetime
         string invitation = await _shop.Roster.InviteAsync("office", ["office"]);
         _office = await StartHostAsync(
             "office", services => services.AddMeshHandler("sales", (TopicMessage<string> sale) => Note(sale.Value)),
-            options => options.Invitation = invitation);
+            options => (options.Invitation, options.AutoConnect) = (invitation, false));
+        Channel<string> warnings = Warnings(_office);
+        await Of(_office).ConnectAsync();
         await Of(_office).Roster.WaitUntilAdmittedAsync().WaitAsync(HangGuard);
         await WaitUntilKnownAsync(_office);
 
@@ -239,6 +290,8 @@ public sealed class MeshHandlerTests : IAsyncLifetime
             await ExpectAsync("work");
         }
 
+        _office.Services.GetRequiredService<ActorSystem>().Log.Warning("last line");
+        Assert.DoesNotContain(await ReadUntilAsync(warnings, "last line"), line => line.Contains("may not", StringComparison.Ordinal));
         await _office.StopAsync();
         Assert.False(_events.Reader.TryRead(out string? extra), extra);
     }
@@ -254,7 +307,8 @@ public sealed class MeshHandlerTests : IAsyncLifetime
         await UntilAsync(async () => await _shop.AskAllAsync<string>(To.All, "public", "asked", Patient).AnyAsync(reply => reply.Error is null));
 
         await _shop.PublishAsync("private", "leaked");
-        MeshException refusal = await Assert.ThrowsAsync<MeshException>(() => _shop.AskAsync<string>(Of(_office).PeerId, "private", "leaked", Patient));
+        MeshException refusal = await Assert.ThrowsAsync<MeshException>(
+            () => _shop.AskAsync<string>(Of(_office).PeerId, "private", "leaked", Patient));
         await _shop.PublishAsync("public", "published");
 
         Assert.Equal(MeshErrors.NoHandler, refusal.Code);
@@ -269,8 +323,8 @@ public sealed class MeshHandlerTests : IAsyncLifetime
         return lines;
     }
 
-    private static Task<string> ReadUntilAsync(Channel<string> lines, string text) =>
-        lines.Reader.ReadAllAsync().FirstAsync(line => line.Contains(text, StringComparison.Ordinal)).AsTask().WaitAsync(HangGuard);
+    private static Task<List<string>> ReadUntilAsync(Channel<string> lines, string text) => lines.Reader.ReadAllAsync()
+        .TakeWhile(line => !line.Contains(text, StringComparison.Ordinal)).ToListAsync().AsTask().WaitAsync(HangGuard);
 
     private async Task StartAsync(Action<IServiceCollection> office)
     {

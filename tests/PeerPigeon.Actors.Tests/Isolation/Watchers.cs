@@ -1,4 +1,3 @@
-using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests.Isolation;

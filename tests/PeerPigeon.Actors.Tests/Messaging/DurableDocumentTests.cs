@@ -34,6 +34,16 @@ public sealed class DurableDocumentTests : DurableSpec
     }
 
     [Fact]
+    public void Deduplication_key_is_not_sent_because_the_addressee_would_reject_its_header()
+    {
+        List<TopicMessage<int>> received = Subscribe<int>(Edge, "work");
+
+        AwaitReceipt(Enqueue(1, options: new() { DeduplicationKey = "till/1" }));
+
+        Assert.Null(Assert.Single(received).DeduplicationKey);
+    }
+
+    [Fact]
     public void Upgraded_sender_adopts_its_documents_and_they_stay_ahead_of_new_messages()
     {
         List<int> before = Serve(Edge);

@@ -46,11 +46,22 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
     private sealed class ScopedHandler<T>(MeshView view, HandlerRegistration registration, IServiceScopeFactory scopes)
         : RequestHandler<T>(view, registration.Pattern, registration.Options with { AcceptsPublications = true })
     {
-        // The reply is serialized inside the scope, because it may be a lazy query on a scoped service.
+        private readonly WorkCounter _running = view.Endpoints.Running;
+
         protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel)
         {
-            await using AsyncServiceScope scope = scopes.CreateAsyncScope();
-            return ReplyTo(message, await registration.Handler.InvokeAsync(message, scope.ServiceProvider, cancel));
+            // A run whose caller has given up no longer counts, but it still uses the host's services.
+            _running.Enter();
+            try
+            {
+                // The reply is serialized inside the scope, because it may be a lazy query on a scoped service.
+                await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+                return ReplyTo(message, await registration.Handler.InvokeAsync(message, scope.ServiceProvider, cancel));
+            }
+            finally
+            {
+                _running.Exit();
+            }
         }
     }
 }
