@@ -90,16 +90,25 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             if (names.Select(GapIn).FirstOrDefault(gap => gap is not null) is { } gap)
                 warn($"the export may lack data, because {gap}");
             if (uncompared is not null)
-                warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{KeepPrevious()}");
+            {
+                // The last compared export has a name of its own, so that it outlasts any number of nights alone.
+                string kept = KeepPrevious(previous.WasAlone || previous.IsEmpty ? ".previous" : ".compared");
+                warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{kept}");
+            }
+            else if (previous.LosesMostItems)
+            {
+                // They may have been deleted, or this peer has lost its database and has met only members that know as little.
+                warn($"the export lacks most of the previous items{KeepPrevious(".larger")}");
+            }
+
             return path;
         }
 
-        // The last compared export has a name of its own, so that it outlasts any number of nights alone.
-        string KeepPrevious()
+        string KeepPrevious(string suffix)
         {
             if (!File.Exists(path))
                 return "";
-            string kept = path + (previous.WasAlone || previous.IsEmpty ? ".previous" : ".compared");
+            string kept = path + suffix;
             PrivateFiles.Move(path, kept, overwrite: true);
             return $"; the previous file is kept as '{Printable.Of(kept)}'";
         }

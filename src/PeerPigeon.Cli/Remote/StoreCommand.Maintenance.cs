@@ -39,6 +39,7 @@ internal static partial class StoreCommand
                 "Existing file",
                 [
                     "A peer that has compared with no other member keeps it as FILE.compared or FILE.previous.",
+                    "After a comparison, an export that lacks most of its items keeps it as FILE.larger.",
                     "An export that is empty, incomplete or lacks much of it exits with 1, and goes to FILE.unverified unless it is empty.",
                 ]),
             ("File format", ["JSON Lines, not encrypted, and readable only by you. Documents of other owners are listed but not exported."])),
@@ -50,7 +51,7 @@ internal static partial class StoreCommand
                 "Existing data",
                 [
                     "Documents and fields of the same name are replaced, and counters are set to the file's values; nothing is deleted.",
-                    "Changes since the export that this peer has not received yet still apply when they arrive.",
+                    "Items that were deleted since the export return. Edits that this peer has not received yet still apply when they arrive.",
                     "This peer becomes the owner of the exporter's documents. If anything is refused, the rest is written and the exit code is 1.",
                 ])),
     ];

@@ -63,8 +63,11 @@ public sealed partial class StoreVerbTests
 
         await CompareAsync();
         await OneAsync("store", "export", Backup);
-        Assert.Empty(_error.Lines);
+        Assert.Contains("lacks most of the previous items", Assert.Single(_error.Lines), StringComparison.Ordinal);
         Assert.DoesNotContain("pear", await File.ReadAllTextAsync(Backup), StringComparison.Ordinal);
+        await OneAsync("store", "export", Backup);
+        Assert.Empty(_error.Lines);
+        Assert.Contains("pear", await File.ReadAllTextAsync($"{Backup}.larger"), StringComparison.Ordinal);
     }
 
     [Fact]
