@@ -54,6 +54,49 @@ public sealed class StaleViewTests : BucketBench
     }
 
     [Fact]
+    public void Restored_disk_of_the_pruning_peer_does_not_count_a_share_twice()
+    {
+        SimulatedPeer[] peers = Members(4);
+        (SimulatedPeer office, SimulatedPeer laptop, SimulatedPeer stale, SimulatedPeer till) = (peers[0], peers[1], peers[2], peers[3]);
+        Count(till, 100);
+        Stop([till]);
+        Prune(laptop, till);
+        World.Advance(Minute);
+        Action restore = laptop.Disk.BackUp();
+        Stop([stale]);
+        SkipAhead(366 * Day, office, laptop);
+        Assert.Equal(1, EntriesOf(office));
+        Stop([office, laptop]);
+
+        restore();
+        SkipAhead(Day, laptop, stale);
+        Assert.Equal(1, EntriesOf(stale));
+        Restart(office);
+
+        AssertTotal(100, office, laptop, stale);
+    }
+
+    [Fact]
+    public void Repeated_prunes_leave_one_sum()
+    {
+        SimulatedPeer[] peers = Members(5), offices = peers[..2], tills = peers[2..];
+        Array.ForEach(tills, till => till.HasDisk = false);
+        Restart(tills);
+        Array.ForEach(tills, till => Count(till, 10));
+        Stop(tills);
+
+        foreach (SimulatedPeer till in tills)
+        {
+            Prune(offices[0], till);
+            World.Advance(Minute);
+            SkipAhead(31 * Day, offices);
+        }
+
+        Assert.Equal(1, EntriesOf(offices[1]));
+        AssertTotal(30, offices);
+    }
+
+    [Fact]
     public void Prune_does_not_undo_a_clear_that_it_missed()
     {
         (SimulatedPeer office, SimulatedPeer till, SimulatedPeer[] laptops) = MissAdditions(1);

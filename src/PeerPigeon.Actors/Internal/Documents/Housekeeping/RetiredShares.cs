@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Retires the counter shares of departed writers without changing a value (docs/decisions/0023-history-is-bounded.md).</summary>
 /// <remarks>
 /// Deleting a sum also deletes its later versions, and no peer knows that it has the latest. A prune therefore only writes a claim. During the
-/// grace period, a later sum voids the claim, and one of several concurrent claims wins. Its writer then absorbs the share.
+/// grace period, a later sum voids the claim, and one of several concurrent claims wins. Its writer then absorbs the shares of that prune:
+/// it replaces them with one sum, which its next prune claims in turn.
 /// </remarks>
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
@@ -25,6 +26,9 @@ internal sealed class RetiredShares(
     // An origin has 53 bits, and the time of a sum needs 42.
     private const int RandomBits = 11;
 
+    // The replica of all sums that replace absorbed shares.
+    private static readonly ulong AbsorbedReplica = ExclusiveSums.ReplicaOf(storedName: "", "absorbed");
+
     /// <summary>Whether a sum still counts, and needs an earlier network key. That key may be dropped before the grace period ends.</summary>
     public bool UsesOldKey(EntryHead sum) => table.Home.IsPrivate && CounterShare.Of(table, sum) is { IsCleared: false, IsReadable: true }
         && table.Encryption.UsesOldKey(table.Cache.Load(sum).Entry);
@@ -36,8 +40,16 @@ internal sealed class RetiredShares(
 
     /// <summary>Claims the shares of some sums of one counter, and replies with <see cref="Done"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
-    public void Claim(string name, IEnumerable<EntryHead> sums, Action<object> end) => Write(
-        name, [.. sums.OrderByDescending(sum => sum.Time).DistinctBy(sum => sum.Place).Select(sum => MakeClaim(name, sum))], end);
+    public void Claim(string name, IEnumerable<EntryHead> sums, Action<object> end)
+    {
+        IEnumerable<EntryHead> earlier = CounterShare.AllOf(table, sums.First().Name).Select(share => share.Latest)
+            .Where(sum => ExclusiveSums.IsIn(AbsorbedReplica, sum) && counters.IsOwn(sum) && !IsRetired(sum));
+        long clock = writers.Run.After([]);
+        Write(
+            name,
+            [.. sums.Concat(earlier).OrderByDescending(sum => sum.Time).DistinctBy(sum => sum.Place).Select(sum => MakeClaim(name, sum, clock))],
+            end);
+    }
 
     /// <summary>Clears the known amount of a share, adds it under the current network key, and replies with <see cref="Done"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
@@ -53,7 +65,7 @@ internal sealed class RetiredShares(
             // Ranked as the marker is, so that of concurrent takeovers a matching pair survives.
             EntryHead marker = counters.MarkerOf(name, key, share);
             EntryHead[] replacement = exclusive.Make(name, key, ExclusiveSums.ReplicaOf(sum.Name, sum.Item), (marker.Time, RandomBits), amount);
-            Write(name, [.. replacement, marker, MakeClaim(name, replacement[0])], end);
+            Write(name, [.. replacement, marker, MakeClaim(name, replacement[0], writers.Run.After([]))], end);
         }
     }
 
@@ -64,8 +76,13 @@ internal sealed class RetiredShares(
         foreach (IGrouping<string, EntryHead> claims in table.Entries.All.Where(IsClaim).ToLookup(claim => claim.Name, StringComparer.Ordinal))
         {
             string? label = claims.Select(claim => ShareOf(claim)?.Latest.Description.Label).FirstOrDefault(known => known is not null);
-            if (label is not null && claims.Any(IsDue))
-                yield return new(label, end => counters.Absorb(label, [.. claims.Where(IsDue).Select(claim => ShareOf(claim)!)], end));
+            // Each group falls due at one time, so it has the same shares whenever it is absorbed.
+            foreach (IEnumerable<EntryHead> prune in claims.Where(claim => label is not null && IsDue(claim))
+                .ToLookup(claim => (claim.Clock, ShareOf(claim)!.IsContinued)))
+            {
+                yield return new(label!, end => Absorb(label!, [.. prune.Where(IsDue).Select(claim => ShareOf(claim)!)], end));
+            }
+
             yield return new(label ?? claims.Key, end => Write(
                 claims.Key,
                 writers.Removals.Make(claims.Key, owner: null, claims.Where(IsObsolete).SelectMany(claim => claim.Causality!.Origins), []),
@@ -95,9 +112,27 @@ internal sealed class RetiredShares(
             ? share
             : null;
 
-    private EntryHead MakeClaim(string name, EntryHead sum) => counters.Make(
+    // A restored disk can absorb the same shares again. The new sum's origin depends only on them, so that it then counts once.
+    private void Absorb(string name, CounterShare[] shares, Action<object> end)
+    {
+        if (shares.Length == 0)
+        {
+            end(new Done());
+            return;
+        }
+
+        DhtKey key = KeyOf(shares[0].Latest);
+        string identity = string.Join('\n', shares.Select(share => share.Latest.Item).Order(StringComparer.Ordinal).Prepend($"{mesh.Self}"));
+        Dot origin = new(AbsorbedReplica, (long)(ExclusiveSums.ReplicaOf(key.Name, identity) % JsonNumber.MaxSafeInteger) + 1);
+        decimal amount = shares.Sum(share => (decimal)share.Amount!);
+        writers.Removals.Delete(
+            name, key, [.. shares.SelectMany(share => share.Sums)], with: amount == 0 ? [] : [counters.MakeSum(name, key, origin, amount)],
+            refused => end(refused ?? (object)new Done()));
+    }
+
+    private EntryHead MakeClaim(string name, EntryHead sum, long clock) => counters.Make(
         KeyOf(sum), new(name, ClaimPrefix + sum.Item, RawJson.From(0)), DocumentKind.Cleared, (sum.Time, 1),
-        new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = [writers.Origins.Next(owner: null)] });
+        new(writers.Run.NextWrite(), clock) { Origins = [writers.Origins.Next(owner: null)] });
 
     private void Write(string name, IReadOnlyList<EntryHead> entries, Action<object> end) =>
         writers.Entries.Write(name, entries, deleted: [], refused => end(refused ?? (object)new Done()));

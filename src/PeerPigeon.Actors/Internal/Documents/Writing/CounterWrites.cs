@@ -29,7 +29,7 @@ internal sealed class CounterWrites(
     {
         long total = Get(count.Name).Value;      // before the write, so that a counter that cannot be read is not changed
         DhtKey key = names.CollectionKey(count.Name);
-        Add(count.Name, key, count.Amount, deleted: [], refused => end(refused ?? (object)(TotalOf(key) ?? new(total + count.Amount))));
+        Add(count.Name, key, count.Amount, refused => end(refused ?? (object)(TotalOf(key) ?? new(total + count.Amount))));
     }
 
     /// <summary>Resets a counter by subtracting the locally known sums, and replies with <see cref="Changed"/>.</summary>
@@ -53,22 +53,10 @@ internal sealed class CounterWrites(
             writers.Removals.Delete(name, key, deleted, markers, refused => end(refused ?? (object)new Changed(Existed: true)));
     }
 
-    /// <summary>Moves the shares of departed writers into this peer's, and replies with <see cref="Done"/>. The value does not change.</summary>
-    /// <remarks>It deletes unseen additions too, and only one peer may do it. <see cref="RetiredShares"/> decides when that is safe.</remarks>
-    /// <exception cref="MeshException">It cannot be written.</exception>
-    public void Absorb(string name, CounterShare[] shares, Action<object> end)
-    {
-        DhtKey key = names.CollectionKey(name);
-        if (shares.Length == 0)
-            end(new Done());
-        else
-            Add(name, key, shares.Sum(share => (decimal)share.Amount!), [.. shares.SelectMany(share => share.Sums)], Reply(end));
-    }
-
     /// <summary>Adds the amounts of runs whose sum no longer counts, and ends those runs so that a restored disk does not repeat them.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Repeat(string name, EntryHead sum, IReadOnlyList<CounterRun> runs, Action<object> end) => Add(
-        name, names.CollectionKey(name), runs.Sum(run => (decimal)CounterShare.Open(table.Encryption, run)), deleted: [], Reply(end),
+        name, names.CollectionKey(name), runs.Sum(run => (decimal)CounterShare.Open(table.Encryption, run)), Reply(end),
         runs.Select(run => sum.Causality!.Origins[0] with { Number = run.Id }));
 
     /// <summary>Deletes the cleared shares that meet a condition, and replies with <see cref="Done"/>.</summary>
@@ -129,11 +117,10 @@ internal sealed class CounterWrites(
             : new((long)Math.Clamp(amounts.Sum(amount => (decimal)(amount ?? 0)), long.MinValue / 2, long.MaxValue / 2));
     }
 
-    private void Add(
-        string name, DhtKey key, decimal amount, EntryHead[] deleted, Action<MeshProtocol.Refused?> then, IEnumerable<Dot>? ended = null)
+    private void Add(string name, DhtKey key, decimal amount, Action<MeshProtocol.Refused?> then, IEnumerable<Dot>? ended = null)
     {
         IPeerKey own = RequireKey();
-        CounterShare? share = CounterShare.AllOf(table, key.Name).FirstOrDefault(one => CanContinue(one) && !deleted.Contains(one.Latest));
+        CounterShare? share = CounterShare.AllOf(table, key.Name).FirstOrDefault(CanContinue);
         (CounterRuns runs, long total) = share?.Added ?? (CounterRuns.None, 0);
         RequireInRange(name, total + amount);
         Dot origin = share?.Latest.Causality!.Origins[0] ?? writers.Origins.Next(owner: null);
@@ -153,7 +140,7 @@ internal sealed class CounterWrites(
             key, new(name, $"{own.Id}.{origin}", RawJson.From(total + (long)amount)), DocumentKind.Counter,
             (Math.Max(writers.Run.Now, share is null ? 0 : share.Latest.Time + AdditionStep), 1),
             new(writers.Run.NextWrite(), clock) { Origins = [origin], Seen = mesh.HasState ? runs.ToDots() : [] });
-        writers.Removals.Delete(name, key, deleted, with: [next, .. writers.Removals.Make(name, owner: null, ended ?? [], [])], then);
+        writers.Entries.Write(name, [next, .. writers.Removals.Make(name, owner: null, ended ?? [], [])], deleted: [], then);
     }
 
     private bool CanContinue(CounterShare share) => IsOwn(share.Latest) && share.IsReadable && share.Latest.Causality!.Origins[0] is var origin
