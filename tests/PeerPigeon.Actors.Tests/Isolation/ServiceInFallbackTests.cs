@@ -49,6 +49,84 @@ public sealed class ServiceInFallbackTests() : MessagingSpec("akka { loglevel = 
         Assert.DoesNotContain(log.Messages, IsDrop);
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(true, 3)]
+    [InlineData(false, 1)]
+    [InlineData(false, 3)]
+    public void Job_waits_for_the_count_of_a_slow_hub(bool mayFallBack, double latency)
+    {
+        List<TopicMessage<int>> reports = Subscribe<int>(Add("service", mesh => mesh.AllowGlobalFallback = mayFallBack), "reports");
+        Pass(60);
+        World.Hub.Slow(TimeSpan.FromSeconds(latency / 2));
+        TestPeer job = AddService("job");
+
+        Publish(job, "reports", 1);
+        job.Leave();
+
+        Assert.Single(reports);
+    }
+
+    [Fact]
+    public void Returning_service_does_not_take_itself_for_the_whole_network()
+    {
+        TestPeer service = AddService("service");
+        Serve(service);
+        Pass(60);
+        Serve(AddService("other"));
+        Pass(2);
+        Assert.True(service.Mesh.IsUsingGlobalFallback);
+
+        Assert.Equal(2, AskAll(service, To.All).Count);
+    }
+
+    [Fact]
+    public void Returning_service_that_stops_delivers_to_the_members_at_home()
+    {
+        TestPeer service = AddService("service");
+        Subscribe<int>(service, "news");
+        Pass(60);
+        List<TopicMessage<int>> news = Subscribe<int>(AddService("other"), "news");
+        Pass(2);
+        Assert.True(service.Mesh.IsUsingGlobalFallback);
+
+        Publish(service, "news", 1);
+        service.Leave();
+
+        Assert.Single(news);
+    }
+
+    [Theory]
+    [InlineData(true, 0, 9)]
+    [InlineData(true, 3, 9)]
+    [InlineData(false, 0, 3)]
+    [InlineData(false, 20, 1)]
+    public void Job_without_a_disk_hands_over_its_documents_before_it_stops(bool mayFallBack, int startup, int maxSeconds)
+    {
+        TestPeer service = Add("service", mesh => mesh.AllowGlobalFallback = mayFallBack);
+        Pass(60);
+        TestPeer job = World.AddPeer("fleet");
+        Listener log = Warnings();
+        Pass(startup);
+
+        World.Run(() => job.Mesh.Storage.Counter("runs").AddAsync(1));
+
+        Assert.InRange(SecondsOf(job.Leave), 0, maxSeconds);
+        Assert.Equal(1, World.Run(() => service.Mesh.Storage.Counter("runs").GetAsync()));
+        Assert.DoesNotContain(log.Messages, IsUnshared);
+    }
+
+    [Fact]
+    public void Lone_job_without_a_disk_stops_at_once_and_reports_its_documents()
+    {
+        TestPeer job = World.AddPeer("fleet");
+        Listener log = Warnings();
+        World.Run(() => job.Mesh.Storage.Counter("runs").AddAsync(1));
+
+        Assert.InRange(SecondsOf(job.Leave), 0, 0.5);
+        Assert.Contains(log.Messages, IsUnshared);
+    }
+
     [Fact]
     public void Stop_does_not_wait_for_a_returning_service_without_a_message_for_it()
     {
@@ -92,6 +170,8 @@ public sealed class ServiceInFallbackTests() : MessagingSpec("akka { loglevel = 
     }
 
     private static bool IsDrop(object logged) => $"{logged}".Contains("were dropped", StringComparison.Ordinal);
+
+    private static bool IsUnshared(object logged) => $"{logged}".Contains("may be lost", StringComparison.Ordinal);
 
     private TestPeer AddService(string name, NodeType type = NodeType.Member) =>
         Add(name, mesh => (mesh.AllowGlobalFallback, mesh.NodeType) = (true, type));

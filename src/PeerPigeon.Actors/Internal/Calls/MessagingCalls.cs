@@ -252,8 +252,10 @@ internal sealed class MessagingCalls
     /// <summary>Takes the place of <see cref="FlushAsync"/> when a host stops. It continues for as long as a slow line makes progress.</summary>
     public async Task FlushFinallyAsync(CancellationToken giveUp)
     {
-        if (NeedsFlush && _calls.Actor.IsCompletedSuccessfully)
+        if ((NeedsFlush || _view.Documents.OnlyInMemory > 0) && _calls.Actor.IsCompletedSuccessfully)
             await RunAsync(new Flush(extendsOnProgress: true), giveUp);
+        if (_view.Documents.OnlyInMemory is > 0 and var lost && _view.Endpoints.Context is { } context)
+            MeshLog.DocumentsNotShared.To(context.Log, lost);
         _hasFlushedFinally = true;
     }
 

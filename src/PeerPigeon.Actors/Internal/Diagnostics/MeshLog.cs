@@ -183,6 +183,12 @@ public static class MeshLog
         new(1523, nameof(DocumentsUnreadable)), LogLevel.WarningLevel,
         "Entries ({Count}) in bucket '{Bucket}' are skipped, because this peer lacks their network key; check its key file, or prune them");
 
+    /// <summary>A peer without a state directory stops, and no member has confirmed some of its changes.</summary>
+    /// <remarks>Give it a state directory, or call <c>WaitForCopiesAsync</c> before it stops.</remarks>
+    public static readonly LogLine DocumentsNotShared = new(
+        new(1524, nameof(DocumentsNotShared)), LogLevel.WarningLevel,
+        "Changes to documents ({Count}) may be lost, because this peer stops without a state directory and no member has confirmed them");
+
     /// <summary>A hub rejected a request, for example to join a network; logged once for each reason and connection.</summary>
     /// <remarks>Ask the hub's operator for access.</remarks>
     public static readonly LogLine HubRefused = new(
@@ -343,7 +349,7 @@ public static class MeshLog
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
-        BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable,
+        BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed, MessagesInOtherNetwork,

@@ -160,6 +160,12 @@ internal sealed class HomeDocuments
         _context.View.Documents.IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending;
         _context.View.Documents.Shortage = DocumentUsage.Shortage(_capacity, nearlyFull);
         _context.Mesh.Counters.Documents.Update(entries, pending, _capacity.Bytes);
+        if (!_context.Mesh.HasState && Interlocked.Exchange(ref _context.View.Documents.OnlyInMemory, pending) > 0 && pending == 0
+            && _context.View.Endpoints.IsStopping)
+        {
+            _context.View.Queue.Messaging?.Tell(new MessagingProtocol.DocumentsShared(), ActorRefs.NoSender);
+        }
+
         if (!_hasCaughtUp && !isCatchingUp && !_clock.IsRunning(this))
             _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
     }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Compares the hub's count of a network with the known members, to find those that are still to come.</summary>
 /// <remarks>
 /// A member in fallback returns as soon as its home has another peer. Its subscriptions and handlers are unknown until then, so publications and
-/// requests wait for it, but no longer than a return takes.
+/// requests wait for it, but no longer than a return takes. The same holds when this peer is the one that returns.
 /// </remarks>
 internal sealed class ExpectedMembers(NetworkContext network)
 {
@@ -27,15 +27,12 @@ internal sealed class ExpectedMembers(NetworkContext network)
     /// <summary>Whether as many members are known as the hub counts in the network.</summary>
     public bool AreAllKnown => _counts is not null && _known.Length + 1 >= _active;
 
-    /// <summary>Whether the hub has neither sent a count nor introduced a member. Its count may still follow, but a legacy hub sends none.</summary>
-    public bool SeemsAlone => _counts is null && _active == 1;
-
     private FallbackRules Rules => network.Context.Mesh.Settings.Fallback.Rules;
 
     public void OnCounted(MembersProtocol.Expect counted)
     {
         (_active, _counts) = (counted.Members, counted.Counts);
-        foreach (PeerId member in (_counts?.AwayIds ?? []).Where(member => !member.SameBytes(network.Self)))
+        foreach (PeerId member in (_counts?.AwayIds ?? []).Where(member => !member.SameBytes(network.Self) || !AreAllKnown))
             _returning.TryAdd(member, network.Now + Rules.ReturnDwell + Rules.Drain);
         Review();
     }
@@ -58,6 +55,8 @@ internal sealed class ExpectedMembers(NetworkContext network)
     // The hub lists only a few ids, and a leaf does not learn of every member that arrives.
     private bool IsExpected(PeerId member, TimeSpan until)
     {
+        if (member.SameBytes(network.Self) && AreAllKnown)
+            return false;
         if (_counts?.AwayIds.Contains(member) == true)
             return true;
         bool hasLeft = _counts is { } counts

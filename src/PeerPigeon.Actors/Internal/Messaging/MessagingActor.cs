@@ -88,6 +88,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case LinkTable m: Find(m.Network)?.OnLinks(m); break;
             case NetworkStarted m: OnStarted(m); break;
             case Terminated m: OnStopped(_started.Values.FirstOrDefault(started => started.Router.Equals(m.ActorRef))); break;
+            case DocumentsShared: break;      // may complete a flush
             case Drain m: OnDrain(m); break;
             case Flush m: OnFlush(m); break;
             default: Unhandled(message); break;
@@ -158,14 +159,14 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         WatchFlush(round: 1, Progress());
     }
 
-    // A subscriber that arrives during one round gets the whole of the next one.
+    // A member that arrives during one round gets the whole of the next one.
     private void WatchFlush(int round, long progress)
     {
-        bool hasAwaited = _networks.Exists(network => network.AwaitsSubscribers);
+        bool hasAwaited = _networks.Exists(network => network.AwaitsMembers);
         _clock.Once("flush", FlushTimeout, () =>
         {
             long now = Progress();
-            bool mayDeliver = _networks.Exists(network => network.AwaitsSubscribers || (hasAwaited && !network.AreQueuesFlushed));
+            bool mayDeliver = _networks.Exists(network => network.AwaitsMembers || (hasAwaited && !network.AreQueuesFlushed));
             bool hasProgressed = now != progress && _flushes.TrueForAll(flush => flush.ExtendsOnProgress);
             if (_flushes.Count > 0 && round < MaxFlushRounds && (mayDeliver || hasProgressed))
                 WatchFlush(round + 1, now);
@@ -174,7 +175,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         });
     }
 
-    private long Progress() => _networks.Sum(network => network.FlushProgress);
+    private long Progress() => _networks.Sum(network => network.FlushProgress) - _view.Documents.OnlyInMemory;
 
     private void FailEarlyCalls()
     {

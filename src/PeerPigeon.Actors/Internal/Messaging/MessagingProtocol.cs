@@ -85,6 +85,9 @@ internal static class MessagingProtocol
     public sealed record NetworkStarted(NetworkName Network, bool IsFallback, IActorRef Router, IActorRef Members, IActorRef Owner)
         : IDeadLetterSuppression;
 
+    /// <summary>From the storage actor during a stop: other members now have the documents that were only in memory.</summary>
+    public sealed record DocumentsShared : IDeadLetterSuppression;
+
     /// <summary>From a network's members actor: the hub's count has changed.</summary>
     public sealed record Counted(NetworkName Network, MembersProtocol.Expect Expected) : IDeadLetterSuppression;
 

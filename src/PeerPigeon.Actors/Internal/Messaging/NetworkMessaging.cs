@@ -41,13 +41,17 @@ internal sealed class NetworkMessaging
 
     public QueueSessions Queues => _endpoints.Queues;
 
-    public bool IsFlushed => _publisher.IsFlushed && !AwaitsSubscribers && AreQueuesFlushed;
+    public bool IsFlushed => _publisher.IsFlushed && !AwaitsMembers && AreQueuesFlushed;
 
-    /// <summary>Whether publications wait for members that are returning, or that this peer is still linking with.</summary>
-    public bool AwaitsSubscribers => _publisher.HasUndelivered && !_network.IsFallback && (_directory.Expected.AreReturning
-        || (_directory.IsPending && (!_view.IsHubLost || _view.ExpectsLanPeers || _network.Links.Count > 0)));
+    /// <summary>Whether publications or documents wait for members that are returning, or that this peer is still linking with.</summary>
+    public bool AwaitsMembers => (_publisher.HasUndelivered || (LosesDocuments && _directory.MayLackMembers)) && !_network.IsFallback
+        && (_directory.Expected.AreReturning
+            || (_directory.IsPending && (!_view.IsHubLost || _view.ExpectsLanPeers || _network.Links.Count > 0)));
 
-    public bool AreQueuesFlushed => _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed;
+    public bool AreQueuesFlushed => _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed
+        && !(LosesDocuments && !_directory.Facts.IsEmpty);
+
+    private bool LosesDocuments => _view.Endpoints.IsStopping && _view.Documents.OnlyInMemory > 0 && !_network.IsFallback;
 
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
     public long FlushProgress => Sessions.Servers.Sum(session => session.Acknowledged)

@@ -24,9 +24,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased);
 
     /// <summary>Whether it keeps publications that a member which is not known yet may subscribe to.</summary>
-    public bool HasUndelivered => Undelivered > 0 && _recent.Count > 0;
-
-    private long Undelivered => directory.Expected.SeemsAlone ? 0 : _undelivered;
+    public bool HasUndelivered => _undelivered > 0 && _recent.Count > 0;
 
     public void Publish(Publication publication)
     {
@@ -80,7 +78,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     /// <summary>Stops waiting for subscribers to become known, and for members of groups.</summary>
     public void Stop()
     {
-        network.Context.ReportDropped("unknown subscribers", Undelivered, "this peer left the network before it had reached all members");
+        network.Context.ReportDropped("unknown subscribers", _undelivered, "this peer left the network before it had reached all members");
         while (_unclaimed.TryDequeue(out Publication? publication))
             publication.Unhold();
         foreach (GroupQueue group in _groups.Values)

@@ -36,8 +36,10 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members)
     private void Report()
     {
         bool[] areNative = [.. topology.State.Known.Values.Where(known => !known.IsAbsent).Select(known => known.Traits.IsOurs)];
+        // The result includes this peer, which the hub does not count as active during its fallback.
+        bool isAway = _counts?.AwayIds.Contains(topology.State.Self) == true;
         int? expected = !_hasHub ? null
-            : _counts?.Active is { } active ? active - areNative.Count(isNative => !isNative)
+            : _counts?.Active is { } active ? active + (isAway ? 1 : 0) - areNative.Count(isNative => !isNative)
             : areNative.Contains(true) ? null : 1;
         if (expected != _reported.Members || !ReferenceEquals(_counts, _reported.Counts))
             members.Tell(_reported = new(expected, _counts));

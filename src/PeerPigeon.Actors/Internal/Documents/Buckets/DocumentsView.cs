@@ -13,6 +13,9 @@ internal sealed class DocumentsView
     /// <summary>Whether the buckets that this peer keeps have not all caught up since it joined. Readiness waits for them.</summary>
     internal volatile bool IsCatchingUp = true;
 
+    /// <summary>The changes that would end with this process, because it has no state directory and no member is known to have them.</summary>
+    internal volatile int OnlyInMemory;
+
     /// <summary>Null until the mesh has started.</summary>
     internal volatile DocumentSettings? Settings;
 
