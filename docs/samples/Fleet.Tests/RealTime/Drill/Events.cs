@@ -78,6 +78,12 @@ internal sealed class Events(DrillRun drill, Random random)
     {
         TestMachine lost = _chain[name];
         Till till = drill.Tills.Single(till => till.Shop == name);
+
+        // Otherwise the loss would also excuse sales that are stuck because of a fault in the mesh.
+        List<string> earlier = Chain.JournalOf(lost).ReadOutbox();
+        drill.Log($"{name} has to deliver {earlier.Count} sales before it loses its disk");
+        await _chain.WaitUntilAsync(() => !Chain.JournalOf(lost).ReadOutbox().Intersect(earlier, StringComparer.Ordinal).Any());
+
         drill.Log($"{name} sells without a line");
         using (_chain.World.Disconnect(lost))
         {
