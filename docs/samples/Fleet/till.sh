@@ -10,6 +10,6 @@ until [ "$closing" ]; do
     sleep 0.5
   done
   echo "$SHOP $receipt $receipt.25" >>"$LAB_DATA/confirmed"
-  sleep 0.3
+  sleep 0.5
 done
 exit 0

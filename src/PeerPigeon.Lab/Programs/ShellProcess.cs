@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
@@ -144,20 +145,42 @@ internal sealed class ShellProcess : IAsyncDisposable
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int SendSignal(int process, int signal);
 
-    private void KillGroup()
+    // Process.Kill(entireProcessTree) reads every process of the system for each descendant, which on a busy machine delays a crash by seconds.
+    private static int[] DescendantsOf(int process)
     {
         try
         {
-            // The tree includes children with a group of their own, and the group includes those whose parent has exited.
-            if (!_process.HasExited)
-                _process.Kill(entireProcessTree: true);
+            return
+            [
+                .. Directory.GetDirectories(FormattableString.Invariant($"/proc/{process}/task")).SelectMany(ChildrenOf)
+                    .SelectMany(child => DescendantsOf(child).Prepend(child)),
+            ];
         }
-        catch (AggregateException)
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {
-            // A descendant belongs to another user, as after sudo.
+            return [];      // it has exited, or this system is not Linux
         }
+    }
 
-        _ = SendSignal(-Id, SigKill);
+    private static IEnumerable<int> ChildrenOf(string thread)
+    {
+        try
+        {
+            return File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .Select(id => int.Parse(id, CultureInfo.InvariantCulture));
+        }
+        catch (IOException)
+        {
+            return [];      // the thread has ended
+        }
+    }
+
+    // The group includes descendants whose parent has exited, and the tree those with a group of their own, as under "timeout".
+    private void KillGroup()
+    {
+        int[] tree = _process.HasExited ? [] : DescendantsOf(Id);
+        foreach (int target in tree.Prepend(-Id))
+            _ = SendSignal(target, SigKill);
     }
 
     private async Task<int> AwaitExitAsync()

@@ -114,6 +114,18 @@ public sealed class LabProgramTests : IDisposable
         await ChildProcesses.EndAsync(Read("ids"));
     }
 
+    [LinuxFact("/proc")]
+    public async Task Kill_reaches_a_child_that_has_its_own_process_group()
+    {
+        await using PigeonProcess lab = Start("""
+            peers.shop.command = "timeout 1h sh -c 'echo $$ >ids; exec sleep 3600'"
+            steps = [ { start = [hub, shop], within = 90 s }, { run = "test -s ids", within = 60 s }, { kill = shop } ]
+            """);
+
+        await AssertExitAsync(lab, 0);
+        await ChildProcesses.EndAsync(Read("ids"));
+    }
+
     [UnixFact(Shell)]
     public async Task Managed_network_admits_programs_and_pigeons_and_reports_have_no_invitation()
     {
