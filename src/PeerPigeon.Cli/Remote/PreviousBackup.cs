@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
