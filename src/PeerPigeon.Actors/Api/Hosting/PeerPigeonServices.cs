@@ -5,8 +5,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Extension methods that register meshes for dependency injection.</summary>
-public static class PeerPigeonServices
+/// <summary>Extension methods that register meshes and their handlers for dependency injection.</summary>
+public static partial class PeerPigeonServices
 {
     /// <summary>Adds a mesh that starts and stops with the host, on an actor system of its own. Inject it as <see cref="IPeerPigeonMesh"/>.</summary>
     /// <remarks>

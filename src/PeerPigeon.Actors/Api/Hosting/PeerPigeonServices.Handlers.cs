@@ -3,8 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Extension methods that register message handlers with a host.</summary>
-public static class MeshHandlerServices
+public static partial class PeerPigeonServices
 {
     /// <summary>Adds a handler for the publications, requests and durable messages on a topic. Each message gets its own service scope.</summary>
     /// <remarks>
