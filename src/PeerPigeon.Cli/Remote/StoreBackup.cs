@@ -115,12 +115,16 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
         string? DoubtOf(int count) => count == 0 ? "the export is empty; import the file to restore its data, or move it away"
             : Failed > 0 ? "the export is incomplete; fix the skipped items, or move the file away"
+            : !ChangedBuckets().Any() ? null
             // A peer with a new disk may have compared only with members that know as little.
             : previous.Source is { } other && other != source && (uncompared is not null || previous.LosesMostItems || previous.LosesOwned)
                 ? "it comes from another peer or network, and has data that the export lacks; import the file, or move it away"
             : uncompared is not null && previous.LosesMostItems
                 ? "the peer lacks most of its items, and has compared with no other member; start one, import the file, or move it away"
-            : previous.ChangedBuckets.Where(bucket => (only ?? bucket) == bucket).Select(GapIn).FirstOrDefault(gap => gap is not null);
+            : ChangedBuckets().Select(GapIn).FirstOrDefault(gap => gap is not null);
+
+        // The export of one bucket is expected to lack the others.
+        IEnumerable<string> ChangedBuckets() => previous.ChangedBuckets.Where(bucket => (only ?? bucket) == bucket);
 
         string? GapIn(string bucket) => (Find(store, bucket), CliOptions.Shown(bucket)) switch
         {

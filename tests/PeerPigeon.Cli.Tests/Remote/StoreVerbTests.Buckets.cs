@@ -78,6 +78,7 @@ public sealed partial class StoreVerbTests
         finally
         {
             File.Delete(file);
+            File.Delete($"{file}.previous");
         }
     }
 
