@@ -43,7 +43,7 @@ internal sealed class LabProcess : SupervisedProcess
 
     protected override Task<int> End { get; }
 
-    protected override int SignalTarget => _process.Id;
+    protected override IEnumerable<int> SignalTargets => [_process.Id];
 
     private bool IsPeer => Snapshot.Id.Length > 0;
 

@@ -34,7 +34,7 @@ internal static class LabVerb
             // Stops at the first failed step, because later steps depend on it.
             for (var index = 0; index < plan.Steps.Length && outcomes.All(outcome => outcome.Fault is null); index++)
             {
-                outcomes.Add(await run.RunAsync(index + 1, plan.Steps[index]));
+                outcomes.Add(await run.RunAsync(index + 1, plan.Steps[index], isLast: index == plan.Steps.Length - 1));
                 view.Add(outcomes[^1]);
             }
 

@@ -36,13 +36,13 @@ internal sealed class StepRunner
 
     /// <summary>Executes one step.</summary>
     /// <exception cref="OperationCanceledException">The lab was cancelled.</exception>
-    public async Task<StepOutcome> RunAsync(int number, LabStep step)
+    public async Task<StepOutcome> RunAsync(int number, LabStep step, bool isLast)
     {
         TimeSpan begins = _eventLog.Now;
         string? fault;
         try
         {
-            fault = await RunAsync(step, number) ?? _processes.FindUnexpectedExit();
+            fault = await RunAsync(step, number) ?? await _processes.FindFailedStartAsync(isLast ? null : [], _stop);
         }
         catch (LabException known)
         {
@@ -76,7 +76,7 @@ internal sealed class StepRunner
                 return JoinFailures(await Task.WhenAll(
                     peers.Select(peer => _commands.RunAsync(run.Command, peer, run.Repeats ? run.Within : null, run.Timeout, number))));
             case LabStep.Stop end:
-                return JoinFailures(
+                return await _processes.FindFailedStartAsync(_processes.FindAny(end.Names), _stop) ?? JoinFailures(
                     await Task.WhenAll(_processes.FindAny(end.Names).Select(process => _processes.StopAsync(process, end.Within, _stop))));
             case LabStep.Kill kill:
                 await _processes.KillAsync(_processes.FindAny(kill.Names));
@@ -149,7 +149,7 @@ internal sealed class StepRunner
     {
         foreach (SupervisedProcess process in _processes.FindAny(step.Names))
         {
-            if ((_processes.FindUnexpectedExit() ?? await _processes.StopAsync(process, step.Within, _stop)) is { } fault)
+            if ((await _processes.FindFailedStartAsync([process], _stop) ?? await _processes.StopAsync(process, step.Within, _stop)) is { } fault)
                 return fault;
             await _processes.StartAsync(new(step.Text, [process.Name], step.Build) { Change = step.Change, Within = step.Within }, number, _stop);
             if (step.Ready is { } ready

@@ -18,8 +18,8 @@ internal abstract class SupervisedProcess(string name, LabEventLog eventLog) : I
     /// <summary>The exit code, once all output is saved.</summary>
     protected abstract Task<int> End { get; }
 
-    /// <summary>The operand of <c>kill</c>: the id of the process, or the negated id of its process group.</summary>
-    protected abstract int SignalTarget { get; }
+    /// <summary>The operands of <c>kill</c>: the id of the process, or the negated ids of its process groups.</summary>
+    protected abstract IEnumerable<int> SignalTargets { get; }
 
     /// <summary>How its exit is recorded.</summary>
     protected LabEventKind ExitKind { get; set; } = LabEventKind.Lost;
@@ -37,7 +37,8 @@ internal abstract class SupervisedProcess(string name, LabEventLog eventLog) : I
     {
         if (_suspender is not null)
             return;
-        _suspender = Shell($"trap '' HUP INT TERM; kill -s STOP -- {SignalTarget}; echo; read line; kill -s CONT -- {SignalTarget}");
+        string targets = string.Join(' ', SignalTargets.Select(target => FormattableString.Invariant($"{target}")));
+        _suspender = Shell($"trap '' HUP INT TERM; kill -s STOP -- {targets}; echo; read line; kill -s CONT -- {targets}");
         _suspender.StandardOutput.ReadLine();
         eventLog.Add(Name, LabEventKind.Frozen);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Lab.Programs;
@@ -8,7 +9,11 @@ internal sealed class ProgramProcess : SupervisedProcess
     // A shell needs a moment to find that a program is missing, and the start step should report that.
     private static readonly TimeSpan StartFailureTimeout = TimeSpan.FromMilliseconds(300);
 
+    // A runtime takes longer to find that its program is broken. Stopping it earlier would hide that.
+    private static readonly TimeSpan MinimumUptime = TimeSpan.FromSeconds(5);
+
     private readonly ShellProcess _shell;
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
 
     /// <param name="name">Its name in the lab.</param>
     /// <param name="shell">Its command.</param>
@@ -23,10 +28,14 @@ internal sealed class ProgramProcess : SupervisedProcess
 
     protected override Task<int> End { get; }
 
-    protected override int SignalTarget => -_shell.Id;
+    protected override IEnumerable<int> SignalTargets => _shell.Groups.Select(group => -group);
 
     /// <summary>Waits briefly for a failure to start, which <see cref="SupervisedProcess.DescribeUnexpectedExit"/> then reports.</summary>
     public Task SettleAsync(CancellationToken stop) => WaitAsync(StartFailureTimeout, stop);
+
+    /// <summary>Waits until it has exited, or has run for long enough to count as started.</summary>
+    public Task AwaitMinimumUptimeAsync(CancellationToken stop) =>
+        MinimumUptime - Stopwatch.GetElapsedTime(_startedAt) is { Ticks: > 0 } left ? WaitAsync(left, stop) : Task.CompletedTask;
 
     protected override string? DescribeExit(int code) =>
         ShellProcess.IsStartFailure(code) ? _shell.Output.Explain($"{Name} cannot be started (exit code {code})")

@@ -14,12 +14,19 @@ internal sealed class ShellProcess : IAsyncDisposable
 
     // The lab's first line names the command's input.
     // The background job kills the group when the lab's end of standard input closes, and meanwhile keeps the group's id from being reused.
+    // On Linux it first kills the other groups of its session: the third and fourth fields after a process's name are its group and session.
     // The empty line tells the lab that the group exists. Descriptor 4 keeps the output pipe open until the last descendant has exited, even one
     // that redirects its output. With the trap, the shell outlives a SIGTERM and returns the program's exit code.
     private const string Supervisor = """
         read input
         exec 3<&0
-        (trap '' HUP INT TERM; { while read line; do :; done; kill -s KILL 0; } <&3 >/dev/null 2>&1 &)
+        (trap '' HUP INT TERM; {
+          while read line; do :; done
+          for file in /proc/[0-9]*/stat; do
+            read -r line <"$file" && set -- ${line##*") "} && [ "$4" = $$ ] && [ "$3" != $$ ] && kill -s KILL -- "-$3"
+          done
+          kill -s KILL 0
+        } <&3 >/dev/null 2>&1 &)
         echo
         exec /bin/sh -c "trap exit TERM; $1" sh <"$input" 2>&1 3<&- 4>&1
         """;
@@ -40,6 +47,9 @@ internal sealed class ShellProcess : IAsyncDisposable
 
     /// <summary>The id of the shell, and of its process group.</summary>
     public int Id => _process.Id;
+
+    /// <summary>The shell's process group and, on Linux, those that its descendants have created, as <c>timeout</c> does.</summary>
+    public int[] Groups => [.. (_process.HasExited ? [] : DescendantsOf(Id)).Select(GroupOf).Where(group => group > 1).Prepend(Id).Distinct()];
 
     /// <summary>Its standard output and standard error.</summary>
     public ProgramOutput Output { get; }
@@ -102,7 +112,7 @@ internal sealed class ShellProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends SIGTERM to the group, whose members may then outlive the shell until <see cref="Kill"/>. Windows has no such signal.</summary>
+    /// <summary>Sends SIGTERM to the groups, whose members may then outlive the shell until <see cref="Kill"/>. Windows has no such signal.</summary>
     public void Terminate()
     {
         lock (_gate)
@@ -111,7 +121,7 @@ internal sealed class ShellProcess : IAsyncDisposable
             if (_job is not null)
                 Kill();
             else if (!_isKilled)
-                _ = SendSignal(-Id, SigTerm);
+                SignalGroups(SigTerm);
         }
     }
 
@@ -126,7 +136,7 @@ internal sealed class ShellProcess : IAsyncDisposable
             _drain.CancelAfter(DrainTimeout);
             _job?.Dispose();
             if (_job is null)
-                KillGroup();
+                SignalGroups(SigKill);
         }
     }
 
@@ -144,6 +154,10 @@ internal sealed class ShellProcess : IAsyncDisposable
     [DllImport("libc", EntryPoint = "kill")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int SendSignal(int process, int signal);
+
+    [DllImport("libc", EntryPoint = "getpgid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int GroupOf(int process);
 
     // Process.Kill(entireProcessTree) reads every process of the system for each descendant, which on a busy machine delays a crash by seconds.
     private static int[] DescendantsOf(int process)
@@ -175,13 +189,7 @@ internal sealed class ShellProcess : IAsyncDisposable
         }
     }
 
-    // The group includes descendants whose parent has exited, and the tree those with a group of their own, as under "timeout".
-    private void KillGroup()
-    {
-        int[] tree = _process.HasExited ? [] : DescendantsOf(Id);
-        foreach (int target in tree.Prepend(-Id))
-            _ = SendSignal(target, SigKill);
-    }
+    private void SignalGroups(int signal) => Array.ForEach(Groups, group => _ = SendSignal(-group, signal));
 
     private async Task<int> AwaitExitAsync()
     {

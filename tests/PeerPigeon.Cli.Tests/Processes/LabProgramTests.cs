@@ -126,6 +126,35 @@ public sealed class LabProgramTests : IDisposable
         await ChildProcesses.EndAsync(Read("ids"));
     }
 
+    [LinuxFact("/proc")]
+    public async Task Freeze_and_stop_reach_a_child_that_has_its_own_process_group()
+    {
+        await using PigeonProcess lab = Start("""
+            peers.shop.command = "timeout 1h sh -c 'echo $$ >ids; exec sleep 3600'"
+            steps = [
+              { start = [hub, shop], within = 90 s }
+              { run = "test -s ids", within = 60 s }
+              { freeze = shop }
+              { run = "grep -q '(stopped)' /proc/$(cat ids)/status", within = 60 s }
+              { stop = shop, within = 60 s }
+            ]
+            """);
+
+        await AssertExitAsync(lab, 0);
+    }
+
+    [UnixFact(Shell)]
+    public async Task Broken_deployment_fails_the_lab_also_in_its_last_step()
+    {
+        await using PigeonProcess lab = Start("""
+            peers.shop.command = "sleep 3600"
+            steps = [ { start = [hub, shop], within = 90 s }, { restart = shop, command = "sleep 0.5; exit 1" } ]
+            """);
+
+        await AssertExitAsync(lab, 3);
+        Assert.StartsWith("shop exited unexpectedly with code 1", (string?)lab.Events[^2]["detail"], StringComparison.Ordinal);
+    }
+
     [UnixFact(Shell)]
     public async Task Managed_network_admits_programs_and_pigeons_and_reports_have_no_invitation()
     {
