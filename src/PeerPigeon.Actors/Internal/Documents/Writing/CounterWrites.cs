@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.StorageProtocol;
