@@ -1,8 +1,12 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
 using PeerPigeon.TestKit.Program;
+
+// Programs build such a host for their migrations.
+Host.CreateEmptyApplicationBuilder(new()).Build().Dispose();
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.Logging.ClearProviders();
@@ -24,4 +28,6 @@ app.MapPost("/hang", async (Journal journal, CancellationToken cancel) =>
     journal.Add("hanging");
     await Task.Delay(Timeout.Infinite, cancel);
 });
+bool fails = app.Configuration["Fails"] is not null;
 app.Run();
+return fails ? 1 : 0;

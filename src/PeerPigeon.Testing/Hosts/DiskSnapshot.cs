@@ -1,5 +1,3 @@
-using Microsoft.Data.Sqlite;
-
 namespace PeerPigeon.TestKit;
 
 /// <summary>The content of a directory at one instant, taken while a program still writes to it.</summary>
@@ -40,13 +38,9 @@ internal sealed class DiskSnapshot
         return snapshot;
     }
 
-    /// <summary>Pooled connections outlive their host, and would keep using the replaced files.</summary>
-    public static void CloseIdleDatabases() => SqliteConnection.ClearAllPools();
-
     /// <summary>Puts the captured content back. Call it when the host has released its files.</summary>
     public void Restore()
     {
-        CloseIdleDatabases();
         foreach (FileSystemInfo added in List().Where(entry => !_entries.ContainsKey(NameOf(entry))).Reverse())
             added.Delete();
         foreach ((string name, string? copy) in _entries.Where(entry => entry.Value is not null))

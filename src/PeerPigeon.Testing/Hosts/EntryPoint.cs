@@ -5,14 +5,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Runs a program's <c>Main</c> in this process, and lets the test configure the host that it builds.</summary>
+/// <summary>Runs a program's <c>Main</c> in this process, and lets the test configure every host that it builds.</summary>
 /// <remarks>Host builders announce themselves to diagnostic listeners for this purpose; <c>WebApplicationFactory</c> relies on it too.</remarks>
 internal sealed class EntryPoint(Action<IHostBuilder> configure) : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {
     // The listeners are global, and several programs can start at once.
     private static readonly AsyncLocal<EntryPoint?> Current = new();
-
-    private IDisposable? _subscription;
 
     /// <summary>Completes when <c>Main</c> has returned or thrown.</summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "Main blocks its thread for as long as the host runs.")]
@@ -23,7 +21,7 @@ internal sealed class EntryPoint(Action<IHostBuilder> configure) : IObserver<Dia
             () =>
             {
                 EntryPoint observer = Current.Value = new(configure);
-                using IDisposable subscription = observer._subscription = DiagnosticListener.AllListeners.Subscribe(observer);
+                using IDisposable subscription = DiagnosticListener.AllListeners.Subscribe(observer);
                 object? result = main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, main.GetParameters().Length == 0 ? [] : [args], null);
                 if (result is int and not 0)
                     throw new InvalidOperationException($"{program.GetName().Name} has exited with code {result}");
@@ -40,10 +38,8 @@ internal sealed class EntryPoint(Action<IHostBuilder> configure) : IObserver<Dia
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (Current.Value != this || value is not { Key: "HostBuilding", Value: IHostBuilder builder })
-            return;
-        _subscription!.Dispose();
-        configure(builder);
+        if (Current.Value == this && value is { Key: "HostBuilding", Value: IHostBuilder builder })
+            configure(builder);
     }
 
     public void OnCompleted()

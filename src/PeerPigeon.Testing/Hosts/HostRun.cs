@@ -1,13 +1,13 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>One run of a host on a machine. It wraps the real <see cref="IHost"/>, so that nothing can stop it cleanly after a crash.</summary>
+/// <summary>One run of a process on a machine. A program may build several hosts, for example one for its migrations.</summary>
 /// <param name="machine">The machine's name, for errors.</param>
 /// <param name="connections">The run's links and hub connections.</param>
 /// <param name="ownsProgram">Whether the machine runs the entry point, instead of the test.</param>
@@ -19,30 +19,36 @@ internal sealed class HostRun(string machine, HostConnections connections, bool 
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _crash = new();
-    private Wrapper? _host;
-    private volatile bool _hasEnded;
+    private readonly ConcurrentQueue<CrashableHost> _hosts = [];
+    private volatile Task? _program;
 
-    /// <summary>Completes when the host has started.</summary>
+    /// <summary>Completes when a host has started.</summary>
     public Task Started => _started.Task;
 
     public CancellationToken Crashed => _crash.Token;
 
     public bool HasCrashed => _crash.IsCancellationRequested;
 
-    public bool HasEnded => _hasEnded || HasCrashed || Program is { IsCompleted: true };
+    public bool HasEnded => HasCrashed || (ownsProgram ? _program is { IsCompleted: true } : _hosts.Any(host => host.HasEnded));
 
-    /// <summary>The entry point; null if the test has built the host.</summary>
-    public Task? Program { get; private set; }
+    /// <summary>Why the entry point has failed, if it has.</summary>
+    public Exception? Failure => _program?.Exception?.InnerException;
 
-    /// <summary>Null until the host has been built.</summary>
-    public IServiceProvider? Services => _host?.Services;
+    /// <summary>Those of the oldest host that has not ended, preferring one that has started; null if there is none.</summary>
+    public IServiceProvider? Services => _hosts.Where(host => !host.HasEnded).OrderBy(host => !host.HasStarted).FirstOrDefault()?.Services;
 
-    /// <summary>Registers the simulated network and the wrapper. The last registration of <see cref="IHost"/> must be the builder's own.</summary>
+    /// <summary>Registers the simulated network, and wraps the <see cref="IHost"/> that the builder has registered.</summary>
     public void Register(IServiceCollection services)
     {
         Func<IServiceProvider, object> create = services.LastOrDefault(service => service.ServiceType == typeof(IHost))?.ImplementationFactory
             ?? throw new ArgumentException("these services do not belong to a host; pass those of a host builder", nameof(services));
-        services.AddSingleton<IHostNetwork>(connections).AddSingleton<IHost>(provider => _host = new(this, (IHost)create(provider)));
+        services.AddSingleton<IHostNetwork>(connections).AddSingleton<IHost>(provider =>
+        {
+            CrashableHost host = new(this, (IHost)create(provider));
+            _hosts.Enqueue(host);
+            MayContinue();
+            return host;
+        });
         if (ownsProgram)
             services.AddSingleton<IHostLifetime, NoSignals>();
     }
@@ -51,104 +57,46 @@ internal sealed class HostRun(string machine, HostConnections connections, bool 
     public Task Watch(Task program)
     {
         _ = program.ContinueWith(_ => connections.Cut(isNoticed: true), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        return Program = program;
+        return _program = program;
     }
 
-    /// <summary>Stops the host as a termination signal does, and waits until it has released its files.</summary>
+    public void OnStarted() => _started.TrySetResult();
+
+    /// <summary>Whether the process is alive. If not, an entry point gets an exception, so that it skips the rest of its code.</summary>
+    public bool MayContinue() => HasCrashed && ownsProgram ? throw new HostAbortedException($"machine '{machine}' has crashed") : !HasCrashed;
+
+    /// <summary>Stops the process as a termination signal does.</summary>
     public async Task StopAsync()
     {
-        if (Program is null)
+        if (_program is not { } program)
         {
-            await _host!.StopAsync(CancellationToken.None);
-            await _host.DisposeAsync();
+            await Task.WhenAll(_hosts.Select(host => host.StopAsync(CancellationToken.None)));
             return;
         }
 
-        _host!.Lifetime.StopApplication();
-        await Program.WaitAsync(_host.Options.ShutdownTimeout + TeardownTimeout, TimeProvider.System, CancellationToken.None);
-        await ReleaseAsync();
+        TimeSpan timeout = _hosts.Max(host => host.Options.ShutdownTimeout);
+        foreach (CrashableHost host in _hosts.Where(host => !host.HasEnded))
+            host.Lifetime.StopApplication();
+        await Task.WhenAny(program).WaitAsync(
+            timeout == Timeout.InfiniteTimeSpan ? timeout : timeout + TeardownTimeout, TimeProvider.System, CancellationToken.None);
     }
 
-    /// <summary>Cuts the host off from the network and from the test's requests. It keeps running until <see cref="ReleaseAsync"/>.</summary>
+    /// <summary>Cuts the process off from the network and from the test's requests. It keeps running until <see cref="ReleaseAsync"/>.</summary>
     public void Cut(bool isNoticed)
     {
         // Otherwise the first background service that fails would begin a clean stop.
-        _host?.Options.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore;
+        foreach (CrashableHost host in _hosts)
+            host.Options.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore;
         connections.Cut(isNoticed);
         _crash.Cancel();
     }
 
-    /// <summary>Frees the threads, sockets and files of a host that has crashed or exited.</summary>
+    /// <summary>Frees the threads, sockets and files of a process that has crashed or exited.</summary>
     public async Task ReleaseAsync()
     {
         connections.Cut(isNoticed: true);
-        if (_host is { } host)
-            await TearDownAsync(host).WaitAsync(TeardownTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
-    }
-
-    private async Task TearDownAsync(Wrapper host)
-    {
-        // Off the caller's thread, because the application's callbacks may block.
-        await Task.CompletedTask.ConfigureAwait(ForceYielding);
-        if (host.Shutdown is { } shutdown)
-            await shutdown.AbortAsync();
-        host.Lifetime.StopApplication();
-        await host.DisposeAsync();
-        // Run() ends with the exception of Wrapper.StopAsync, so that the code after it is skipped.
-        await (Program ?? Task.CompletedTask).ConfigureAwait(SuppressThrowing);
-    }
-
-    private Task RefuseStop() =>
-        ownsProgram ? Task.FromException(new HostAbortedException($"machine '{machine}' has crashed")) : Task.CompletedTask;
-
-    private sealed class Wrapper(HostRun run, IHost host) : IHost, IAsyncDisposable
-    {
-        private readonly Lock _gate = new();
-        private Task? _disposal;
-
-        public IServiceProvider Services => host.Services;
-
-        // These are resolved early, because the provider may be disposed when they are needed.
-        public IHostApplicationLifetime Lifetime { get; } = host.Services.GetRequiredService<IHostApplicationLifetime>();
-
-        public HostOptions Options { get; } = host.Services.GetRequiredService<IOptions<HostOptions>>().Value;
-
-        public ShutdownSequence? Shutdown { get; } = host.Services.GetService<ShutdownSequence>();
-
-        public async Task StartAsync(CancellationToken cancellationToken = default)
-        {
-            await host.StartAsync(cancellationToken);
-            run._started.TrySetResult();
-        }
-
-        public async Task StopAsync(CancellationToken cancellationToken = default)
-        {
-            if (run.HasCrashed)
-                await run.RefuseStop();
-            else if (!run._hasEnded)
-                await host.StopAsync(cancellationToken);
-            run._hasEnded = true;
-        }
-
-        // The container disposes its singletons, and so calls this again from within the host's disposal.
-        public ValueTask DisposeAsync()
-        {
-            if (IsDisposing.Value == this)
-                return default;
-            lock (_gate)
-                return new(_disposal ??= DisposeHostAsync());
-        }
-
-        public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
-
-        private static AsyncLocal<Wrapper?> IsDisposing { get; } = new();
-
-        private async Task DisposeHostAsync()
-        {
-            (run._hasEnded, IsDisposing.Value) = (true, this);
-            await Task.CompletedTask.ConfigureAwait(ForceYielding);      // out of the lock
-            await ((IAsyncDisposable)host).DisposeAsync();
-        }
+        Task released = Task.WhenAll(_hosts.Select(host => host.TearDownAsync()).Append(_program ?? Task.CompletedTask));
+        await released.WaitAsync(TeardownTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
     }
 
     /// <summary>Replaces the console lifetime, which would take Ctrl+C away from the test runner.</summary>

@@ -16,7 +16,7 @@ internal sealed class MachineHttpHandler(TestMachine machine) : DelegatingHandle
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, run.Crashed);
         try
         {
-            request.RequestUri = new UriBuilder(request.RequestUri!) { Port = PortOf(run.Services!) }.Uri;
+            request.RequestUri = new UriBuilder(request.RequestUri!) { Port = PortOf(run.Services ?? throw Down("is stopping")) }.Uri;
             HttpResponseMessage response = await base.SendAsync(request, either.Token);
             if (!run.HasCrashed)
                 return response;

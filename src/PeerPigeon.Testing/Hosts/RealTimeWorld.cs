@@ -148,6 +148,7 @@ public sealed class RealTimeWorld : IAsyncDisposable
     }
 
     /// <summary>Switches off the machines without a clean stop, stops the hubs and deletes <see cref="Directory"/>.</summary>
+    /// <exception cref="InvalidOperationException">A program has failed after its start, and its machine was not stopped or started since.</exception>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
@@ -164,7 +165,6 @@ public sealed class RealTimeWorld : IAsyncDisposable
         finally
         {
             await _system.Terminate();
-            DiskSnapshot.CloseIdleDatabases();
             System.IO.Directory.Delete(Directory, recursive: true);
         }
     }

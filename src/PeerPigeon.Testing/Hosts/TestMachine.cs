@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -55,7 +56,7 @@ public sealed class TestMachine
     /// <exception cref="InvalidOperationException">No host is running.</exception>
     public IServiceProvider Services => _run is { HasEnded: false, Services: { } services }
         ? services
-        : throw new InvalidOperationException($"machine '{Name}' is not running; start it first", _run?.Program?.Exception?.InnerException);
+        : throw new InvalidOperationException($"machine '{Name}' is not running; start it first", _run?.Failure);
 
     /// <summary>The default mesh of the current host. A restart replaces it.</summary>
     /// <exception cref="InvalidOperationException">No host is running, or it has no default mesh.</exception>
@@ -162,17 +163,18 @@ public sealed class TestMachine
     public HttpClient CreateClient() => new(new MachineHttpHandler(this)) { BaseAddress = new("http://127.0.0.1/") };
 
     /// <summary>Stops the host cleanly, as a termination signal does.</summary>
+    /// <exception cref="InvalidOperationException">The program has thrown or returned an error code, now or earlier.</exception>
     public async Task StopAsync()
     {
         if (Running is { } run)
             await run.StopAsync();
-        await ReleaseEndedAsync();
+        await ReleaseCheckedAsync();
     }
 
     /// <summary>Simulates a crash: the host loses its links at once, and <see cref="Directory"/> keeps the content of that instant.</summary>
     /// <remarks>
-    /// No hosted service is stopped, and no handler is drained. The host is then disposed, so cancellation callbacks, <c>Dispose</c> and
-    /// <c>PostStop</c> run. Their writes to <see cref="Directory"/> are undone, but not those to anything outside it.
+    /// Threads cannot be killed, so the host is then disposed. That runs cancellation callbacks, <c>Dispose</c> and <c>PostStop</c>, and
+    /// <c>StopAsync</c> only of hosted services that are not disposable. Their writes to <see cref="Directory"/> are undone, but not those to anything outside it.
     /// </remarks>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
     /// detects after a minute or two.</param>
@@ -197,13 +199,22 @@ public sealed class TestMachine
     /// <inheritdoc />
     public override string ToString() => Running?.Services?.GetService<MeshRegistry>() is { } meshes
         ? $"{Name}: " + string.Join("; ", meshes.Options.Keys.Select(name => PeerDescription.Of(meshes.Get(name), isRunning: true)))
-        : $"{Name}: {(IsRunning ? "running" : "not running")} {_run?.Program?.Exception?.InnerException?.Message}".TrimEnd();
+        : $"{Name}: {(IsRunning ? "running" : "not running")} {_run?.Failure?.Message}".TrimEnd();
 
     internal Task RetireAsync()
     {
         _isRetired = true;
-        _run?.Cut(isNoticed: true);
-        return ReleaseEndedAsync();
+        if (_run is { HasEnded: false } run)
+            run.Cut(isNoticed: true);
+        return ReleaseCheckedAsync();
+    }
+
+    private async Task ReleaseCheckedAsync()
+    {
+        Exception? failure = _run is { HasCrashed: false, Started.IsCompleted: true } run ? run.Failure : null;
+        await ReleaseEndedAsync();
+        if (failure is not null)
+            throw new InvalidOperationException($"the program on machine '{Name}' has failed: {failure.Message}", failure);
     }
 
     private async Task ReleaseEndedAsync()
@@ -211,6 +222,8 @@ public sealed class TestMachine
         if (_run is not { HasEnded: true } run)
             return;
         await run.ReleaseAsync();
+        // Pooled connections outlive their host, and would keep using files that a crash or the test replaces.
+        SqliteConnection.ClearAllPools();
         _run = null;
     }
 

@@ -57,6 +57,40 @@ public sealed class MachineTests : ClinicWorld
     }
 
     [Fact]
+    public async Task Stopped_machine_starts_with_the_files_that_the_test_leaves()
+    {
+        await Office.StartAsync<Journal>();
+        await Office.StopAsync();
+
+        Array.ForEach(Directory.GetFiles(Office.Directory), File.Delete);
+
+        await Office.StartAsync();
+        Assert.Empty(await JournalOfAsync(Office));
+    }
+
+    [Fact]
+    public async Task Crash_ends_a_service_that_only_a_stop_can_end()
+    {
+        Loop loop = new();
+        await Office.StartAsync<Journal>(services => services.AddHostedService(_ => loop));
+
+        await Office.CrashAsync();
+
+        Assert.True(loop.Stop.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Failure_of_a_program_after_its_start_is_reported()
+    {
+        Office.Settings["Fails"] = "yes";
+        await Office.StartAsync<Journal>();
+        Office.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await World.WaitUntilAsync(() => !Office.IsRunning);
+
+        Assert.Contains("code 1", (await Assert.ThrowsAsync<InvalidOperationException>(Office.StopAsync)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Crash_does_not_wait_for_a_handler_and_its_message_arrives_again()
     {
         await StartBothAsync();
@@ -150,6 +184,15 @@ public sealed class MachineTests : ClinicWorld
     [InlineData("OFFICE")]
     public void Machine_needs_a_directory_name_of_its_own(string name) =>
         Assert.Contains(name, Assert.Throws<ArgumentException>(() => World.AddMachine(name)).Message, StringComparison.Ordinal);
+
+    private sealed class Loop : IHostedService
+    {
+        public CancellationToken Stop { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.FromResult(Stop = cancellationToken);
+    }
 
     private sealed class Probe : IHostedService, IDisposable
     {

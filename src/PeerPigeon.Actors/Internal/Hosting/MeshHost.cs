@@ -269,12 +269,15 @@ internal sealed class MeshHost
         }
     }
 
-    /// <summary>Takes the place of <see cref="LeaveAsync"/> in a simulated crash: it sends nothing, and waits for no handler.</summary>
+    /// <summary>Takes the place of <see cref="LeaveAsync"/> in a simulated crash: it sends nothing, and cancels the handlers.</summary>
     public async Task AbortAsync()
     {
         await _leaving.CancelAsync();
         _view.Ending.End();
         await CloseStateAsync();
+        // The test undoes the writes of a handler that ignores its token, but only those that precede the end of this call.
+        await _view.Endpoints.Running.WhenIdle().WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None)
+            .ConfigureAwait(SuppressThrowing);
     }
 
     private async Task<MeshConnectors> OpenSocketsAsync(ActorSystem system, MeshSettings settings)
