@@ -1,3 +1,4 @@
+using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests.Isolation;
@@ -19,12 +20,12 @@ internal sealed class Watchers
         IMeshStorage storage = app.Mesh.Storage;
         WatchDocuments("documents", storage);
         WatchDocuments("bucket", storage.Bucket(Bucket));
-        Watch("map", storage.Map(Shared), map => string.Join(' ', map.Keys));
-        Watch("set", storage.Bucket(Bucket).Set(Shared), set => string.Join(' ', set));
-        Watch("counter", storage.Counter(Shared), total =>
+        Watch("map", storage.Map(Shared), (map, _) => string.Join(' ', map.Keys));
+        Watch("set", storage.Bucket(Bucket).Set(Shared), (set, _) => string.Join(' ', set));
+        Watch("counter", storage.Counter(Shared), (total, home) =>
         {
-            long unit = Scenario.UnitOf(app.Home);
-            ledger.Require(total % unit == 0 && total / unit < Scenario.MaxAdditions, Rule.Isolated, "counter", $"{app} in '{app.Home}': {total}");
+            long unit = Scenario.UnitOf(home);
+            ledger.Require(total % unit == 0 && total / unit < Scenario.MaxAdditions, Rule.Isolated, "counter", $"{app} in '{home}': {total}");
             return $"{total}";
         });
     }
@@ -112,13 +113,19 @@ internal sealed class Watchers
         }
     });
 
-    private void Watch<T>(string kind, ISharedValue<T> shared, Func<T, string> describe) => Add(
-        new(kind, async () => describe(await shared.GetAsync())),
+    private void Watch<T>(string kind, ISharedValue<T> shared, Func<T, NetworkName, string> describe) => Add(
+        new(kind, async () => describe(await shared.GetAsync(), _app.Home)),
         async watcher =>
         {
-            await foreach (T value in shared.WatchAsync())
-                _ledger.See(watcher.Value = describe(value), _app.Home, $"watcher of {kind}", _app);
+            await using IAsyncEnumerator<T> values = shared.WatchAsync().GetAsyncEnumerator();
+            while (await NextAsync(values) is { } home)
+                _ledger.See(watcher.Value = describe(values.Current, home), home, $"watcher of {kind}", _app);
         });
+
+    // The home network at the instant when the mesh hands over a value. The application can switch before its loop resumes.
+    private Task<NetworkName?> NextAsync<T>(IAsyncEnumerator<T> values) => values.MoveNextAsync().AsTask().ContinueWith(
+        next => next.Result ? _app.Home : default(NetworkName?),
+        CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     private void Add(Watcher watcher, Func<Watcher, Task> loop)
     {
