@@ -174,7 +174,8 @@ public sealed class TestMachine
     /// <summary>Simulates a crash: the host loses its links at once, and <see cref="Directory"/> keeps the content of that instant.</summary>
     /// <remarks>
     /// Threads cannot be killed, so the host is then disposed. That runs cancellation callbacks, <c>Dispose</c> and <c>PostStop</c>, and
-    /// <c>StopAsync</c> only of hosted services that are not disposable. Their writes to <see cref="Directory"/> are undone, but not those to anything outside it.
+    /// <c>StopAsync</c> only of hosted services that are not disposable. Their writes to <see cref="Directory"/> are undone, but not
+    /// those to anything outside it.
     /// </remarks>
     /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
     /// detects after a minute or two.</param>
