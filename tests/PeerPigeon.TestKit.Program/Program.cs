@@ -5,8 +5,9 @@ using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
 using PeerPigeon.TestKit.Program;
 
-// Programs build such a host for their migrations.
-Host.CreateEmptyApplicationBuilder(new()).Build().Dispose();
+// Programs build such a host for their migrations. WebApplicationFactory would take it for the real one.
+if (args.Contains("--Migrates=yes", StringComparer.Ordinal))
+    Host.CreateEmptyApplicationBuilder(new()).Build().Dispose();
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.Logging.ClearProviders();

@@ -25,8 +25,15 @@ public sealed class ListenOrderTests
         Array.ForEach(listensFirst ? steps : [steps[1], steps[0]], step => step());
         using IHost host = builder.Build();
         await host.StartAsync().WaitAsync(HangGuard);
-        IPeerPigeonMesh mesh = host.Services.GetRequiredService<IPeerPigeonMesh>();
-        await using ServiceStream stream = await mesh.OpenAsync(mesh.PeerId, "web");
+
+        // A stream that the stopping host had opened itself would end with its mesh.
+        using IHost caller = new HostBuilder().ConfigureServices(AddMesh).Build();
+        await caller.StartAsync().WaitAsync(HangGuard);
+        IPeerPigeonMesh mesh = caller.Services.GetRequiredService<IPeerPigeonMesh>();
+        using CancellationTokenSource hung = new(HangGuard);
+        while (mesh.GetPeers().Count == 0)
+            await Task.Delay(20, hung.Token);
+        await using ServiceStream stream = await mesh.OpenAsync(host.Services.GetRequiredService<IPeerPigeonMesh>().PeerId, "web");
         using StreamReader reader = new(stream, Encoding.ASCII);
         await stream.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
         Task<string> response = reader.ReadToEndAsync();
@@ -35,6 +42,7 @@ public sealed class ListenOrderTests
         await host.StopAsync().WaitAsync(HangGuard);
 
         Assert.EndsWith("vat 19", await response.WaitAsync(HangGuard), StringComparison.Ordinal);
+        await caller.StopAsync().WaitAsync(HangGuard);
 
         void AddMesh(IServiceCollection services) => services.AddPeerPigeon(new ConfigurationBuilder().AddInMemoryCollection(
         [

@@ -6,7 +6,11 @@ namespace PeerPigeon.TestKit.Tests;
 /// <summary>A world with two machines for the service in PeerPigeon.TestKit.Program.</summary>
 public abstract class ClinicWorld : IAsyncLifetime
 {
-    protected ClinicWorld() => (Office, Clinic) = (Add("office"), Add("clinic"));
+    protected ClinicWorld()
+    {
+        (Office, Clinic) = (Add("office"), Add("clinic"));
+        Office.Settings["Migrates"] = "yes";
+    }
 
     protected RealTimeWorld World { get; } = new();
 
