@@ -257,6 +257,7 @@ public sealed class MeshHandlerTests : IAsyncLifetime
         await ExpectAsync("began");
 
         Task drained = ((PeerPigeonMesh)Of(_office)).DrainHandlersAsync(CancellationToken.None);
+        // Outlasts the stall timeout, which a real host measures in real time.
         await Task.Delay(CallLimits.StallTimeout + TimeSpan.FromSeconds(0.5));
         _release.SetResult();
 
