@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Configuration;
@@ -114,12 +115,18 @@ public sealed class FleetTests : IDisposable
     [Fact]
     public void Trace_of_a_request_continues_at_the_edge()
     {
-        List<Activity> spans = [];
+        // A listener receives the spans of the whole process, including those of tests that run at the same time.
+        using Activity test = new Activity("test").Start();
+        ConcurrentQueue<Activity> spans = [];
         using var listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name is "PeerPigeon",
             Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
-            ActivityStarted = spans.Add,
+            ActivityStarted = span =>
+            {
+                if (span.TraceId == test.TraceId)
+                    spans.Enqueue(span);
+            },
         };
         ActivitySource.AddActivityListener(listener);
 
