@@ -34,24 +34,28 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public void Stream_links_are_limited_on_both_sides_and_an_idle_one_is_evicted()
+    public void Streams_wait_for_a_free_link_at_both_ends_unless_they_are_cancelled()
     {
         TestPeer[] peers = Start(10);
         TestPeer sender = peers[0];
         TestPeer[] distant = [.. peers.Where(peer => AreApart(sender, peer))];
         TestPeer receiver = distant[0], rival = distant.First(peer => AreApart(receiver, peer));
+        foreach (TestPeer peer in peers)
+            peer.Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
         _world.Links.LimitBandwidth(sender.Id, Rate, Rate);
         Task<SentStream> first = Send(sender, receiver);
-        _ = Receive();
+        _world.WaitUntil(() => _streams.Count > 0);
 
-        Assert.Equal(MeshErrors.Busy, Assert.Throws<MeshException>(() => Finish(Send(sender, rival))).Code);
-        Assert.Contains("stream.links", Assert.Throws<MeshException>(() => Finish(Send(rival, receiver))).Message, StringComparison.Ordinal);
-        Assert.True(Finish(first).IsConfirmed);
+        using CancellationTokenSource cancel = new();
+        Task<SentStream> cancelled = Begin(() => sender.Mesh.SendStreamAsync(rival.Id, Stream.Null, Confirmed, cancellationToken: cancel.Token));
+        Task<SentStream>[] waiting = [Send(sender, rival), Send(rival, receiver)];
+        _world.Advance(TimeSpan.FromSeconds(5));
+        Assert.Single(_streams);
+        cancel.Cancel();
 
-        _streams.Clear();
-        Task<SentStream> second = Send(sender, rival);
-        _ = Receive();
-        Assert.True(Finish(second).IsConfirmed);
+        Assert.ThrowsAny<OperationCanceledException>(() => Finish(cancelled));
+        Assert.All(Finish(Task.WhenAll([first, .. waiting])), sent => Assert.True(sent.IsConfirmed));
+        Assert.Equal(3, _streams.Count);
     }
 
     [Fact]

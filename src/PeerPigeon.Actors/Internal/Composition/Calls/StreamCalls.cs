@@ -52,6 +52,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
     private async Task<RemotePeerProtocol.StreamTaken> OpenAsync(MeshProtocol.SendStream command, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
+        command = command with { Stream = command.Stream with { Cancellation = stop } };
         Task<RemotePeerProtocol.StreamTaken> opening = calls.AskAsync<RemotePeerProtocol.StreamTaken>(command, CancellationToken.None);
         try
         {

@@ -25,7 +25,7 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         (_mesh, _network, _router) = (mesh, network, router);
         _incoming = new(mesh, network, Self, application, clock);
         _links = new(mesh, network, Context, router, _incoming.Uses, clock);
-        _streamLinks = new(mesh, network, _links);
+        _streamLinks = new(mesh, network, _links, clock);
         _sessionLinks = new(mesh, _links, clock);
         _awaited = new(router, clock);
     }

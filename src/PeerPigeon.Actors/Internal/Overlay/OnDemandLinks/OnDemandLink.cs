@@ -38,7 +38,7 @@ internal sealed class OnDemandLink(MemberFact member, LinkUse use, IActorRef act
     public TimeSpan UsedAt { get; set; }
 
     /// <summary>Streams that wait for it to open.</summary>
-    public List<(RemotePeerProtocol.OpenStream Stream, IActorRef Asker)> Waiting { get; } = [];
+    public List<WaitingStream> Waiting { get; } = [];
 
     /// <summary>Outgoing streams on it.</summary>
     public int Streams { get; set; }

@@ -32,6 +32,9 @@ internal sealed class OnDemandLinks(
 
     public event Action<OnDemandLink>? Opened;
 
+    /// <summary>Raised when an outgoing stream has ended on a link.</summary>
+    public event Action<OnDemandLink>? Released;
+
     /// <summary>Raised with the reason, also for a link that never opened.</summary>
     public event Action<OnDemandLink, string>? Closed;
 
@@ -138,6 +141,7 @@ internal sealed class OnDemandLinks(
                 break;
             case TransferProtocol.Released:
                 (link.Streams, link.UsedAt) = (link.Streams - 1, Now);
+                Released?.Invoke(link);
                 break;
         }
     }

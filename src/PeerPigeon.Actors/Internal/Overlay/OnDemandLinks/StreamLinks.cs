@@ -5,20 +5,32 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Opens and accepts the on-demand links of streams, up to <c>stream.links</c> in each direction.</summary>
-/// <remarks>Streams go only from the peer that opened a link, so two peers that open one to each other need not agree on anything.</remarks>
+/// <remarks>
+/// Streams go only from the peer that opened a link, so two peers that open one to each other need not agree on anything. A stream waits in a queue
+/// while either end is at its limit. The queue moves, because a transfer whose receiver stalls is aborted.
+/// </remarks>
 internal sealed class StreamLinks
 {
-    private const int MaxWaiting = 64;
+    private const int MaxWaiting = 64, MaxQueued = 4096;
+
+    // The end of the refusal by a peer at its limit. The opener recognises it, so it is part of the protocol.
+    private const string LimitReached = " links for streams (stream.links)";
+
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(30);
 
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly OnDemandLinks _links;
+    private readonly IActorClock _clock;
+    private readonly Lazy<Random> _random;
+    private readonly List<WaitingStream> _queue = [];
 
-    public StreamLinks(MeshContext mesh, NetworkName network, OnDemandLinks links)
+    public StreamLinks(MeshContext mesh, NetworkName network, OnDemandLinks links, IActorClock clock)
     {
-        (_mesh, _network, _links) = (mesh, network, links);
-        links.Opened += DispatchWaiting;
-        links.Closed += Refuse;
+        (_mesh, _network, _links, _clock, _random) = (mesh, network, links, clock, new(mesh.Ports.NewRandom));
+        links.Opened += OnOpened;
+        links.Released += AdvanceSoon;
+        links.Closed += OnClosed;
     }
 
     private StreamSettings Settings => _mesh.Settings.Stream;
@@ -26,59 +38,111 @@ internal sealed class StreamLinks
     public void Open(TransferProtocol.OpenToMember open, IActorRef asker)
     {
         OnDemandLink? link = _links.Find(open.To, LinkUse.OutgoingStreams);
-        if (Refusal(open, link) is { } refused)
+        if (link is null && Refusal(open) is { } refused)
         {
             asker.Tell(refused);
             return;
         }
 
-        link ??= _links.Open(_links.FindMember(open.To)!, LinkUse.OutgoingStreams);
-        link.Waiting.Add((open.Stream, asker));
-        if (link.IsOpen)
-            DispatchWaiting(link);
+        // The receiver keeps an interrupted transfer only for a limited time.
+        _queue.Insert(open.Stream.IsResumed ? 0 : _queue.Count, new(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker));
+        Advance();
+        if (_queue.Count <= MaxQueued)
+            return;
+        _queue[^1].Refuse(MeshErrors.Busy, $"{MaxQueued} streams already wait for one of {Settings.Links} links (stream.links); await some first");
+        _queue.RemoveAt(_queue.Count - 1);
     }
 
     public void OnOffer(PeerId from, RawJson offer) => _links.Answer(from, LinkUse.IncomingStreams, offer, () =>
-        _links.Find(from, LinkUse.IncomingStreams) is not null || HasRoom(LinkUse.IncomingStreams)
-            ? null
-            : $"it already has {Settings.Links} links for streams (stream.links)");
+        _links.Find(from, LinkUse.IncomingStreams) is not null || HasRoom(LinkUse.IncomingStreams) ? null : Full(Settings.Links));
 
     /// <summary>Fails all waiting streams because the network is stopping.</summary>
     public void RefuseAll()
     {
-        foreach (OnDemandLink link in _links.All)
-            Refuse(link, LinkReasons.LeftNetwork);
+        foreach (WaitingStream stream in _links.All.SelectMany(link => link.Waiting).Concat(_queue))
+            stream.RefuseAsUnreachable(LinkReasons.LeftNetwork);
     }
+
+    private static string Full(int limit) => $"it already has {limit}{LimitReached}";
 
     private static void DispatchWaiting(OnDemandLink link)
     {
-        foreach ((RemotePeerProtocol.OpenStream stream, IActorRef asker) in link.Waiting)
-            link.Actor.Tell(stream, asker);
+        foreach (WaitingStream waiting in link.Waiting)
+            link.Actor.Tell(waiting.Stream, waiting.Asker);
         link.Streams += link.Waiting.Count;
         link.Waiting.Clear();
     }
 
-    private static void Refuse(OnDemandLink link, string reason)
+    private void OnOpened(OnDemandLink link)
     {
-        foreach ((_, IActorRef asker) in link.Waiting)
-            asker.Tell(new MeshProtocol.Refused(MeshErrors.PeerUnreachable, $"no link to member {link.Member.Id} could be opened: {reason}"));
-        link.Waiting.Clear();
+        DispatchWaiting(link);
+        AdvanceSoon(link);
     }
 
-    private MeshProtocol.Refused? Refusal(TransferProtocol.OpenToMember open, OnDemandLink? link)
+    private void OnClosed(OnDemandLink link, string reason)
     {
-        if (link is not null)
-            return link.Waiting.Count < MaxWaiting ? null : OutgoingStreams.Busy(Settings, open.To);
+        if (reason.EndsWith(LimitReached, StringComparison.Ordinal) && reason != Full(0))
+            _queue.InsertRange(0, link.Waiting.ConvertAll(Postpone));
+        else
+            link.Waiting.ForEach(stream => stream.RefuseAsUnreachable(reason));
+        link.Waiting.Clear();
+        AdvanceSoon(link);
+    }
+
+    private WaitingStream Postpone(WaitingStream stream)
+    {
+        double seconds = Math.Min(Math.ScaleB(MinBackoff.TotalSeconds, stream.Refusals), MaxBackoff.TotalSeconds);
+        TimeSpan delay = TimeSpan.FromSeconds(seconds * (1 - (_random.Value.NextDouble() / 2)));
+        return stream with { Refusals = stream.Refusals + 1, NotBefore = _links.Now + delay };
+    }
+
+    // Deferred, because advancing closes idle links, and so raises the event that calls this.
+    private void AdvanceSoon(OnDemandLink link)
+    {
+        if (link.Use == LinkUse.OutgoingStreams && _queue.Count > 0)
+            _clock.Next(Advance);
+    }
+
+    // Gives each queued stream a link if it can, in order.
+    private void Advance()
+    {
+        (TimeSpan now, bool hasRoom) = (_links.Now, true);
+        _queue.RemoveAll(stream =>
+        {
+            if (stream.Stream.Cancellation.IsCancellationRequested)
+                stream.RefuseAsUnreachable("the caller has cancelled the stream");
+            else if (_links.Find(stream.Member.Id, LinkUse.OutgoingStreams) is { } link)
+                Attach(stream, link);
+            else if (stream.NotBefore <= now && (hasRoom = hasRoom && HasRoom(LinkUse.OutgoingStreams)))
+                Attach(stream, _links.Open(_links.FindMember(stream.Member.Id) ?? stream.Member, LinkUse.OutgoingStreams));
+            else
+                return false;
+            return true;
+        });
+        if (_queue.Where(stream => stream.NotBefore > now).MinBy(stream => stream.NotBefore) is { } next)
+            _clock.Once(this, next.NotBefore - now, Advance);
+    }
+
+    private void Attach(WaitingStream stream, OnDemandLink link)
+    {
+        if (link.Waiting.Count < MaxWaiting)
+            link.Waiting.Add(stream);
+        else
+            stream.Asker.Tell(OutgoingStreams.Busy(Settings, link.Member.Id));
+        if (link.IsOpen)
+            DispatchWaiting(link);
+    }
+
+    private MeshProtocol.Refused? Refusal(TransferProtocol.OpenToMember open)
+    {
         string? obstacle = _mesh.IsFallbackNetwork ? "in the fallback network streams reach only neighbours"
             : _links.FindMember(open.To) is not { } member ? $"it is not a known member of '{_network}'"
             : open.Stream.Transfer is null || !member.Capabilities.Contains(Capabilities.Streams) ? "its version accepts streams only from neighbours"
             : _mesh.Ports.Key is null ? "members open a link for a stream only to a peer with a key; do not set a peer id"
             : null;
-        if (obstacle is not null)
-            return new(MeshErrors.UnknownPeer, $"no open link to peer {open.To}, and {obstacle}");
-        return HasRoom(LinkUse.OutgoingStreams)
-            ? null
-            : new(MeshErrors.Busy, $"{Settings.Links} links (stream.links) already carry streams to other members; await one of them first");
+        return obstacle is not null ? new(MeshErrors.UnknownPeer, $"no open link to peer {open.To}, and {obstacle}")
+            : Settings.Links == 0 ? new(MeshErrors.Busy, $"peer {open.To} is not a neighbour, and stream.links is 0; raise that setting")
+            : null;
     }
 
     // An idle link makes way for a new one.

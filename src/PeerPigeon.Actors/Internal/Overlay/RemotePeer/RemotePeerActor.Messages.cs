@@ -77,6 +77,9 @@ public static class RemotePeerProtocol
 
         /// <summary>Whether this resumes a transfer, which cannot continue as a legacy stream.</summary>
         internal bool IsResumed { get; init; }
+
+        /// <summary>Withdraws the stream while it waits for a free link.</summary>
+        internal CancellationToken Cancellation { get; init; }
     }
 
     /// <summary>Send a chunk of a stream; answered with <see cref="ChunkTaken"/> once the link took it, or <see cref="StreamBroken"/>.</summary>
