@@ -15,7 +15,7 @@ internal sealed class VirtualScheduler : SchedulerBase
 {
     private readonly TimerHeap _timers = new();
     private readonly DateTimeOffset _start;
-    private long _queues;
+    private long _queues, _skipped;
 
     /// <summary>Called by Akka.NET.</summary>
     public VirtualScheduler(Config scheduler, ILoggingAdapter log) : base(scheduler, log)
@@ -30,10 +30,10 @@ internal sealed class VirtualScheduler : SchedulerBase
     }
 
     /// <inheritdoc />
-    public override TimeSpan MonotonicClock => new(Ticks);
+    public override TimeSpan MonotonicClock => new(Ticks + _skipped);
 
     /// <inheritdoc />
-    public override TimeSpan HighResMonotonicClock => new(Ticks);
+    public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => Now;
@@ -43,9 +43,9 @@ internal sealed class VirtualScheduler : SchedulerBase
     /// <summary>The maximum number of work items at one virtual instant. Exceeding it is reported as a livelock.</summary>
     internal long MaxSteps { get; }
 
-    internal DateTimeOffset Now => _start.AddTicks(Ticks);
+    internal DateTimeOffset Now => _start + MonotonicClock;
 
-    /// <summary>The virtual time since the start, in ticks.</summary>
+    /// <summary>The virtual time since the start, in ticks, without the skipped time.</summary>
     internal long Ticks { get; private set; }
 
     /// <summary>When the next timer is due; the maximum value if there is none.</summary>
@@ -73,6 +73,9 @@ internal sealed class VirtualScheduler : SchedulerBase
     internal long NextQueueNumber() => ++_queues;
 
     internal void MoveTo(long ticks) => Ticks = Math.Max(Ticks, ticks);
+
+    /// <summary>Advances the wall and monotonic clocks, but no timer. A test can then cover a year without simulating its keep-alives.</summary>
+    internal void Skip(TimeSpan time) => _skipped += time.Ticks;
 
     /// <summary>Fires the one timer that is due first; false if none is due now.</summary>
     internal bool FireOne()

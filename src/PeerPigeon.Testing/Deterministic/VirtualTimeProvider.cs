@@ -11,7 +11,7 @@ internal sealed class VirtualTimeProvider(VirtualScheduler scheduler) : TimeProv
 
     public override DateTimeOffset GetUtcNow() => scheduler.Now;
 
-    public override long GetTimestamp() => scheduler.Ticks;
+    public override long GetTimestamp() => scheduler.MonotonicClock.Ticks;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -115,12 +115,12 @@ public abstract class DocumentBench : IDisposable
         World.Advance(Minute / 2);
     }
 
-    /// <summary>Restarts peers after a long time, and runs them until their periodic maintenance is done.</summary>
+    /// <summary>Restarts peers, and lets them run for a long time, until their periodic maintenance is done.</summary>
     internal void SkipAhead(TimeSpan time, params SimulatedPeer[] peers)
     {
-        foreach (SimulatedPeer peer in World.Peers)
-            peer.ClockSkew += time;
         Restart(peers);
+        World.Advance(2 * Minute);
+        World.Runtime.Scheduler.Skip(time);
         World.Advance(TimeSpan.FromHours(6.5));
     }
 

@@ -61,15 +61,16 @@ public sealed class StaleViewTests : BucketBench
         Count(till, 100);
         Stop([till]);
         Prune(laptop, till);
-        World.Advance(Minute);
-        Action restore = laptop.Disk.BackUp();
         Stop([stale]);
-        SkipAhead(366 * Day, office, laptop);
+        SkipAhead(364 * Day, office, laptop);
+        Assert.Equal(2, EntriesOf(office));
+        Action restore = laptop.Disk.BackUp();
+        SkipAhead(2 * Day, office, laptop);
         Assert.Equal(1, EntriesOf(office));
         Stop([office, laptop]);
 
         restore();
-        SkipAhead(Day, laptop, stale);
+        SkipAhead(2 * Day, laptop, stale);
         Assert.Equal(1, EntriesOf(stale));
         Restart(office);
 
@@ -128,6 +129,49 @@ public sealed class StaleViewTests : BucketBench
         Visit(office);
 
         AssertTotal(clears ? 90 : 100, [office, .. laptops]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Clocks_that_jump_together_do_not_end_the_grace_period(bool clears)
+    {
+        (SimulatedPeer office, SimulatedPeer till, SimulatedPeer[] laptops) = MissAdditions(2);
+        Array.ForEach(laptops, Visit);
+        if (clears)
+            Do(() => laptops[0].Mesh.Storage.Counter("sales").ClearAsync());
+        else
+            Prune(laptops[0], till);
+        World.Advance(Minute);
+
+        Array.ForEach(laptops, laptop => laptop.ClockSkew = 400 * Day);
+        Restart(laptops);
+        World.Advance(TimeSpan.FromHours(6.5));
+        Array.ForEach(laptops, laptop => laptop.ClockSkew = TimeSpan.Zero);
+        Visit(office);
+
+        AssertTotal(clears ? 90 : 100, [office, .. laptops]);
+    }
+
+    [Fact]
+    public void Grace_period_counts_running_time_across_restarts()
+    {
+        SimulatedPeer[] peers = Members(3), offices = peers[..2];
+        peers[2].HasDisk = false;
+        Restart(peers[2]);
+        Count(peers[2], 10);
+        Stop([peers[2]]);
+        Prune(offices[0], peers[2]);
+
+        SkipAhead(20 * Day, offices);
+        Stop(offices);
+        World.Runtime.Scheduler.Skip(10 * Day);
+        SkipAhead(5 * Day, offices);
+        Assert.Equal(2, EntriesOf(offices[0]));
+        SkipAhead(5 * Day, offices);
+
+        Assert.Equal(1, EntriesOf(offices[0]));
+        AssertTotal(10, offices);
     }
 
     [Theory]

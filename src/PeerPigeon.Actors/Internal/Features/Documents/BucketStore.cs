@@ -60,8 +60,8 @@ internal sealed class BucketStore
         _counterBackups = new(mesh, _table, _names, writers, _counters, exclusive);
         _retiredShares = new(mesh, _table, writers, _counters, exclusive, _counterBackups, _pending.Contains);
         _counterUpkeep = new(
-            _table, _counters, _retiredShares, () => MayRemoveShares ? agreed.Now : null, mesh.Settings.Documents.DeletionsKept,
-            () => catchUp.HasCompared, HasV020Members, Write, clock);
+            _table, _counters, _retiredShares, new(mesh, _table, writers, clock), () => MayRemoveShares ? agreed.Now : null,
+            mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasV020Members, Write, clock);
         Sync.Compared += _ => _counterUpkeep.OnCompared();
         Sync.Compared += _ =>
         {

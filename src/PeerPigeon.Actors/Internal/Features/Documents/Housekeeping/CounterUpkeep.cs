@@ -8,6 +8,7 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="counters">Writes the sums.</param>
 /// <param name="retired">Absorbs the shares of departed writers.</param>
+/// <param name="timers">Confirm that a grace period has really passed.</param>
 /// <param name="agreedNow">The time that other members agree has passed; null while this peer may not remove the shares of others.</param>
 /// <param name="deletionsKept">How long a cleared sum waits for a writer that has a state directory.</param>
 /// <param name="hasCompared">Whether this peer has synchronized, and so has the latest version of its own sums.</param>
@@ -15,8 +16,8 @@ namespace PeerPigeon.Actors;
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="clock">The timers.</param>
 internal sealed class CounterUpkeep(
-    DocumentTable table, CounterWrites counters, RetiredShares retired, Func<long?> agreedNow, TimeSpan deletionsKept, Func<bool> hasCompared,
-    Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
+    DocumentTable table, CounterWrites counters, RetiredShares retired, GraceTimers timers, Func<long?> agreedNow, TimeSpan deletionsKept,
+    Func<bool> hasCompared, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(30);
@@ -24,7 +25,7 @@ internal sealed class CounterUpkeep(
     private static readonly TimeSpan ReleaseDelay = TimeSpan.FromSeconds(1), RetryDelay = TimeSpan.FromMinutes(1);
 
     private readonly SortedSet<string> _cleared = new(StringComparer.Ordinal);      // counters in which a sum of this peer has a marker
-    private bool _isStopped, _isDue;
+    private bool _isStopped, _isDue, _hasStartedTimers;
 
     /// <summary>How long a cleared or retired share waits for additions that this peer has not seen.</summary>
     public static TimeSpan GracePeriodOf(CounterShare? share, TimeSpan deletionsKept) =>
@@ -46,6 +47,9 @@ internal sealed class CounterUpkeep(
     /// <summary>This peer has compared with a member, so it can do the work that had to wait for that.</summary>
     public void OnCompared()
     {
+        if (!_hasStartedTimers)
+            timers.Update();
+        _hasStartedTimers = true;
         ReleaseOwn();
         if (_isDue && agreedNow() is not null)
             RunMaintenance();
@@ -54,12 +58,15 @@ internal sealed class CounterUpkeep(
     /// <summary>Releases the cleared sums, and absorbs the retired ones, that have waited long enough.</summary>
     public void RunMaintenance()
     {
+        if (_isStopped)
+            return;
+        timers.Update();
         long? now = agreedNow();
         _isDue = now is null;
         foreach (string name in table.Entries.All.Where(head => head.Kind == DocumentKind.Cleared && hasCompared()).Select(head => head.Name)
             .Distinct(StringComparer.Ordinal).ToArray())
             Release(name, share => counters.IsOwn(share.Latest) || IsAbandoned(share, now));
-        foreach (DeferredWrite write in now is null || _isStopped ? [] : retired.Settle(now.Value))
+        foreach (DeferredWrite write in now is null ? [] : retired.Settle(now.Value, timers))
             enqueue(write, static _ => { });
     }
 
@@ -76,7 +83,8 @@ internal sealed class CounterUpkeep(
     }
 
     private bool IsAbandoned(CounterShare share, long? now) => share.Latest.Causality is not null
-        && share.Markers.All(marker => now - (marker.Clock >> Causality.LogicalBits) > GracePeriodOf(share, deletionsKept).TotalMilliseconds);
+        && GracePeriodOf(share, deletionsKept) is var period && share.Markers.All(
+            marker => now - (marker.Clock >> Causality.LogicalBits) > period.TotalMilliseconds && timers.ElapsedOf(marker) >= period);
 
     private void Release(string storedName, Func<CounterShare, bool> isFinal)
     {

@@ -71,7 +71,8 @@ internal sealed class RetiredShares(
 
     /// <summary>The writes that absorb the shares whose grace period has ended, and delete obsolete claims.</summary>
     /// <param name="now">A time that other members agree has passed.</param>
-    public IEnumerable<DeferredWrite> Settle(long now)
+    /// <param name="timers">How long this peer has run since each claim.</param>
+    public IEnumerable<DeferredWrite> Settle(long now, GraceTimers timers)
     {
         foreach (IGrouping<string, EntryHead> claims in table.Entries.All.Where(IsClaim).ToLookup(claim => claim.Name, StringComparer.Ordinal))
         {
@@ -89,14 +90,15 @@ internal sealed class RetiredShares(
                 end));
         }
 
-        bool IsDue(EntryHead claim) =>
-            IsOwn(claim) && !isPending(claim) && ShareOf(claim) is { Amount: not null } && PeriodsOf(claim) is >= 1 and < 2;
+        bool IsDue(EntryHead claim) => IsOwn(claim) && !isPending(claim) && ShareOf(claim) is { Amount: not null }
+            && PeriodsOf(claim) is >= 1 and < 2 && timers.ElapsedOf(claim) >= GracePeriodOf(claim);
 
         // A claim lapses if its writer has left too, so that another peer can prune the share.
         bool IsObsolete(EntryHead claim) => claim.IsHeld && (PeriodsOf(claim) >= 2 || (IsOwn(claim) && ShareOf(claim) is null));
 
-        double PeriodsOf(EntryHead claim) => (now - (claim.Clock >> Causality.LogicalBits))
-            / CounterUpkeep.GracePeriodOf(ShareOf(claim), mesh.Settings.Documents.DeletionsKept).TotalMilliseconds;
+        double PeriodsOf(EntryHead claim) => (now - (claim.Clock >> Causality.LogicalBits)) / GracePeriodOf(claim).TotalMilliseconds;
+
+        TimeSpan GracePeriodOf(EntryHead claim) => CounterUpkeep.GracePeriodOf(ShareOf(claim), mesh.Settings.Documents.DeletionsKept);
     }
 
     private static bool IsClaim(EntryHead head) => head.Kind == DocumentKind.Cleared && head.Item.StartsWith(ClaimPrefix, StringComparison.Ordinal);
