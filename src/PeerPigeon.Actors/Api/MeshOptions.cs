@@ -209,6 +209,9 @@ public sealed class MeshOptions
     /// <summary>The rules from the command line that are added to <c>services.forward</c>.</summary>
     internal IReadOnlyList<ForwardRule> Forward { get; set; } = [];
 
+    /// <summary>The configuration that was passed to <c>AddPeerPigeon</c> or <c>WithPeerPigeon</c>.</summary>
+    internal Microsoft.Extensions.Configuration.IConfiguration? Section { get; set; }
+
     internal MeshOptions Copy() => (MeshOptions)MemberwiseClone();
 
     internal string? GivenNetworkName { get; private set; }

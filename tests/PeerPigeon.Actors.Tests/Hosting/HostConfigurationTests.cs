@@ -111,7 +111,7 @@ public sealed class HostConfigurationTests
         IConfiguration configuration = Configuration(
             """
             { "PeerPigeon": {
-              "NetworkKy": "secret", "Fallback": { "Dealy": "2 s", "Drain": { "Seconds": 1 } }, "Outbox": "off", "Hub": { "Limits": { "Conections": 5 } }
+              "HubTokn": "secret", "Fallback": { "Dealy": "2 s", "Drain": { "Seconds": 1 } }, "Outbox": "off", "Hub": { "Limits": { "Conections": 5 } }
             } }
             """);
 
@@ -121,7 +121,7 @@ public sealed class HostConfigurationTests
             [
                 "1007: Configuration: there is no setting PeerPigeon:Fallback:Dealy, so it is ignored; did you mean PeerPigeon:Fallback:Delay?",
                 "1007: Configuration: there is no setting PeerPigeon:Fallback:Drain:Seconds, so it is ignored; docs/settings.md lists them all",
-                "1007: Configuration: there is no setting PeerPigeon:NetworkKy, so it is ignored; did you mean PeerPigeon:NetworkKey?",
+                "1007: Configuration: there is no setting PeerPigeon:HubTokn, so it is ignored; did you mean PeerPigeon:HubToken?",
                 "1007: Configuration: there is no setting PeerPigeon:Outbox, so it is ignored; docs/settings.md lists them all",
                 "2007: Configuration: there is no setting PeerPigeon:Hub:Limits:Conections, so it is ignored; did you mean PeerPigeon:Hub:Limits:Connections?",
             ],

@@ -137,6 +137,46 @@ public sealed class OptionsPatternTests
         Assert.DoesNotContain(Key, error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("NetworKey", null, "NetworkKey")]
+    [InlineData("Key", null, "NetworkKey")]
+    [InlineData("NetworkSecert", "swordfish", "NetworkSecret")]
+    [InlineData("Invitaton", "cut off", "Invitation")]
+    [InlineData("AllowGlobalFalback", "false", "AllowGlobalFallback")]
+    public async Task Misspelt_option_that_would_open_the_network_stops_the_host(string typo, string? value, string option)
+    {
+        IConfiguration configuration = Sections(typo, value ?? Key);
+        IConfigurationSection mesh = configuration.GetSection("Mesh");
+        Action<IServiceCollection>[] ways =
+        [
+            services => services.AddPeerPigeon(mesh),
+            services => services.AddPeerPigeon(Team).Configure<MeshOptions>(configuration.GetSection("Vault")),
+            services => services.AddSingleton(configuration).AddPeerPigeon(Team).AddOptions<MeshOptions>().BindConfiguration("Vault"),
+            services => services.AddSingleton(configuration).AddPeerPigeon(options => mesh.Bind(options)),
+        ];
+
+        foreach (Action<IServiceCollection> register in ways)
+        {
+            using IHost host = Build(register);
+            ValidationException error = await Assert.ThrowsAsync<ValidationException>(() => host.StartAsync());
+            Assert.EndsWith(
+                $":{typo} is not an option, so the mesh would start without it; write {option}, or remove it", error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Key_of_the_applications_own_spelling_is_accepted_if_a_mesh_uses_it()
+    {
+        IConfigurationSection section = Sections("OrdersKey", Key).GetSection("Mesh");
+        using IHost host = Build(services => services.AddAkka("test", akka => akka
+            .WithPeerPigeon(section).WithPeerPigeon("orders", Team, mesh => mesh.NetworkKey = section["OrdersKey"])));
+
+        await host.StartAsync();
+
+        Assert.Equal((false, true), (MeshOf(host).NetworkName.IsPrivate, MeshOf(host, "orders").NetworkName.IsPrivate));
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task Mesh_that_was_created_without_its_options_stops_the_host()
     {
@@ -155,6 +195,10 @@ public sealed class OptionsPatternTests
 
         Assert.Contains("dependency of its options", Assert.Throws<InvalidOperationException>(() => MeshOf(host)).Message, StringComparison.Ordinal);
     }
+
+    private static IConfiguration Sections(string key, string value) => new ConfigurationBuilder()
+        .AddInMemoryCollection([new("Mesh:NetworkName", "team"), new("Mesh:Links", "direct"), new($"Mesh:{key}", value), new($"Vault:{key}", value)])
+        .Build();
 
     private static void AddTeam(AkkaConfigurationBuilder akka) => akka.WithPeerPigeon(Team);
 

@@ -28,6 +28,8 @@ internal sealed class MeshConfiguration
 
     public ConfigurationSettings Settings { get; }
 
+    public static bool IsOption(IConfigurationSection child) => OptionNames.Contains(child.Key, StringComparer.OrdinalIgnoreCase);
+
     /// <exception cref="ValidationException">A value has the wrong type.</exception>
     public void Bind(MeshOptions options)
     {
@@ -52,6 +54,7 @@ internal sealed class MeshConfiguration
             if (!string.IsNullOrEmpty(type.Value) && !Enum.GetNames<NodeType>().Contains(type.Value, StringComparer.OrdinalIgnoreCase))
                 throw new ValidationException($"{type.Path} ({type.Value}) must be Member, Server or Leaf");
             _section.Bind(options);
+            options.Section = _section;
             RestoreTags(tags, options.Tags);
 
             // An empty list has no children, and the binder would take it for a missing one.
@@ -78,8 +81,6 @@ internal sealed class MeshConfiguration
                 tag.Value switch { "True" => "true", "False" => "false", var text => text! };
         }
     }
-
-    private static bool IsOption(IConfigurationSection child) => OptionNames.Contains(child.Key, StringComparer.OrdinalIgnoreCase);
 
     private static bool IsCollection(IConfigurationSection child) =>
         Is(child, nameof(MeshOptions.SignalingUrls)) || Is(child, nameof(MeshOptions.Tags)) || Is(child, nameof(MeshOptions.Buckets));

@@ -53,6 +53,7 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
         if (meshes[name].NetworkKey is not null || meshes[name].IsManaged)
             return;
 
+        MisspeltOptions.Refuse(services, name, meshes[name], [.. meshes.Values.SelectMany(SecretsOf).Select(secret => secret.Value)]);
         // The framework's steps have a Name, but no common interface for it.
         IEnumerable<string> names = steps.Select(step => step.GetType().GetProperty("Name")?.GetValue(step) as string ?? Options.DefaultName);
         foreach (string other in names.Except(meshes.Keys, StringComparer.Ordinal))
