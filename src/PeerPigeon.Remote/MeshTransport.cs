@@ -95,7 +95,7 @@ internal sealed class MeshTransport : Akka.Remote.Transport.Transport
             return false;
         }
 
-        _ = AcceptAsync(new(tunnel, _setup.Mesh.View));
+        _ = AcceptAsync(new(tunnel, _setup.Mesh.View.Overlay));
         return true;
     }
 

@@ -166,7 +166,7 @@ public sealed class MeshRoster
         ManagedNetwork network = Network;
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration cancelled = cancellationToken.Register(() => done.TrySetCanceled(cancellationToken));
-        await using CancellationTokenRegistration ended = _view.Ending.Ended.Register(() => done.TrySetException(MeshCalls.HasEnded()));
+        await using CancellationTokenRegistration ended = _view.Ending.Ended.Register(() => done.TrySetException(MeshShutdown.HasEnded()));
         Action review = () => _ = !condition(network.Admission.State) && done.TrySetResult();
         network.Watch(review);
         try

@@ -230,7 +230,7 @@ public sealed class ServiceStreamTests : MessagingSpec
         other.StandIn = isV030 ? new(static (_, _) => null, Lacks: [Capabilities.Messaging2]) : null;
         other.Start();
         ServiceStream? accepted = null;
-        EndpointsOf(other).RemotingListener = tunnel => (accepted = new(tunnel, ((PeerPigeonMesh)other.Mesh).View)) is not null;
+        EndpointsOf(other).RemotingListener = tunnel => (accepted = new(tunnel, ((PeerPigeonMesh)other.Mesh).View.Overlay)) is not null;
         Pass(5);
         ServiceStream stream = World.Run(() => ((PeerPigeonMesh)_office.Mesh).OpenRemotingAsync(other.Id));
         Task reading = World.Begin(() => accepted!.ReadExactlyAsync(new byte[4 * ((1 << 20) + 4)]).AsTask());

@@ -62,7 +62,7 @@ public sealed class SessionRecoveryTests : MessagingSpec
     // Gives the office the member list for the previous or the current incarnation of the edge.
     private void ShowRun(bool isStale)
     {
-        MembersProtocol.MembersChanged list = ((PeerPigeonMesh)_office.Mesh).View.MembersOf(_office.Mesh.NetworkName)!;
+        MembersProtocol.MembersChanged list = ((PeerPigeonMesh)_office.Mesh).View.Overlay.MembersOf(_office.Mesh.NetworkName)!;
         ImmutableArray<MemberFact> stale = [.. list.Members.Select(member => member with { Profile = member.Profile! with { Run = 1 } })];
         World.System.ActorSelection($"/user/pigeon/{_office.Id}/messaging").Tell(isStale ? list with { Members = stale } : list);
         Pass(0.1);

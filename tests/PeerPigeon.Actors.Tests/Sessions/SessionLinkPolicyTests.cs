@@ -23,7 +23,7 @@ public sealed class SessionLinkPolicyTests : IDisposable
 
     private List<FakeAttempt> Attempts => _actors.Links.Attempts;
 
-    private int OpenLinks => _router.All<SessionProtocol.OnDemandLinks>() is [.., var last] ? last.Links.Count : 0;
+    private int OpenLinks => _router.All<OnDemandProtocol.LinksChanged>() is [.., var last] ? last.Links.Count : 0;
 
     public void Dispose() => _actors.Dispose();
 
@@ -107,7 +107,7 @@ public sealed class SessionLinkPolicyTests : IDisposable
         Want(Lowest, hasTunnel: true);
         Assert.Single(Attempts).Observer.OnEmit(SignalKind.Offer, FakeTransport.Offer);
         Pass(0);
-        Assert.StartsWith("""{"streamLink":"opener",""", _network.Only<TransferProtocol.Signal>().Data.ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("""{"streamLink":"opener",""", _network.Only<OnDemandProtocol.Signal>().Data.ToString(), StringComparison.Ordinal);
     }
 
     private static PeerId Id(int number) => PeerId.Parse($"{number:x40}");
@@ -115,10 +115,10 @@ public sealed class SessionLinkPolicyTests : IDisposable
     private void Announce(ImmutableArray<string> capabilities, params PeerId[] members) => _actors.Tell(_links, new MembersProtocol.MembersChanged(
         [.. members.Select(id => new MemberFact(id, default, capabilities, null, IsSuspected: false, IsProven: true, 1))], members.Length));
 
-    private void Want(PeerId member, bool hasTunnel = false) => _actors.Tell(_links, new SessionProtocol.LinkWanted(member, hasTunnel));
+    private void Want(PeerId member, bool hasTunnel = false) => _actors.Tell(_links, new OnDemandProtocol.LinkWanted(member, hasTunnel));
 
     private void Offer(PeerId member) =>
-        _actors.Tell(_links, new TransferProtocol.Signal(member, SignalKind.Offer, StreamLinkSignals.Wrap(FakeTransport.Offer, LinkUse.Sessions)));
+        _actors.Tell(_links, new OnDemandProtocol.Signal(member, SignalKind.Offer, StreamLinkSignals.Wrap(FakeTransport.Offer, LinkUse.Sessions)));
 
     private void Break(FakeLink link)
     {
@@ -127,7 +127,7 @@ public sealed class SessionLinkPolicyTests : IDisposable
     }
 
     private int Refusals(string reason) =>
-        _network.All<TransferProtocol.Signal>().Count(signal => signal.Data.ToString().Contains(reason, StringComparison.Ordinal));
+        _network.All<OnDemandProtocol.Signal>().Count(signal => signal.Data.ToString().Contains(reason, StringComparison.Ordinal));
 
     private void Pass(double seconds) => _actors.Time.Advance(TimeSpan.FromSeconds(seconds));
 }

@@ -12,9 +12,9 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 public sealed class ServiceStream : Stream
 {
-    private readonly MeshView _view;
+    private readonly OverlayView _view;
 
-    internal ServiceStream(Tunnel tunnel, MeshView view) => (Tunnel, _view) = (tunnel, view);
+    internal ServiceStream(Tunnel tunnel, OverlayView view) => (Tunnel, _view) = (tunnel, view);
 
     /// <summary>The other end. Its id is proven, and in a managed network so are its name and roles, which are those of this moment.</summary>
     public MeshMember Member
@@ -22,7 +22,7 @@ public sealed class ServiceStream : Stream
         get
         {
             MeshMember member = _view.MembersOf(Tunnel.Network)?.Members.FirstOrDefault(fact => fact.Id.SameBytes(Tunnel.Peer)) is { } known
-                ? MeshView.Describe(known, Tunnel.Network) with { PeerId = Tunnel.Peer, Verified = true }
+                ? OverlayView.Describe(known, Tunnel.Network) with { PeerId = Tunnel.Peer, Verified = true }
                 : new(Tunnel.Peer, Tunnel.Network, [], Agent: null, IsSuspected: false, Verified: true);
             return Access is { } access
                 ? member with { Name = access.NameOf(Tunnel.Peer), Roles = access.RolesOf(Tunnel.Peer) }

@@ -31,7 +31,7 @@ internal sealed class LegacyRequests(
             return;
         }
 
-        mesh.Storage?.Tell(new StorageProtocol.LegacyStored(record), ActorRefs.NoSender);
+        mesh.ReceiverOf(UnicastKind.Document)?.Tell(new LegacyRecordProtocol.LegacyStored(record), ActorRefs.NoSender);
         // Look up first, so that a legacy peer's stale copy does not overwrite a newer record or a tombstone.
         _adopting++;
         background.Start(record.Key, static () => false, search =>
@@ -59,7 +59,7 @@ internal sealed class LegacyRequests(
     }
 
     /// <summary>Continues a query with the storage actor's reply. A reply to a request from before a restart is ignored.</summary>
-    public void OnDocumentFound(StorageProtocol.FoundForLegacyPeer reply)
+    public void OnDocumentFound(LegacyRecordProtocol.FoundForLegacyPeer reply)
     {
         if (_awaitingStorage.Remove(reply.Request))
             LookUp(reply.Request.Query, reply.Request.From, reply.Request.Link, reply.Document);
@@ -75,9 +75,9 @@ internal sealed class LegacyRequests(
         }
 
         _queries[from] = inFlight + 1;
-        StorageProtocol.FindForLegacyPeer request = new(query, from, link);
+        LegacyRecordProtocol.FindForLegacyPeer request = new(query, from, link);
         _awaitingStorage.Add(request);
-        if (mesh.Storage is { } storage)
+        if (mesh.ReceiverOf(UnicastKind.Document) is { } storage)
             storage.Tell(request, self);
         else
             OnDocumentFound(new(request, Document: null));

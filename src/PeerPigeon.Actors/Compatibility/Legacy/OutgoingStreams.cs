@@ -26,7 +26,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     {
         if (remote.Link is null)
         {
-            asker.Tell(NetworkActor.NoLinkTo(remote.Id));
+            asker.Tell(NetworkProtocol.NoLinkTo(remote.Id));
             return;
         }
 

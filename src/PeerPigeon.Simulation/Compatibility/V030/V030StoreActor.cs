@@ -37,7 +37,7 @@ internal sealed class V030StoreActor(MeshContext mesh, NetworkName network, V030
             case NetworkRouterProtocol.Heard flood when DocumentMessage.TryRead(flood.Frame.Content, out DocumentMessage? read, out _):
                 Take(read);
                 break;
-            case StorageProtocol.DocumentMessageReceived received when DocumentMessage.TryRead(received.Content, out DocumentMessage? read, out _):
+            case UnicastReceived received when DocumentMessage.TryRead(received.Content, out DocumentMessage? read, out _):
                 Take(read);
                 if (Answer(read) is { } answer)
                     Send(received.From, answer with { IsCausal = store.IsCausal, Request = store.IsCausal ? read.Request : null });

@@ -26,7 +26,7 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
     }
 
     // Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.
-    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || !view.IsHubLost || view.ExpectsLanPeers);
+    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || !view.Overlay.IsHubLost || view.Overlay.ExpectsLanPeers);
 
     private bool IsPending => storage.CatchUp == CatchUpState.Pending;
 
@@ -39,7 +39,7 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
         }
         catch (MeshException interrupted) when (interrupted.Code is MeshErrors.NotConnected or MeshErrors.Internal && view.Ending.HasBegun)
         {
-            throw MeshCalls.HasEnded();
+            throw MeshShutdown.HasEnded();
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
             do
             {
                 if (view.Ending.HasBegun)
-                    return finding == Finding.Partial ? result : throw MeshCalls.HasEnded();
+                    return finding == Finding.Partial ? result : throw MeshShutdown.HasEnded();
                 if (finding == Finding.Nothing && waited >= view.Documents.CatchUpTimeout * TimeoutsUntilBusy)
                     throw StillDownloading(waited);
                 await calls.AskAsync<StorageProtocol.CaughtUp>(

@@ -10,8 +10,6 @@ namespace PeerPigeon.Actors;
 /// <param name="view">Signals the shutdown of the mesh.</param>
 internal sealed class MeshCalls(MeshView view)
 {
-    private const string EndMessage = "the mesh has ended: its host has stopped, or is stopping";
-
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _starting = new();
     private readonly List<MeshProtocol.ICommand> _beforeStart = [];
@@ -114,12 +112,6 @@ internal sealed class MeshCalls(MeshView view)
         return Volatile.Read(ref _inFlight) == 0 ? Task.CompletedTask : idle.Task;
     }
 
-    /// <summary>The exception for a call that was still unanswered when the mesh shut down.</summary>
-    public static MeshException HasEnded() => new(MeshErrors.NotConnected, EndMessage);
-
-    /// <summary>Whether an exception is that of <see cref="HasEnded"/>, which may have crossed an actor as a code and a message.</summary>
-    public static bool IsEnd(MeshException error) => error is { Code: MeshErrors.NotConnected, Message: EndMessage };
-
     private void OnPublicationEnded()
     {
         if (Interlocked.Decrement(ref _inFlight) == 0)
@@ -131,15 +123,15 @@ internal sealed class MeshCalls(MeshView view)
     {
         if (view.Ending.Ended.IsCancellationRequested
             || (command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson && view.Ending.HasBegun && view.IsAlone))
-            throw HasEnded();
-        using MeshShutdown.CallScope wait = view.Ending.CreateScope(CallLimits.Of(command, view), cancellationToken);
+            throw MeshShutdown.HasEnded();
+        using MeshShutdown.CallScope wait = view.Ending.CreateScope(CommandLimits.Of(command, view), cancellationToken);
         try
         {
             return await SendAsync(actor, command, wait.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw HasEnded();
+            throw MeshShutdown.HasEnded();
         }
     }
 

@@ -58,7 +58,7 @@ internal sealed class MessagingCalls
     {
         RequireKey();
         RequireRule(Permission.Subscribe, Payloads.CheckTopic(topic, allowsWildcards: true), options);
-        return new SubscriptionReader<T>(_view, topic, options, cancellationToken);
+        return new SubscriptionReader<T>(_view.Messaging, topic, options, cancellationToken);
     }
 
     public IAsyncDisposable Register(RequestHandler handler)
@@ -73,7 +73,7 @@ internal sealed class MessagingCalls
     public void RegisterWithPublications(RequestHandler handler)
     {
         Register(handler);
-        PublicationPump.Start(_view, handler);
+        PublicationPump.Start(_view.Messaging, handler);
     }
 
     public Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken) =>
@@ -300,7 +300,7 @@ internal sealed class MessagingCalls
     {
         using CancellationTokenRegistration cancelled =
             cancellationToken.UnsafeRegister(static (result, token) => ((TaskCompletionSource<T>)result!).TrySetCanceled(token), result);
-        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(static call => ((ICall)call!).Fail(MeshCalls.HasEnded()), call);
+        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(static call => ((ICall)call!).Fail(MeshShutdown.HasEnded()), call);
         return await result.Task;
     }
 
@@ -332,10 +332,10 @@ internal sealed class MessagingCalls
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (_view.Ending.Ended.IsCancellationRequested)
-            throw MeshCalls.HasEnded();
+            throw MeshShutdown.HasEnded();
         if (!_view.Status.IsActive && !_isConnecting())
             throw new MeshException(MeshErrors.NotConnected, "the mesh is disconnected; connect first");
-        call.Network = NetworkRules.NetworkOf(call, options, _view);
+        call.Network = CallNetworks.NetworkOf(call, options, _view);
         if (call.Network.IsPrivate && _view.Managed is { } managed)
             Authorize(call, managed);
         Send(call);

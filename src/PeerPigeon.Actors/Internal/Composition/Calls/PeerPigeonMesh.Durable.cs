@@ -49,7 +49,7 @@ public sealed partial class PeerPigeonMesh
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                throw MeshCalls.HasEnded();
+                throw MeshShutdown.HasEnded();
             }
         }
     }

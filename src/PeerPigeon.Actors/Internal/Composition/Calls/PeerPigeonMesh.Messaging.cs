@@ -6,7 +6,7 @@ public sealed partial class PeerPigeonMesh
 {
     /// <summary>Opens a stream to the Akka.Remote of a member of the home network.</summary>
     internal async Task<ServiceStream> OpenRemotingAsync(PeerId member) =>
-        new(await _messaging.OpenTunnelAsync(member, ServiceNames.Remoting, CancellationToken.None), _view);
+        new(await _messaging.OpenTunnelAsync(member, ServiceNames.Remoting, CancellationToken.None), _view.Overlay);
 
     /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
     internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
@@ -17,7 +17,7 @@ public sealed partial class PeerPigeonMesh
     /// <inheritdoc cref="MessagingCalls.RegisterWithPublications" />
     internal void AddHandler(RequestHandler handler) => _messaging.RegisterWithPublications(handler);
 
-    IReadOnlyList<MeshMember> IPeerPigeonMesh.FindMembers(To filter) => _view.FindMembers(filter);
+    IReadOnlyList<MeshMember> IPeerPigeonMesh.FindMembers(To filter) => _view.Overlay.FindMembers(filter);
 
     Task<PeerId> IPeerPigeonMesh.ResolveAsync(To member, CancellationToken cancellationToken) => _messaging.ResolveAsync(member, cancellationToken);
 
@@ -34,17 +34,17 @@ public sealed partial class PeerPigeonMesh
         string topic, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler, ReceiveOptions? options)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return _messaging.Register(new RequestHandler<TRequest, TReply>(_view, topic, options ?? ReceiveOptions.Default, handler));
+        return _messaging.Register(new RequestHandler<TRequest, TReply>(_view.Messaging, topic, options ?? ReceiveOptions.Default, handler));
     }
 
     IAsyncDisposable IPeerPigeonMesh.Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        return _messaging.Register(new ServiceListener(_view, service, handler));
+        return _messaging.Register(new ServiceListener(_view.Messaging, service, handler));
     }
 
     async Task<ServiceStream> IPeerPigeonMesh.OpenAsync(To to, string service, CancellationToken cancellationToken) =>
-        new(await _messaging.OpenTunnelAsync(to, ServiceNames.Check(service), cancellationToken), _view);
+        new(await _messaging.OpenTunnelAsync(to, ServiceNames.Check(service), cancellationToken), _view.Overlay);
 
     Task<MemberReply<TReply>> IPeerPigeonMesh.AskOneAsync<TReply>(
         To to, string topic, object? request, CallOptions? options, CancellationToken cancellationToken) =>

@@ -208,7 +208,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
             if (_isActive || _view.Status.IsActive)
                 throw new MeshException(
                     MeshErrors.ConnectedAlready, $"cannot move from network '{NetworkName}' to '{network}' while connected; disconnect first");
-            _calls.Tell(new MeshProtocol.ChangeNetwork(network) { Number = _view.AddPendingChange(before => before.With(network)) });
+            _calls.Tell(new MeshProtocol.ChangeNetwork(network) { Number = _view.Overlay.AddPendingChange(before => before.With(network)) });
         }
     }
 
@@ -218,7 +218,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         IsFallbackChosen = true;
         _preferenceWriter?.OnFallbackChosen(allow);
         lock (_gate)
-            _calls.Tell(new MeshProtocol.AllowFallback(allow) { Number = _view.AddPendingChange(before => before.With(allow)) });
+            _calls.Tell(new MeshProtocol.AllowFallback(allow) { Number = _view.Overlay.AddPendingChange(before => before.With(allow)) });
     }
 
     /// <inheritdoc />
@@ -266,7 +266,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         if (options is { RequireEncryption: true, Group: null })
             throw new MeshException(
                 MeshErrors.NotEncrypted, "every member can read a broadcast; send the message to each reader separately or to a Group, or omit RequireEncryption");
-        var sent = await MeshActivities.TraceAsync("peerpigeon.publish", _view, () => _calls.PublishAsync<NetworkRouterProtocol.Published>(
+        var sent = await CallSpans.TraceAsync("peerpigeon.publish", _view, () => _calls.PublishAsync<NetworkRouterProtocol.Published>(
             new MeshProtocol.SendBroadcast(content, EffectiveOptions(options)), cancellationToken), static _ => "taken");
         return new(sent.Id.ToString(), sent.Network) { Confirmations = sent.Confirmations };
     }
@@ -284,7 +284,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     {
         ArgumentNullException.ThrowIfNull(content);
         RawJson json = ApplicationJson.Write(content);
-        var sent = await MeshActivities.TraceAsync("peerpigeon.direct", _view, () => _calls.PublishAsync<NetworkRouterProtocol.DirectPublished>(
+        var sent = await CallSpans.TraceAsync("peerpigeon.direct", _view, () => _calls.PublishAsync<NetworkRouterProtocol.DirectPublished>(
             new MeshProtocol.SendJson(to, json, EffectiveOptions(options)), cancellationToken),
             static sent => sent.Acknowledged ? "acknowledged" : "handed_over");
         return new(sent.Id.ToString(), sent.Network, sent.Acknowledged);

@@ -29,7 +29,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         if (hidden is not null || !options.Readers.IsDefaultOrEmpty)
             json = (isFrozen ? await FindSameCiphertextAsync(hidden!, name, json, options, cancellationToken) : null)
                 ?? await SealAsync(hidden, name, json, options, cancellationToken);
-        return Result(await MeshActivities.TraceAsync("peerpigeon.dht.put", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
+        return Result(await CallSpans.TraceAsync("peerpigeon.dht.put", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
             target.Use(new DhtProtocol.Put(name, json, options)), cancellationToken),
             static _ => "written"), hidden, key);
     }
@@ -40,7 +40,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         options ??= DhtGetOptions.Default;
         Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
         (string name, HiddenRecords? hidden) = target;
-        DhtProtocol.Got got = await MeshActivities.TraceAsync("peerpigeon.dht.get", view, () => calls.PublishAsync<DhtProtocol.Got>(
+        DhtProtocol.Got got = await CallSpans.TraceAsync("peerpigeon.dht.get", view, () => calls.PublishAsync<DhtProtocol.Got>(
             target.Use(new DhtProtocol.Get(name, options)), cancellationToken),
             static got => got.Record is null ? "nothing" : "found");
         return DhtValue.From(got.Record) is { } found ? Open(found, key, hidden) : null;
@@ -52,7 +52,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view, MessagingCalls
         options ??= DhtGetOptions.Default;
         Target target = TargetOf(key, options.HomeOnly, options.InGlobal);
         (string name, HiddenRecords? hidden) = target;
-        return Result(await MeshActivities.TraceAsync("peerpigeon.dht.delete", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
+        return Result(await CallSpans.TraceAsync("peerpigeon.dht.delete", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
             target.Use(new DhtProtocol.Delete(name, options)), cancellationToken),
             static _ => "deleted"), hidden, key);
     }

@@ -25,8 +25,8 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
 
     internal CatchUpReads Reads => field ??= new(this, calls, view);
 
-    /// <inheritdoc cref="MeshView.Switches" />
-    internal long Switches => view.Switches;
+    /// <inheritdoc cref="OverlayView.Switches" />
+    internal long Switches => view.Overlay.Switches;
 
     private NetworkName? BoundTo { get; init; }
 
@@ -145,7 +145,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
     internal StorageCalls InCurrentNetwork() => BoundTo is null ? new(calls, view, messaging, Scope) { BoundTo = NetworkName } : this;
 
     /// <summary>The subscribers to document changes.</summary>
-    internal DocumentFeeds Feeds => view.DocumentFeeds;
+    internal DocumentFeeds Feeds => view.Documents.Feeds;
 
     /// <summary>Ends a subscription loop when the host stops, because the host may be waiting for it.</summary>
     internal CancellationTokenRegistration OnShutdown(Action complete) => view.Ending.Answers.Register(complete);

@@ -38,7 +38,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && view.Ending.HasBegun)
         {
-            throw MeshCalls.HasEnded();
+            throw MeshShutdown.HasEnded();
         }
     }
 

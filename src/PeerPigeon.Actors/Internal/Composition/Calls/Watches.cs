@@ -58,7 +58,7 @@ internal static class Watches
             {
                 // Read again.
             }
-            catch (MeshException refused) when (MeshCalls.IsEnd(refused))
+            catch (MeshException refused) when (MeshShutdown.IsEnd(refused))
             {
                 return default;
             }

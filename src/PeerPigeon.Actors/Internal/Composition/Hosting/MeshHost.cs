@@ -163,11 +163,11 @@ internal sealed class MeshHost
             if (_keeper is not null)
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options);
-            _view.Publish(settings.Describe(_view.Status));
+            _view.Overlay.Publish(settings.Describe(_view.Status));
 
             // Such a mesh connects without being asked to, which must not include a hub that an earlier run has saved.
             if (settings.Lan is not null && _options.Hubs.IsEmpty)
-                _view.Publish(_view.Status with { SignalingUrl = null, Hub = new(Connected: false, Url: null, HomeCount: null) });
+                _view.Overlay.Publish(_view.Status with { SignalingUrl = null, Hub = new(Connected: false, Url: null, HomeCount: null) });
             _view.Documents.Settings = settings.Documents;
             _handlers.Capacity = settings.EventsWaiting;
             _view.Ports = new(Mesh, _view);
@@ -285,7 +285,7 @@ internal sealed class MeshHost
         SharedSockets sockets = SharedSockets.Of(system);
         ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
         WebRtcLinkTransport? webRtc = links.OfType<WebRtcLinkTransport>().FirstOrDefault();
-        _view.PublishDtls(webRtc?.Dtls);
+        _view.Overlay.PublishDtls(webRtc?.Dtls);
         ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
         NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
         // Disposed later than the rest of the mesh's state, because relayed links need it until they have all closed.

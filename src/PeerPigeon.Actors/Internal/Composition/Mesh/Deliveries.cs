@@ -38,7 +38,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         else if (MayUse(frame.From, frame.Network, frame.Subtype == Subtypes.DirectMessage ? Features.Direct : Features.Broadcast)
             && bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
-            MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.NameOf(frame.Network) };
+            MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.Overlay.NameOf(frame.Network) };
             ApplicationJson.Bind(message.Content, view.Serializer);
             mesh.Counters.CountDelivered();
             Dispatch(message, deliver.Inbound);

@@ -66,8 +66,11 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _storage = Context.ActorOf(mesh.Ports.StandIn?.Storage(mesh, home) ?? StorageActor.Props(mesh, view, home), "storage");
         _messaging = Context.ActorOf(MessagingActor.Props(mesh, view), "messaging");
         (view.Queue.Storage, view.Queue.Messaging) = (_storage, _messaging);
-        IActorRef? roster = mesh.Ports.Managed is { } managed ? Context.ActorOf(RosterActor.Props(mesh, managed, view), "roster") : null;
-        _mesh = mesh = mesh with { Storage = _storage, Messaging = _messaging, Roster = roster };
+        IActorRef? roster = mesh.Ports.Managed is { } managed ? Context.ActorOf(RosterActor.Props(mesh, managed, view.Overlay), "roster") : null;
+        _mesh = mesh = mesh with
+        {
+            Receivers = mesh.Receivers.SetItem(UnicastKind.Session, _messaging).SetItem(UnicastKind.Document, _storage), Roster = roster,
+        };
         _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling, retained.Networks), "networks");
         _dispatch = new(_networks, Self);
         _globalRouter = Context.ActorOf(GlobalRouterActor.Props(mesh, _networks), "global-router");
@@ -111,9 +114,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
             case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
             case NetworkProtocol.RecordsBegun m: OnRecordsBegun(m.Network); break;
-            case NetworkProtocol.PeerJoined m: OnLinks(_view.LinksOf(m.Network).Apply(m, Now)); break;
-            case NetworkProtocol.PeerGone m: OnLinks(_view.LinksOf(m.Network).Apply(m)); break;
-            case NetworkProtocol.PeerAgent m: _report.On(_view.LinksOf(m.Network).Apply(m)); break;
+            case NetworkProtocol.PeerJoined m: OnLinks(_view.Overlay.LinksOf(m.Network).Apply(m, Now)); break;
+            case NetworkProtocol.PeerGone m: OnLinks(_view.Overlay.LinksOf(m.Network).Apply(m)); break;
+            case NetworkProtocol.PeerAgent m: _report.On(_view.Overlay.LinksOf(m.Network).Apply(m)); break;
             case NetworkProtocol.KeyMissed: _report.ReportMissingKey(); break;
             case NetworkProtocol.PeersCounted m: _report.On(m); break;
             case NetworkProtocol.PeersUnreachable m: _report.On(m); break;
@@ -183,8 +186,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         _isRecovering = false;
         Stash.UnstashAll();
-        _view.ForgetMembers(Status.NetworkName);
-        _view.ForgetMembers(Status.OriginalNetworkName);
+        _view.Overlay.ForgetMembers(Status.NetworkName);
+        _view.Overlay.ForgetMembers(Status.OriginalNetworkName);
         _report.UnlinkAll(LinkReasons.InternalFault);
         if (!Status.IsActive)
             return;
@@ -197,7 +200,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void OnMissed(MessagesMissed missed)
     {
         _mesh.Counters.Gossip.CountMissed(missed.Count);
-        MeshLog.MessagesMissed.To(_log, missed.Count, _view.LabelOf(missed.Origin), missed.NetworkName);
+        MeshLog.MessagesMissed.To(_log, missed.Count, _view.Overlay.LabelOf(missed.Origin), missed.NetworkName);
         _handlers.Enqueue(() => _view.Raise(missed));
     }
 
@@ -207,7 +210,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         {
             if (call is SendDirect direct)
                 call = new SendJson(direct.To, ApplicationJson.Write(direct.Content), direct.Options);
-            Route(call, NetworkRules.NetworkOf(call, Status));
+            Route(call, CallNetworks.NetworkOf(call, Status));
         }
         catch (MeshException error)
         {
@@ -315,7 +318,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             _storage.Tell(new StorageProtocol.Connecting());      // before the reply, so that the next read already waits
         }
 
-        _view.IsHubLost = hub is null;
+        _view.Overlay.IsHubLost = hub is null;
         Watch(hub);
         _report.Change(
             MeshStatusChange.Connecting, hub is null ? "looking for members in the LAN" : $"connecting to {WebSocketSignalingConnector.Describe(hub)}",
@@ -346,17 +349,17 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     // The fallback never sees what LAN discovery finds, only the links that result.
     private void OnLanCounted(LanProtocol.Counted counted)
     {
-        _view.ExpectsLanPeers = counted.IsSearching || counted.Peers > 0;
+        _view.Overlay.ExpectsLanPeers = counted.IsSearching || counted.Peers > 0;
         _report.On(counted);
         CountHome();
     }
 
     private void CountHome() => _storage.Tell(
-        new StorageProtocol.HomeCounted(IsAlone: !_view.ExpectsLanPeers && (Status.IsLanOnly ? Status.ConnectedCount == 0 : _isAloneAtHub)));
+        new StorageProtocol.HomeCounted(IsAlone: !_view.Overlay.ExpectsLanPeers && (Status.IsLanOnly ? Status.ConnectedCount == 0 : _isAloneAtHub)));
 
     private void JoinHome()
     {
-        (_view.ExpectsLanPeers, _isAloneAtHub) = (_mesh.Ports.Lan is not null, false);
+        (_view.Overlay.ExpectsLanPeers, _isAloneAtHub) = (_mesh.Ports.Lan is not null, false);
         _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
         _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
     }
@@ -413,7 +416,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (Status.IsActive)
         {
-            _view.CompleteChange(command.Number);
+            _view.Overlay.CompleteChange(command.Number);
             Sender.Tell(
                 new Refused(
                     MeshErrors.ConnectedAlready,
@@ -422,7 +425,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         }
 
         Move($"home network is now '{command.Network}'", Status with { NetworkName = command.Network, OriginalNetworkName = command.Network });
-        _view.CompleteChange(command.Number);
+        _view.Overlay.CompleteChange(command.Number);
         Sender.Tell(new Done());
     }
 
@@ -432,7 +435,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             MeshStatusChange.Setting,
             command.Allow ? "fallback to the global network is allowed" : "fallback to the global network is forbidden",
             Status with { AllowGlobalFallback = command.Allow });
-        _view.CompleteChange(command.Number);
+        _view.Overlay.CompleteChange(command.Number);
 
         // Later sends wait for the confirmation, so that nothing more goes out in the global network once it is forbidden.
         _fallback.Tell(new FallbackProtocol.Allow(command.Allow) { Number = ++_allowRequested });

@@ -31,7 +31,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     {
         NetworkProtocol.PeersCounted? counted = _counted.GetValueOrDefault(next.NetworkName);
         // During a switch a peer may be linked in both networks.
-        int peers = view.Links is [var only] ? only.Count : view.Links.SelectMany(links => links.Entries.Keys).Distinct().Count();
+        int peers = view.Overlay.Links is [var only] ? only.Count : view.Overlay.Links.SelectMany(links => links.Entries.Keys).Distinct().Count();
         Status = next with
         {
             ConnectedCount = peers,
@@ -43,7 +43,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             },
             UnreachablePeers = _unreachable,
         };
-        view.Publish(Status);
+        view.Overlay.Publish(Status);
         var changed = new MeshStatusChanged(change, message, view.WithCounters(Status), errorCode);
         view.RaiseInline(changed);
         handlers.Enqueue(() => view.Raise(changed));
@@ -54,14 +54,14 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
 
     public void On(SignalingProtocol.HubJoined joined)
     {
-        view.IsHubLost = false;
+        view.Overlay.IsHubLost = false;
         string who = joined.Description is { } hub ? $"{hub.Name} {hub.Version}" : "hub";
         Change(MeshStatusChange.Connected, $"connected to {who} at {Redact(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });
     }
 
     public void On(SignalingProtocol.HubLost lost)
     {
-        view.IsHubLost |= lost.Next is null || lost.Pause > TimeSpan.Zero;
+        view.Overlay.IsHubLost |= lost.Next is null || lost.Pause > TimeSpan.Zero;
         MeshStatus next = Status with { Connected = false, Hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress } };
         if (lost.IsOwnAddress)
         {
@@ -112,8 +112,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
 
     public void On(LinkTable links)
     {
-        LinkTable before = view.LinksOf(links.Network);
-        view.Publish(links);
+        LinkTable before = view.Overlay.LinksOf(links.Network);
+        view.Overlay.Publish(links);
         foreach (LinkChange change in links.ChangesSince(before))
         {
             (PeerId peer, string kind) = (change.Entry.Peer, change.Entry.Link!.Kind);
@@ -145,7 +145,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         UnreachablePeer[] added = [.. report.Peers.Where(peer => !before.Any(known => known.PeerId == peer.PeerId))];
         foreach (UnreachablePeer peer in added)
         {
-            MeshLog.PeerUnreachable.To(log, view.LabelOf(peer.PeerId), peer.NetworkName, peer.Cause, peer.Remedy);
+            MeshLog.PeerUnreachable.To(log, view.Overlay.LabelOf(peer.PeerId), peer.NetworkName, peer.Cause, peer.Remedy);
             Change(
                 MeshStatusChange.Error, $"found {peer.PeerId.ToShortString()} in '{peer.NetworkName}', but cannot reach it: {peer.Cause}. To fix it, {peer.Remedy}",
                 Status, MeshErrors.PeerUnreachable);
@@ -163,7 +163,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             On(new LanProtocol.Counted(0, IsSearching: false));
         if (_unreachable.Any(peer => peer.NetworkName == network))
             On(new NetworkProtocol.PeersUnreachable(network, []));
-        view.ForgetMembers(network);
+        view.Overlay.ForgetMembers(network);
         Unlink(network, reason);
     }
 
@@ -172,15 +172,15 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     {
         _unreachable = [];
         On(new LanProtocol.Counted(0, IsSearching: false));
-        foreach (LinkTable links in view.Links)
+        foreach (LinkTable links in view.Overlay.Links)
             Unlink(links.Network, reason);
         _counted = _counted.Clear();
     }
 
     public void On(MembersProtocol.MembersChanged changed)
     {
-        ImmutableArray<MemberFact> before = view.MembersOf(changed.Network)?.Members ?? [];
-        view.PublishMembers(changed);
+        ImmutableArray<MemberFact> before = view.Overlay.MembersOf(changed.Network)?.Members ?? [];
+        view.Overlay.PublishMembers(changed);
         // Both lists are sorted by ring position.
         var place = 0;
         foreach (MemberFact member in changed.Members)
@@ -188,7 +188,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             while (place < before.Length && before[place].Position < member.Position)
                 place++;
             if (place == before.Length || before[place].Id != member.Id)
-                handlers.Enqueue(() => view.Raise(new MemberJoined(MeshView.Describe(member, changed.Network))));
+                handlers.Enqueue(() => view.Raise(new MemberJoined(OverlayView.Describe(member, changed.Network))));
         }
 
         foreach (PeerId gone in changed.Gone)
@@ -207,8 +207,8 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     // One link at a time, so that each status change has the count after its own link closed.
     private void Unlink(NetworkName network, string reason)
     {
-        foreach (PeerId peer in view.LinksOf(network).Entries.Keys)
-            On(view.LinksOf(network).Close(new(peer, reason)));
+        foreach (PeerId peer in view.Overlay.LinksOf(network).Entries.Keys)
+            On(view.Overlay.LinksOf(network).Close(new(peer, reason)));
     }
 
     private void OnLinked(PeerLinked linked)

@@ -23,7 +23,7 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
         foreach (ExposeRule rule in settings.Expose)
         {
             PortTraffic traffic = Add(new(rule.Service, rule.Address, Member: null));
-            view.Endpoints.Add(new ServiceListener(view, rule.Service, async (stream, caller, cancel) => Report(
+            view.Endpoints.Add(new ServiceListener(view.Messaging, rule.Service, async (stream, caller, cancel) => Report(
                 rule.Service, MemberLabel.Of(caller.PeerId, caller.Name),
                 await traffic.CountAsync(() => ExposeAsync(rule, traffic, stream, cancel)))));
         }

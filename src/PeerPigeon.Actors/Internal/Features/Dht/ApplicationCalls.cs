@@ -36,7 +36,13 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     {
         if (!_callers.Remove(call, out IActorRef? replyTo))
             return;
-        mesh.Counters.Dht.CountAnswered(answer);
+        switch (answer)
+        {
+            case DhtProtocol.PutDone: mesh.Counters.Dht.CountWritten(); break;
+            case DhtProtocol.Got got: mesh.Counters.Dht.CountRead(isFound: got.Record is not null); break;
+            default: mesh.Counters.Dht.CountRefusedCommand(); break;
+        }
+
         replyTo.Tell(answer);
     }
 

@@ -13,20 +13,20 @@ public static partial class DhtProtocol
     public interface ICommand;
 
     /// <summary>Write a value; answered with <see cref="PutDone"/>.</summary>
-    public sealed record Put(string Name, RawJson Value, DhtPutOptions Options) : ICommand;
+    public sealed record Put(string Name, RawJson Value, DhtPutOptions Options) : ICommand, IAwaitsReply;
 
     /// <summary>Read a value; answered with <see cref="Got"/>.</summary>
-    public sealed record Get(string Name, DhtGetOptions Options) : ICommand;
+    public sealed record Get(string Name, DhtGetOptions Options) : ICommand, IAwaitsReply;
 
     /// <summary>Delete a value; answered with <see cref="PutDone"/>.</summary>
-    public sealed record Delete(string Name, DhtGetOptions Options) : ICommand;
+    public sealed record Delete(string Name, DhtGetOptions Options) : ICommand, IAwaitsReply;
 
     /// <summary>Subscribes to changes of a key; answered with <see cref="MeshProtocol.Done"/>.</summary>
     /// <param name="Watch">The id of the subscription.</param>
     /// <param name="Name">The key.</param>
     /// <param name="Options">The options that determine the full key.</param>
     /// <param name="Changed">Receives the new value, or null if the record was deleted. Called on the actor's thread.</param>
-    public sealed record Subscribe(long Watch, string Name, DhtGetOptions Options, Action<DhtChange> Changed) : ICommand
+    public sealed record Subscribe(long Watch, string Name, DhtGetOptions Options, Action<DhtChange> Changed) : ICommand, IAwaitsReply
     {
         /// <summary>The key in each network, because a private network hides it; null for <see cref="Name"/> everywhere.</summary>
         internal Func<NetworkName, string>? NameIn { get; init; }

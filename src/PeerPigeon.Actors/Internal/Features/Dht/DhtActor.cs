@@ -10,6 +10,7 @@ namespace PeerPigeon.Actors;
 /// The DHT of one network on one mesh: routes keys to shards, runs lookups and serves other peers (docs/reference/dht.md).
 /// </summary>
 /// <remarks>
+/// A <i>record</i> is stored by the members whose ids are closest to its key. Each member divides its records among <i>shards</i>, which are actors.
 /// It is a child of its network's actor and never looks up, stores, serves or mentions a key of another network. Lookups and writes continue through
 /// callbacks, which run on this actor when a response arrives or a timeout expires.
 /// </remarks>
@@ -104,7 +105,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
             case NeighbourSaid { Message: DhtMessage.Response answer } m: _legacyQueries.OnAnswer(answer, m.Peer); break;
             case NetworkRouterProtocol.Heard m: _frames.OnReceived(m); break;
             case NetworkRouterProtocol.LinkRecordsReceived m: OnReceivedOnLink(m); break;
-            case StorageProtocol.FoundForLegacyPeer m: _legacyRequests.OnDocumentFound(m); break;
+            case LegacyRecordProtocol.FoundForLegacyPeer m: _legacyRequests.OnDocumentFound(m); break;
             case DhtShardProtocol.Reply m: _shards.OnReply(m, Sender); break;
             case DhtShardProtocol.Changed m: OnChanged(m); break;
             case DhtShardProtocol.Lacking m: _transfers.OnLacking(m.ByMember); break;
@@ -177,7 +178,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         foreach (LinkChange change in links.ChangesSince(before))
         {
             if (change is LinkChange.Opened { Entry.Capabilities: null })
-                _mesh.Storage?.Tell(new StorageProtocol.LegacyLinked(_network), Self);
+                _mesh.ReceiverOf(UnicastKind.Document)?.Tell(new LegacyRecordProtocol.LegacyLinked(_network), Self);
             if (change is LinkChange.Opened)
                 continue;
             _legacyQueries.OnGone(change.Entry.Peer);     // closed or identified: either way it is no longer a legacy neighbour

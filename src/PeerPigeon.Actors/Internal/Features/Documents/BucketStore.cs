@@ -47,7 +47,7 @@ internal sealed class BucketStore
 
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
         OwnRemovals removals = new(mesh, _table, entries, run, HasV020Members);
-        Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
+        Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
         AgreedTime agreed = new(run, clock);
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
@@ -80,14 +80,13 @@ internal sealed class BucketStore
             dropped.HandOverEnded += Bucket.IsDefault ? Sync.Resync : Leave;
         }
 
-        Queues = Bucket.IsDefault ? new(context, _table, writers, _writes, Sync, Blocked) : null;
         _legacyFeed = new(
             label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
             record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender),
             () => run.Now);
         Legacy = new(_table, _catalogue, Sync.Rules, mesh.Self, Publish, _legacyFeed, clock);
         if (Bucket.IsDefault)
-            context.View.DocumentFeeds.Add(_legacyFeed);
+            context.Documents.Feeds.Add(_legacyFeed);
 
         _table.Replica.Added += run.Observe;
         _table.Replica.Added += _commits.OnAdded;
@@ -110,7 +109,13 @@ internal sealed class BucketStore
     /// <summary>The bucket's keepers, and the links to them.</summary>
     public StorageMemory Memory => _context.Memory;
 
+    public StorageContext Context => _context;
+
     public DocumentTable Table => _table;
+
+    public Writers Writers { get; }
+
+    public DocumentWrites Writes => _writes;
 
     /// <inheritdoc cref="StorageContext.Access" />
     public BucketAccess? Access => _context.Access;
@@ -136,9 +141,6 @@ internal sealed class BucketStore
 
     public DocumentSync Sync { get; }
 
-    /// <summary>Null for a named bucket.</summary>
-    public DurableQueues? Queues { get; }
-
     public LegacyDocumentRequests Legacy { get; }
 
     // A peer that has been cut off since its comparison may have missed additions.
@@ -161,11 +163,7 @@ internal sealed class BucketStore
     }
 
     /// <summary>Starts to catch up.</summary>
-    public void Start()
-    {
-        Sync.CatchUp.Begin();
-        Queues?.Start();
-    }
+    public void Start() => Sync.CatchUp.Begin();
 
     /// <summary>Executes a call of the application.</summary>
     /// <exception cref="MeshException">It is refused.</exception>
@@ -174,8 +172,7 @@ internal sealed class BucketStore
         switch (command)
         {
             case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;
-            case AwaitCopies m: AwaitCopies(m, replyTo); break;
-            case IQueueCommand m: Queues!.Execute(m, replyTo.Tell); break;
+            case AwaitCopies m: Sync.AwaitCopies(m.Members, m.Within, replyTo.Tell); break;
             case Get m when _names.FindElsewhere(m.Name, m.Options) is { } key: LookUp(m, key, replyTo); break;
             case IWrite m:
                 _calls++;
@@ -224,37 +221,17 @@ internal sealed class BucketStore
 
     /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
     /// <param name="reason">What has happened.</param>
-    /// <param name="error">The error of the calls that only wait; null for an internal one.</param>
-    public void End(string reason, MeshException? error = null)
+    /// <param name="refused">The reply to the calls that only wait.</param>
+    public void End(string reason, MeshProtocol.Refused refused)
     {
         (_isStopped, _suppressEvents) = (true, true);
-        MeshProtocol.Refused refused = new(error?.Code ?? MeshErrors.Internal, error?.Message ?? $"{reason}; try again");
-        _context.View.DocumentFeeds.Remove(_legacyFeed);
+        _context.Documents.Feeds.Remove(_legacyFeed);
         _writeQueue.Refuse(refused);
         _expiry.End();
         _counterUpkeep.End();
-        Queues?.End(refused);
         Sync.End(refused);
         _commits.End($"{reason}, but the change may have been applied; read it again");
         (_context.Clock as BucketClock)?.Stop();
-    }
-
-    // Durable messages come first, because those for older members become documents.
-    private void AwaitCopies(AwaitCopies call, IActorRef replyTo)
-    {
-        TimeSpan start = _context.Clock.Monotonic;
-        if (Queues is { } queues)
-            queues.AwaitCopies(call.Members, call.Within, AwaitDocuments);
-        else
-            AwaitDocuments(refused: null);
-
-        void AwaitDocuments(MeshProtocol.Refused? refused)
-        {
-            if (refused is null)
-                Sync.AwaitCopies(call.Members, call.Within - (_context.Clock.Monotonic - start), replyTo.Tell);
-            else
-                replyTo.Tell(refused);
-        }
     }
 
     private void Run(IWrite call, Action<object> end)

@@ -6,6 +6,12 @@ using static PeerPigeon.Actors.StorageProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The documents of one home network: routes calls and messages to the <see cref="BucketStore"/> of their bucket.</summary>
+/// <remarks>
+/// A <i>bucket</i> is the unit of replication, and its <i>keepers</i> are the members that store it. An <i>entry</i> is one signed version of a
+/// document, field, element or counter share, and a <i>removal</i> records the entries that were deleted. Keepers <i>compare</i> their entries
+/// and fetch what they lack. A local write becomes visible only when it is on the disk. Members that have the same entries read the same values.
+/// A peer that has compared with nobody does nothing irreversible to shared data.
+/// </remarks>
 internal sealed class HomeDocuments
 {
     private readonly StorageContext _context;
@@ -17,7 +23,6 @@ internal sealed class HomeDocuments
     private readonly StoreOperations _operations;
     private ulong _storedIds;      // changes with the set of buckets that have entries
     private bool _hasCaughtUp;
-    private Roster? _roster;
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
@@ -43,13 +48,11 @@ internal sealed class HomeDocuments
 
     public BucketStore Default => Buckets.Default;
 
-    public DurableQueues Queues => Default.Queues!;
-
     /// <summary>The stores that take part in replication.</summary>
     public IReadOnlyList<BucketStore> Active => [.. Buckets.All.Where(store => store.IsActive)];
 
-    /// <summary>Whether documents or durable messages are being written to the disk.</summary>
-    public bool IsCommitting => Buckets.All.Any(store => store.IsCommitting) || Queues.IsCommitting;
+    /// <summary>Whether documents are being written to the disk.</summary>
+    public bool IsCommitting => Buckets.All.Any(store => store.IsCommitting);
 
     /// <summary>Starts to replicate, after all stores have been loaded.</summary>
     public void Start()
@@ -78,9 +81,8 @@ internal sealed class HomeDocuments
         {
             case GetUsage: replyTo.Tell(_operations.GetUsage(call.Bucket)); break;
             case ListBuckets: replyTo.Tell(new BucketIds([.. Active.Select(store => store.Bucket.Id)])); break;
-            case Block m: _operations.Block(m, replyTo.Tell); break;
             case Prune m: replyTo.Tell(_operations.Plan(StoreOf(call), m.Options)); break;
-            case IQueueCommand or EndCompatibility: Default.Execute(call.Command, replyTo); break;
+            case EndCompatibility: Default.Execute(call.Command, replyTo); break;
 
             // Durable messages live in the default bucket, whether or not it is kept.
             case AwaitCatchUp or AwaitCopies when call is { Bucket.IsDefault: true, BucketId: null }: Default.Execute(call.Command, replyTo); break;
@@ -88,8 +90,11 @@ internal sealed class HomeDocuments
         }
     }
 
+    /// <inheritdoc cref="StoreOperations.Block" />
+    public void Block(Block block, Action<object> reply) => _operations.Block(block, reply);
+
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
-    public void OnMessage(DocumentMessageReceived received)
+    public void OnMessage(UnicastReceived received)
     {
         if (!DocumentMessage.TryRead(received.Content, out DocumentMessage? message, out _))
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
@@ -99,16 +104,9 @@ internal sealed class HomeDocuments
             store.Sync.OnMessage(received.From, message);
     }
 
-    /// <summary>The members, roles, policy or keys of the managed network have changed.</summary>
-    public void OnRosterChanged(Roster roster)
+    /// <summary>Compares again the buckets in which entries were refused, because the roster or the keys have changed.</summary>
+    public void RetryRefused()
     {
-        if (roster != _roster)
-        {
-            _roster = roster;
-            OnMembers(isAnyNew: false);
-            Queues.OnRosterChanged(roster);
-        }
-
         foreach (BucketStore store in Active.Where(store => store.Access!.HasRefused))
         {
             store.Access!.HasRefused = false;
@@ -123,7 +121,6 @@ internal sealed class HomeDocuments
         foreach (BucketStore store in Active)
             _keepers.Feed(store, isAnyNew);
         _context.LateWrites?.ReviewSoon();
-        Queues.OnMembers();
         if (_lists is null)
             return;
         _lists.OnMembers();
@@ -157,15 +154,10 @@ internal sealed class HomeDocuments
         // Buckets that appear later do not make a running peer unready.
         CatchUpState state = Default.Bucket.State.CatchUp;
         _hasCaughtUp |= !isCatchingUp && (_lists is null || state != CatchUpState.Compared || (_lists.HasReceived && _keepers.KnowsAllBuckets));
-        _context.View.Documents.IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending;
-        _context.View.Documents.Shortage = DocumentUsage.Shortage(_capacity, nearlyFull);
+        _context.Documents.IsCatchingUp = !_hasCaughtUp || state == CatchUpState.Pending;
+        _context.Documents.Shortage = DocumentUsage.Shortage(_capacity, nearlyFull);
         _context.Mesh.Counters.Documents.Update(entries, pending, _capacity.Bytes);
-        if (!_context.Mesh.HasState && Interlocked.Exchange(ref _context.View.Documents.OnlyInMemory, pending) > 0 && pending == 0
-            && _context.View.Endpoints.IsStopping)
-        {
-            _context.View.Queue.Messaging?.Tell(new MessagingProtocol.DocumentsShared(), ActorRefs.NoSender);
-        }
-
+        _context.Documents.OnlyInMemory = _context.Mesh.HasState ? 0 : pending;
         if (!_hasCaughtUp && !isCatchingUp && !_clock.IsRunning(this))
             _clock.Once(this, _context.Mesh.Settings.Documents.CatchUpTimeout, () => _hasCaughtUp = true);
     }
@@ -178,11 +170,11 @@ internal sealed class HomeDocuments
     }
 
     /// <inheritdoc cref="BucketStore.End" />
-    public void End(string reason, MeshException? error)
+    public void End(string reason, MeshProtocol.Refused refused)
     {
         _clock.Stop();
         foreach (BucketStore store in Buckets.All.ToArray())
-            store.End(reason, error);
+            store.End(reason, refused);
     }
 
     // Ids are short enough for a member to find a permitted name with the same id, so the names have to match too.

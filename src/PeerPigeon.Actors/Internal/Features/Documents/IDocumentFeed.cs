@@ -8,7 +8,7 @@ internal interface IDocumentFeed
     /// <summary>The bucket whose changes it receives.</summary>
     BucketName Bucket => BucketName.Default;
 
-    /// <summary>The value of <see cref="MeshView.Switches"/> when it was created.</summary>
+    /// <summary>The value of <see cref="OverlayView.Switches"/> when it was created.</summary>
     long Switches => 0;
 
     /// <summary>The home network has changed, so the subscriber has to read everything again.</summary>

@@ -6,7 +6,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The dependencies that the storage actor passes to its components.</summary>
 /// <param name="Mesh">The context of the local mesh.</param>
-/// <param name="View">Exposes the state, and holds the change subscribers.</param>
+/// <param name="View">The status and members of the mesh.</param>
+/// <param name="Documents">Exposes the state, and holds the change subscribers.</param>
 /// <param name="Networks">The actor that forwards messages to the home network's router.</param>
 /// <param name="Memory">Links and members.</param>
 /// <param name="Clock">The clock.</param>
@@ -14,7 +15,8 @@ namespace PeerPigeon.Actors;
 /// <param name="Self">The storage actor, which receives the results of storage operations.</param>
 /// <param name="Log">The log.</param>
 internal sealed record StorageContext(
-    MeshContext Mesh, MeshView View, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random, IActorRef Self, ILoggingAdapter Log)
+    MeshContext Mesh, OverlayView View, DocumentsView Documents, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random,
+    IActorRef Self, ILoggingAdapter Log)
 {
     /// <summary>The bucket of the components. <see cref="Memory"/> has only its keepers, and <see cref="Clock"/> only its timers.</summary>
     public Bucket Bucket { get; init; } = null!;
@@ -30,7 +32,7 @@ internal sealed record StorageContext(
 
     /// <summary>The subscribers to a home network. Those that began after the application left it must not learn of its last changes.</summary>
     public IEnumerable<IDocumentFeed> FeedsOf(NetworkName home) =>
-        View.DocumentFeeds.Where(feed => home == View.Status.OriginalNetworkName || feed.Switches < View.Switches);
+        Documents.Feeds.Where(feed => home == View.Status.OriginalNetworkName || feed.Switches < View.Switches);
 
     /// <summary>Whether a member may prune the documents of departed ones.</summary>
     public bool IsOperator(PeerId member) => Mesh.Settings.Documents.Operators.Contains(member) || Mesh.Ports.Managed?.Roster.IsAdmin(member) == true;

@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 internal static class StorageProtocol
 {
     /// <summary>A call of the application; answered, or <see cref="MeshProtocol.Refused"/>.</summary>
-    public interface ICommand;
+    public interface ICommand : IAwaitsReply;
 
     /// <summary>A call that writes.</summary>
     public interface IWrite : ICommand
@@ -203,19 +203,4 @@ internal static class StorageProtocol
 
     /// <summary>The home network's actors started or restarted, so the storage actor must register with the router.</summary>
     public sealed record RouterStarted;
-
-    /// <summary>A legacy peer stored a record, which may be a document.</summary>
-    public sealed record LegacyStored(DhtRecord Record);
-
-    /// <summary>A link to a legacy peer opened.</summary>
-    public sealed record LegacyLinked(NetworkName Network);
-
-    /// <summary>Looks up the document that a legacy neighbour's query may refer to; answered with <see cref="FoundForLegacyPeer"/>.</summary>
-    public sealed record FindForLegacyPeer(DhtMessage.Query Query, PeerId From, IActorRef Link);
-
-    /// <summary>The document in the form of a record; null if there is none.</summary>
-    public sealed record FoundForLegacyPeer(FindForLegacyPeer Request, DhtRecord? Document);
-
-    /// <summary>A document message received from another member.</summary>
-    public sealed record DocumentMessageReceived(NetworkName Network, PeerId From, RawJson Content);
 }

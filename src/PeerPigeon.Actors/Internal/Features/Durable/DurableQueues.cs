@@ -5,6 +5,12 @@ using static PeerPigeon.Actors.StorageProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Wires up the durable messages of a home network on the storage actor, and routes calls and packets to their components.</summary>
+/// <remarks>
+/// An <i>item</i> is an encrypted message, or a receipt or cancellation of one. It goes from the sender's <i>outbox</i> to the addressee's
+/// <i>inbox</i>, and <i>custodians</i> hold copies while either is offline. <i>Work</i> has no addressee: the sender assigns it to a member that
+/// handles its topic. A change is confirmed only after the <i>journal</i> has committed it. The <i>ledger</i> keeps the outcomes, so that a
+/// message that arrives again is not handled again.
+/// </remarks>
 internal sealed class DurableQueues
 {
     private readonly QueueContext _context;
@@ -28,10 +34,14 @@ internal sealed class DurableQueues
     private long _lastCall;
     private bool _isStarted;
 
-    public DurableQueues(
-        StorageContext storage, DocumentTable table, Writers writers, DocumentWrites writes, DocumentSync sync, BlockedOwners blocked)
+    /// <param name="bucket">The default bucket. It holds the address book, and the messages for members of version 0.3.0.</param>
+    /// <param name="view">Exposes the state.</param>
+    /// <param name="endpoints">The handlers and subscriptions that receive the messages.</param>
+    public DurableQueues(BucketStore bucket, QueueView view, EndpointRegistry endpoints)
     {
-        QueueContext context = _context = new(storage, table.Network);
+        (StorageContext storage, DocumentTable table, Writers writers, DocumentWrites writes, DocumentSync sync, BlockedOwners blocked) =
+            (bucket.Context, bucket.Table, bucket.Writers, bucket.Writes, bucket.Sync, bucket.Blocked);
+        QueueContext context = _context = new(storage, table.Network) { Queue = view, Endpoints = endpoints };
         QueueStore documents = new(storage, table, writers, writes);
         (_blocked, _addresses, _receivers) = (blocked, new(storage, table, writers, writes), new(context));
         _forwarder = new(context, _addresses.IsV030);

@@ -29,7 +29,11 @@ internal sealed class QueueContext
 
     public MeshContext Mesh => _storage.Mesh;
 
-    public MeshView View => _storage.View;
+    public OverlayView View => _storage.View;
+
+    public required QueueView Queue { get; init; }
+
+    public required EndpointRegistry Endpoints { get; init; }
 
     public ILoggingAdapter Log => _storage.Log;
 
@@ -85,7 +89,7 @@ internal sealed class QueueContext
             Tell(new QueueSessions.Send(Network, to, packet.Encode(), replyOn, IsAnswer: packet is QueuePacket.Answer));
     }
 
-    public void Tell(QueueSessions.ICommand command) => View.Queue.Messaging?.Tell(command, ActorRefs.NoSender);
+    public void Tell(QueueSessions.ICommand command) => Queue.Messaging?.Tell(command, ActorRefs.NoSender);
 
     /// <summary>Whether both ends of an item are members, or the network has no roster.</summary>
     public bool IsAmongMembers(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.From) && roster.IsMember(key.To));

@@ -26,9 +26,9 @@ internal sealed class QueueMonitor
     public void Publish()
     {
         (QueueUsage usage, BucketClock clock, TimeSpan at) = (Measure(), _context.Clock, _context.Clock.Monotonic);
-        _context.View.Queue.Usage = () =>
+        _context.Queue.Usage = () =>
             usage with { Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody) };
-        _context.View.Queue.Warning = (_outgoing.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
+        _context.Queue.Warning = (_outgoing.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
             ? $"{shortage}; pigeon queue shows what is waiting"
             : _outgoing.Dead.Count is > 0 and var dead ? $"{dead} durable messages are dead letters; retry or purge them with pigeon queue"
             : null;
@@ -45,7 +45,7 @@ internal sealed class QueueMonitor
         MeshLog.DocumentsUnusable.To(_context.Log, error);
     }
 
-    public void End() => (_context.View.Queue.Usage, _context.View.Queue.Warning) = (null, null);
+    public void End() => (_context.Queue.Usage, _context.Queue.Warning) = (null, null);
 
     private static QueueDepth[] Sorted(IEnumerable<QueueDepth> depths) =>
         [.. depths.OrderByDescending(depth => depth.Bytes).ThenBy(depth => depth.Member, StringComparer.Ordinal)];

@@ -7,6 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Sends one transfer, resuming it on a new link whenever its link ends.</summary>
 /// <remarks>
+/// A <i>transfer</i> is a file or other content that goes in one direction over a link with its receiver, in order and with a checksum.
 /// What the receiver has not read yet is kept, so any source can resume on a new link. One that can seek also resumes with a receiver that has
 /// restarted. Unless the caller waits for the confirmation, its call completes when a link has taken everything, and the rest runs without it.
 /// </remarks>

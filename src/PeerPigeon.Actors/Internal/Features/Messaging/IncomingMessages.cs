@@ -13,7 +13,6 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private readonly Dictionary<long, Request> _running = [];
     private readonly ReplyQueue _replies = new(() => network.Now);
-    private QueueSessions.Channel? _queue;
     private Subscription[] _listed = [];
     private long? _journal;
     private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
@@ -23,7 +22,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     public bool IsIdle => _running.Count + _unsettled == 0 && (_awaitedVersion is null || (session.IsConfirmed && _journal is null));
 
-    public long QueuedBytes => _replies.Bytes + (_queue?.QueuedBytes ?? 0);
+    public long QueuedBytes => _replies.Bytes;
 
     // The greeting comes first, and the client's name is set after this object has been created.
     private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
@@ -69,7 +68,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         }
     }
 
-    public SessionMessage? TakeNext(long segment) => _replies.Take() ?? _queue?.TakeNext(segment);
+    public SessionMessage? TakeNext(long segment) => _replies.Take();
 
     public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
@@ -83,7 +82,6 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             case SessionMessage.Publish m: endpoints.Subscriptions.Deliver(m, Publisher, sentAt); break;
             case SessionMessage.Request m: OnRequest(m, sentAt); break;
             case SessionMessage.GroupMessage m: OnGroupMessage(m, sentAt); break;
-            case SessionMessage.QueueData m: (_queue ??= endpoints.Queues.Accept(session)).OnMessage(m, sentAt); break;
             case SessionMessage.Skipped m: endpoints.Subscriptions.OnSkipped(m, Publisher, sentAt); break;
             case SessionMessage.Cancel m: Cancel(m.Id); break;
             case SessionMessage.Greeting m: OnGreeting(m); break;
@@ -96,11 +94,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         }
     }
 
-    public void OnClosed()
-    {
-        Array.ForEach([.. _running.Keys], Cancel);
-        _queue?.OnClosed();
-    }
+    public void OnClosed() => Array.ForEach([.. _running.Keys], Cancel);
 
     private bool IsDenied(string topic) =>
         network.Access?.Deny(session.Peer, Permission.Publish, network.Self, Permission.Subscribe, topic) is not null;

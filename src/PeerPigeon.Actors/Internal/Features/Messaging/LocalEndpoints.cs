@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The subscriptions and handlers that one network can reach. It announces them, and dispatches incoming messages to them.</summary>
 /// <remarks>The fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>
-internal sealed class LocalEndpoints(NetworkContext network, MeshView view, ServiceDirectory directory) : ISessionAcceptor
+internal sealed class LocalEndpoints(NetworkContext network, MessagingView view, ServiceDirectory directory) : ISessionAcceptor
 {
     private readonly TunnelAcceptor _tunnels = new(network, view.Endpoints);
     private EndpointRegistry.Snapshot? _snapshot;
@@ -21,8 +21,6 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
 
     public LocalSubscriptions Subscriptions { get; private set; } = new(network, directory, []);
 
-    public QueueSessions Queues { get; } = new(network, directory, view.Queue);
-
     public ISessionServer Serve(ServerSession session) => new IncomingMessages(network, this, directory, session);
 
     public Tunnel Accept(ServerSession session, long id, string service, bool isV030) => _tunnels.Accept(session, id, service, isV030);
@@ -34,7 +32,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
         bool wasDraining = IsDraining;
         _snapshot = view.Endpoints.Current;
         network.IsLeaving &= IsDraining;
-        _reachable = [.. _snapshot.Endpoints.Where(one => NetworkRules.Exposes(one, network.IsFallback) && !(IsDraining && one.SharesWork))];
+        _reachable =
+            [.. _snapshot.Endpoints.Where(one => NetworkRules.Exposes(one.Options, network.IsFallback) && !(IsDraining && one.SharesWork))];
         Subscriptions = new(network, directory, [.. _reachable.OfType<Subscription>()]);
         _handlers = new(_reachable.OfType<RequestHandler>().Select(handler => (handler.Pattern, handler)));
         WarnOfOpenNetwork();
@@ -63,7 +62,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MeshView view, Serv
 
     private MemberProfile? Describe(long version)
     {
-        ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Status.Tags);
+        ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Overlay.Status.Tags);
 
         // In a large network, only members with a profile are known to all others.
         bool mustBeKnown = !network.IsFallback

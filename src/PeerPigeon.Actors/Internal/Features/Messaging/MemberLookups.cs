@@ -40,7 +40,7 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
 
         TimeSpan waited = TimeSpan.FromTicks(Math.Min((network.Now - startedAt).Ticks, call.Timeout.Ticks));
         if (!isFinal && network.IsStranded)
-            call.Fail(MeshCalls.HasEnded());
+            call.Fail(MeshShutdown.HasEnded());
         else if (!isFinal && !isKnown && call.Topic is not null)
             call.Fail(directory.Errors.ExplainIncomplete(waited));
         else if (isAmbiguous || (call.Topic is null && found.Length != 1))

@@ -11,11 +11,8 @@ internal static class MessagingProtocol
     /// <summary>A command of the API, which the mesh actor forwards.</summary>
     public interface ICommand : MeshProtocol.ICommand;
 
-    /// <summary>A command that carries the promise of its result, which saves a temporary actor for each call.</summary>
-    public interface ICall : ICommand
-    {
-        void Fail(MeshException error);
-    }
+    /// <summary>A command with a result.</summary>
+    public interface ICall : ICommand, IHasPromise;
 
     /// <summary>A call that belongs to one network.</summary>
     public interface INetworkCall : ICall
@@ -81,18 +78,8 @@ internal static class MessagingProtocol
         public void Fail(MeshException error) => Done.TrySetResult();
     }
 
-    /// <summary>From a network's members actor, each time it starts. <paramref name="Owner"/> is the network actor.</summary>
-    public sealed record NetworkStarted(NetworkName Network, bool IsFallback, IActorRef Router, IActorRef Members, IActorRef Owner)
-        : IDeadLetterSuppression;
-
     /// <summary>From the storage actor during a stop: other members now have the documents that were only in memory.</summary>
     public sealed record DocumentsShared : IDeadLetterSuppression;
-
-    /// <summary>From a network's members actor: the hub's count has changed.</summary>
-    public sealed record Counted(NetworkName Network, MembersProtocol.Expect Expected) : IDeadLetterSuppression;
-
-    /// <summary>To a network's members actor: announce this profile from now on.</summary>
-    public sealed record SetProfile(MemberProfile Profile) : IDeadLetterSuppression;
 
     /// <summary>Opens a tunnel to one of some members of the directory.</summary>
     public sealed class OpenTunnel(IReadOnlyList<PeerId> candidates, string service) : NetworkCall<Tunnel>

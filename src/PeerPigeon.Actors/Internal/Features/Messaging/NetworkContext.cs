@@ -5,8 +5,13 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The shared state of one network's topics and requests: its identity, its sessions and one timer.</summary>
+/// <remarks>
+/// An <i>endpoint</i> is a subscription, a request handler or a listener for byte streams. Each member announces its endpoints in a
+/// <i>profile</i>, and the <i>directory</i> selects the receivers by those. Publications and requests travel in a session with each receiver,
+/// in order and at most once. Nothing is stored: a publication that a subscription cannot get is counted as missed.
+/// </remarks>
 internal sealed class NetworkContext(
-    MessagingContext context, EndpointRegistry endpoints, MessagingProtocol.NetworkStarted network, SessionTable sessions, IActorClock clock)
+    MessagingContext context, EndpointRegistry endpoints, ProfileProtocol.NetworkStarted network, SessionTable sessions, IActorClock clock)
 {
     // A tick visits every member and request, so deadlines that are close together share one.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
@@ -81,7 +86,7 @@ internal sealed class NetworkContext(
 
     public void OnProfile(PeerId member, MemberProfile profile) => ProfileReceived?.Invoke(member, profile);
 
-    public void Announce(MemberProfile profile) => network.Members.Tell(new MessagingProtocol.SetProfile(Profile = profile));
+    public void Announce(MemberProfile profile) => network.Members.Tell(new ProfileProtocol.SetProfile(Profile = profile));
 
     /// <summary>Makes a leaf learn these members.</summary>
     public void Need(MemberSelector members) => network.Members.Tell(new MembersProtocol.Need(members));

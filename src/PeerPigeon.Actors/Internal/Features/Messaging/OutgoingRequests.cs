@@ -124,7 +124,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         }
         else if (network.IsStranded && member.Id != network.Self)
         {
-            Fail(request, MeshCalls.HasEnded());
+            Fail(request, MeshShutdown.HasEnded());
         }
         else if (!request.IsSent && !directory.Handles(member, request.Call.Payload.Topic))
         {
@@ -143,7 +143,7 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
         if (!isOverdue && Choose(request) is { } first && (!network.IsStranded || first.Id == network.Self))
             request.AssignTo(first, network.Now);
         else if (network.IsStranded)
-            Fail(request, MeshCalls.HasEnded());
+            Fail(request, MeshShutdown.HasEnded());
         else if (isOverdue && isLearning && directory.IsLeaf)
             Fail(request, directory.Errors.ExplainIncomplete(call.Options.Timeout));
         else if (isOverdue || directory.IsAmbiguous(call.To) || (!isLearning && network.IsDue(directory.GraceUntil(request.StartedAt))))

@@ -65,7 +65,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         else if (call.Members.IsSingle && call.Members.Matches(network.Self, network.OwnName, MemberProfile.NoTags))
             call.Result.TrySetResult(true);
         else if (network.IsStranded)
-            call.Fail(MeshCalls.HasEnded());
+            call.Fail(MeshShutdown.HasEnded());
         else if (isOverdue && unconfirmed.Length > 0)
             call.Fail(Unconfirmed(unconfirmed, call.Timeout));
         else if (isOverdue && !isComplete)

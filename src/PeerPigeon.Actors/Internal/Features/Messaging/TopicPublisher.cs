@@ -145,7 +145,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         if (network.IsStranded)
         {
             foreach (Publication publication in _unclaimed.Where(publication => publication is { Released: not null, IsReleased: false }))
-                publication.Fail(MeshCalls.HasEnded());
+                publication.Fail(MeshShutdown.HasEnded());
         }
 
         // Until the subscribers are known, the replay is their backlog.

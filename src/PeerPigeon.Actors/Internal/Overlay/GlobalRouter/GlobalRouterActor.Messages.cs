@@ -10,10 +10,10 @@ public static class GlobalRouterProtocol
     public interface ICommand;
 
     /// <summary>A publication from a home network with too few peers, not yet stamped with a network. The sender gets the reply.</summary>
-    public sealed record Escalated(NetworkRouterProtocol.ICommand Publication) : ICommand;
+    public sealed record Escalated(NetworkRouterProtocol.ICommand Publication) : ICommand, IAwaitsReply;
 
     /// <summary>A publication that was queued in the global network and may be carried over to home. The sender gets the reply.</summary>
-    public sealed record CarriedHome(NetworkRouterProtocol.ICommand Publication) : ICommand;
+    public sealed record CarriedHome(NetworkRouterProtocol.ICommand Publication) : ICommand, IAwaitsReply;
 
     /// <summary>Sets the peer's home network.</summary>
     internal sealed record SetHome(NetworkName Home) : ICommand;

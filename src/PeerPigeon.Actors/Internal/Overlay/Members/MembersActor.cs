@@ -93,12 +93,12 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case Doubt m: OnUnresponsive(m.Peer); break;
             case LeftHub m when !_uplinks.IsServed: _lost.AddOffHub(m.Peer); break;
             case LeftHub: break;
-            case Expect m: _progress.Expected = m.Members; _mesh.Messaging?.Tell(new MessagingProtocol.Counted(_network, m)); break;
+            case Expect m: _progress.Expected = m.Members; _mesh.ReceiverOf(UnicastKind.Session)?.Tell(new ProfileProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
             case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart: OnDepart(); break;
             case NetworkRouterProtocol.Flooded m: OnFlooded(m.Frame); break;
-            case MessagingProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
+            case ProfileProtocol.SetProfile m: _own.SetProfile(m.Profile); break;
             case Subscribe m: OnSubscribe(m); break;
             case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
             case Terminated m: _members.Unsubscribe(m.ActorRef); break;
@@ -123,7 +123,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Member, Self));
-        _mesh.Messaging?.Tell(new MessagingProtocol.NetworkStarted(_network, _mesh.IsFallbackNetwork, _router, Self, Context.Parent));
+        _mesh.ReceiverOf(UnicastKind.Session)?.Tell(new ProfileProtocol.NetworkStarted(_network, _mesh.IsFallbackNetwork, _router, Self, Context.Parent));
         _progress.Review();
     }
 

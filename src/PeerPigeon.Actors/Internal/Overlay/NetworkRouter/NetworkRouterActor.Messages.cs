@@ -101,14 +101,14 @@ public static partial class NetworkRouterProtocol
     /// <param name="Content">The payload.</param>
     /// <param name="Options">The application's send options.</param>
     /// <param name="Bridge">The trail of a message that a bridge forwards. Such a message stays in this network, even during a fallback.</param>
-    public sealed record PublishBroadcast(string Subtype, RawJson Content, SendOptions Options, BridgeTrail? Bridge = null) : IPublication
+    public sealed record PublishBroadcast(string Subtype, RawJson Content, SendOptions Options, BridgeTrail? Bridge = null) : IPublication, IAwaitsReply
     {
         /// <inheritdoc />
         public DateTimeOffset? WaitsUntil { get; init; }
     }
 
     /// <summary>Send a direct message; answered with <see cref="DirectPublished"/> or <see cref="PublishFailed"/>.</summary>
-    public sealed record PublishDirect(PeerId To, RawJson Content, SendOptions Options) : IPublication
+    public sealed record PublishDirect(PeerId To, RawJson Content, SendOptions Options) : IPublication, IAwaitsReply
     {
         /// <inheritdoc />
         public DateTimeOffset? WaitsUntil { get; init; }

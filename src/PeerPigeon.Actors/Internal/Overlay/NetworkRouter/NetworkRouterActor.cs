@@ -109,7 +109,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             case ReturnHome: OnReturnHome(); break;
             case Rest m: OnRest(m); break;
             case LinkTable m: OnLinks(m); break;
-            case SessionProtocol.OnDemandLinks m: OnLinks(m); break;
+            case OnDemandProtocol.LinksChanged m: OnLinks(m); break;
             case AttachLink or DetachLink or MarkOurs: OnLinks(_links.Apply(message)); break;
             case Serve { Subtype: Unicast.Subtype } m: _dispatcher.Records = m.Server; break;
             case Serve m: _handlers[m.Subtype] = m.Server; break;
@@ -117,7 +117,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             case Unicast m: _unicast.Send(m); break;
             case SendRouted m: _unicast.Send(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m); break;
-            case SessionProtocol.ILinkRequest m: Context.Parent.Tell(m); break;
+            case OnDemandProtocol.ILinkRequest m: Context.Parent.Tell(m); break;
             case MembersProtocol.Need m: _handlers.GetValueOrDefault(Subtypes.Member)?.Tell(m); break;
             case LinkRecordsReceived m: OnLinkRecords(m); break;
             case LearnRoute m: OnAnnounced(m); break;
@@ -228,7 +228,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
         _links = links;
     }
 
-    private void OnLinks(SessionProtocol.OnDemandLinks links)
+    private void OnLinks(OnDemandProtocol.LinksChanged links)
     {
         _nextHops.OnDemandLinks = links.Links;
         if (links.Links.ContainsKey(links.Changed))

@@ -36,7 +36,8 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
     /// <summary>Removes and returns the publications that may be carried over to another network.</summary>
     /// <remarks>None of them has been sent on a link. Carrying over requires the publisher's consent and keeps the original deadline.</remarks>
     public IEnumerable<(IPublication Command, IActorRef Asker)> TakeCarried() =>
-        _outbox.TakeWhere(waiting => NetworkRules.IsCarried(waiting.Command, network, mesh.Settings.Fallback))
+        _outbox.TakeWhere(waiting => NetworkRules.IsCarried(
+                waiting.Command.Options, isBridged: waiting.Command is PublishBroadcast { Bridge: not null }, network, mesh.Settings.Fallback))
             .Select(taken => (taken.Item.Command switch
             {
                 PublishBroadcast broadcast => broadcast with { WaitsUntil = taken.Until },

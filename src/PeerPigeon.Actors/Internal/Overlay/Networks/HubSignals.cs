@@ -93,7 +93,7 @@ internal sealed class HubSignals(
         if (Roster?.TryReceive(from, data, throughMesh: false) == true)
             return;
         if (StreamLinkSignals.IsWrapped(data))
-            streams.Tell(new TransferProtocol.Signal(from, kind, data));
+            streams.Tell(new OnDemandProtocol.Signal(from, kind, data));
         else if (kind != SignalKind.Offer)
             OnAnswer(from, kind, data);
         else if (Roster?.Refuse(from, data) is [_, ..] answers)

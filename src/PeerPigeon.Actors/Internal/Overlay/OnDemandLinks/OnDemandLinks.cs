@@ -166,10 +166,10 @@ internal sealed class OnDemandLinks(
         if (best is null && !_published.ContainsKey(peer))
             return false;
         _published = best is null ? _published.Remove(peer) : _published.SetItem(peer, best);
-        SessionProtocol.OnDemandLinks snapshot = new(network, _published, peer);
+        OnDemandProtocol.LinksChanged snapshot = new(network, _published, peer);
         router.Tell(snapshot);
-        mesh.Messaging?.Tell(snapshot);
-        mesh.Storage?.Tell(snapshot);
+        foreach (IActorRef receiver in mesh.Receivers.Values)
+            receiver.Tell(snapshot);
         return best is not null;
     }
 
@@ -210,5 +210,5 @@ internal sealed class OnDemandLinks(
     }
 
     private void Signal(PeerId to, LinkUse use, SignalKind kind, RawJson data, bool throughMesh) =>
-        context.Parent.Tell(new TransferProtocol.Signal(to, kind, StreamLinkSignals.Wrap(data, use), throughMesh));
+        context.Parent.Tell(new OnDemandProtocol.Signal(to, kind, StreamLinkSignals.Wrap(data, use), throughMesh));
 }

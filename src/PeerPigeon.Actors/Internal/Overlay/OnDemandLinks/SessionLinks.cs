@@ -33,7 +33,7 @@ internal sealed class SessionLinks
 
     private int Limit => _mesh.Settings.Messaging.Links;
 
-    public void Request(SessionProtocol.LinkWanted request)
+    public void Request(OnDemandProtocol.LinkWanted request)
     {
         // The sessions do not know an open link if their actor has restarted.
         if (_links.Publish(request.Member) || Limit == 0 || _mesh.IsFallbackNetwork || _links.FindMember(request.Member) is not { } member)

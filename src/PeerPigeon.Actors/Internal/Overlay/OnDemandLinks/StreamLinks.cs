@@ -35,7 +35,7 @@ internal sealed class StreamLinks
 
     private StreamSettings Settings => _mesh.Settings.Stream;
 
-    public void Open(TransferProtocol.OpenToMember open, IActorRef asker)
+    public void Open(OnDemandProtocol.OpenToMember open, IActorRef asker)
     {
         OnDemandLink? link = _links.Find(open.To, LinkUse.OutgoingStreams);
         if (link is null && Refusal(open) is { } refused)
@@ -133,7 +133,7 @@ internal sealed class StreamLinks
             DispatchWaiting(link);
     }
 
-    private MeshProtocol.Refused? Refusal(TransferProtocol.OpenToMember open)
+    private MeshProtocol.Refused? Refusal(OnDemandProtocol.OpenToMember open)
     {
         string? obstacle = _mesh.IsFallbackNetwork ? "in the fallback network streams reach only neighbours"
             : _links.FindMember(open.To) is not { } member ? $"it is not a known member of '{_network}'"

@@ -66,11 +66,11 @@ public static class RemotePeerProtocol
     public sealed record SendForReceipt(ReadOnlyMemory<byte> Utf8, FrameId Message) : ICommand;
 
     /// <summary>Put a header and its binary frame on the link; answered with <see cref="BinaryTaken"/>.</summary>
-    public sealed record SendBinary(ReadOnlyMemory<byte> Bytes) : ICommand;
+    public sealed record SendBinary(ReadOnlyMemory<byte> Bytes) : ICommand, IAwaitsReply;
 
     /// <summary>Begin a stream; answered with <see cref="StreamTaken"/> or <see cref="MeshProtocol.Refused"/>.</summary>
     /// <param name="Init">Creates the first frame from the stream id and a timestamp.</param>
-    public sealed record OpenStream(Func<string, long, StreamFrame.Init> Init) : ICommand
+    public sealed record OpenStream(Func<string, long, StreamFrame.Init> Init) : ICommand, IAwaitsReply
     {
         /// <summary>The frame to send instead if the neighbour supports transfers.</summary>
         internal LinkControl.TransferOpen? Transfer { get; init; }
@@ -83,10 +83,10 @@ public static class RemotePeerProtocol
     }
 
     /// <summary>Send a chunk of a stream; answered with <see cref="ChunkTaken"/> once the link took it, or <see cref="StreamBroken"/>.</summary>
-    public sealed record SendChunk(string StreamId, long Index, ReadOnlyMemory<byte> Bytes) : ICommand;
+    public sealed record SendChunk(string StreamId, long Index, ReadOnlyMemory<byte> Bytes) : ICommand, IAwaitsReply;
 
     /// <summary>End a stream whose chunks were all taken; answered as a chunk is.</summary>
-    public sealed record EndStream(string StreamId, long Chunks) : ICommand;
+    public sealed record EndStream(string StreamId, long Chunks) : ICommand, IAwaitsReply;
 
     /// <summary>Aborts an outgoing stream.</summary>
     public sealed record AbortStream(string StreamId, string Reason) : ICommand;

@@ -21,7 +21,7 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
     private readonly RosterWatch? _watch;
     private bool _hasWaited;
 
-    private RosterActor(MeshContext mesh, ManagedNetwork network, MeshView view, Memory memory)
+    private RosterActor(MeshContext mesh, ManagedNetwork network, OverlayView view, Memory memory)
     {
         ILoggingAdapter log = Context.GetLogger();
         (_network, _memory, _clock) = (network, memory, new(this, Context.System.Scheduler));
@@ -29,7 +29,7 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
         _requests = new(mesh, network, Send, _clock, log);
         _answers = new(mesh, network, _administration, Send, () => IsCurrent, _clock);
         _polls = new(network, view, Send, _clock);
-        _log = new(mesh, network, view, _clock, log);
+        _log = new(mesh, network, _clock, log);
         _hasWaited = network.Roster.Members.Count <= 1 && !network.Roster.OpenInvitations.Any();
         network.Access.Report = _log.OnDenied;
         _watch = RosterWatch.Start(network, Self);
@@ -41,7 +41,7 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
 
     private bool IsCurrent => _hasWaited || _network.HasCompared;
 
-    public static Props Props(MeshContext mesh, ManagedNetwork network, MeshView view)
+    public static Props Props(MeshContext mesh, ManagedNetwork network, OverlayView view)
     {
         Memory memory = new();
         return ActorFactory<RosterActor>.Props(() => new RosterActor(mesh, network, view, memory));

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Logs the changes of the roster and of this peer's admission, and counts and logs denials.</summary>
-internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, MeshView view, IActorClock clock, ILoggingAdapter log)
+internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActorClock clock, ILoggingAdapter log)
 {
     private const int MaxLines = 16;
 
@@ -49,7 +49,6 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, MeshVi
         foreach (MeshRoster.Statement added in network.Read(journal => RosterReports.History(journal.Graph, _roster, first)))
             MeshLog.RosterChanged.To(log, added.Id, added.IsVoid ? $"{added.Description} (void)" : added.Description);
         WarnOfConflicts(before);
-        WarnOfEndpoints(before.Find(network.Self), _roster.Find(network.Self));
     }
 
     private void WarnOfConflicts(Roster before)
@@ -62,19 +61,5 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, MeshVi
         }
 
         static bool HasConflict(RosterEntry? member) => member is { SharesName: true } or { IsContested: true };
-    }
-
-    private void WarnOfEndpoints(RosterEntry? before, RosterEntry? self)
-    {
-        foreach (Endpoint endpoint in self is null ? [] : view.Endpoints.Current.Endpoints)
-        {
-            // A subscription that feeds a handler is judged with that handler, for which either right is enough.
-            if (endpoint is Subscription { Options.AcceptsPublications: true })
-                continue;
-            (Permission needed, string pattern) =
-                endpoint is Subscription ? (Permission.Subscribe, endpoint.Pattern) : (Permission.Serve, ServiceNames.SubjectOf(endpoint.Pattern));
-            if (before is null || RosterAccess.CanReceive(before, needed, pattern, endpoint.Options))
-                network.Access.DenyPattern(needed, pattern, endpoint.Options);
-        }
     }
 }

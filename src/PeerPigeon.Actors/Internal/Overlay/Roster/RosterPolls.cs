@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Finds out which members have the latest roster. It asks only when an admin wants to know, so that a change costs no replies.</summary>
 /// <remarks>The answers pace the polls, as in TCP's slow start. Sent all at once, they would congest slow neighbours.</remarks>
-internal sealed class RosterPolls(ManagedNetwork network, MeshView view, Action<RosterProtocol.Signal> send, IActorClock clock)
+internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Action<RosterProtocol.Signal> send, IActorClock clock)
 {
     private const int MinWindow = 4, MaxWindow = 64;
 

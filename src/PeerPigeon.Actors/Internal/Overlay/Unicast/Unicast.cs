@@ -1,17 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
-
-/// <summary>The protocols that run between two members.</summary>
-internal enum UnicastKind
-{
-    Record,
-    Document,
-    Signal,
-    Session,
-}
 
 /// <summary>
 /// A datagram to one member, and the command that makes a router send it. It may be lost or reordered, so its protocol retransmits.
@@ -44,4 +36,17 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
         : content.Utf8.Span.StartsWith("{\"kind\":\"documents\""u8) ? UnicastKind.Document
         : content.Utf8.Span.StartsWith("{\"kind\":\"signal\""u8) ? UnicastKind.Signal
         : UnicastKind.Record;
+}
+
+/// <summary>A datagram for this peer, on its way to the actor that has registered for its kind (<see cref="MeshContext.Receivers"/>).</summary>
+internal sealed record UnicastReceived(NetworkName Network, PeerId From, RawJson Content) : IDeadLetterSuppression
+{
+    /// <summary>Its frame, if the receiver has to authenticate the sender.</summary>
+    public GossipFrame? Unverified { get; init; }
+
+    /// <summary>Its part of the link's receive window, which the receiver releases.</summary>
+    public InboundFrame? Inbound { get; init; }
+
+    public static UnicastReceived OnLink(NetworkName network, NetworkRouterProtocol.LinkRecordsReceived received) =>
+        new(network, received.From, received.Content) { Inbound = received.Inbound };
 }

@@ -28,10 +28,10 @@ internal sealed class UnicastDispatcher(
     {
         GossipFrame frame = route.Frame;
         UnicastKind kind = Unicast.KindOf(frame.Content);
-        if (kind == UnicastKind.Session && mesh.Messaging is { } sessions)
+        if (kind == UnicastKind.Session && mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
         {
             GossipFrame? unverified = signature.Status == FrameStanding.Verified ? null : frame;
-            sessions.Tell(new SessionProtocol.PacketReceived(network, frame.From, frame.Content, unverified, route.Inbound));
+            sessions.Tell(new UnicastReceived(network, frame.From, frame.Content) { Unverified = unverified, Inbound = route.Inbound });
             return;
         }
 
@@ -48,9 +48,9 @@ internal sealed class UnicastDispatcher(
     public void Dispatch(LinkRecordsReceived received)
     {
         UnicastKind kind = Unicast.KindOf(received.Content);
-        if (kind == UnicastKind.Session && mesh.Messaging is { } sessions)
+        if (kind == UnicastKind.Session && mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
         {
-            sessions.Tell(SessionProtocol.PacketReceived.OnLink(network, received));
+            sessions.Tell(UnicastReceived.OnLink(network, received));
         }
         else if (kind == UnicastKind.Record && Records is { } records)
         {
@@ -80,7 +80,7 @@ internal sealed class UnicastDispatcher(
         if (isRouted && pairs?.TryOpen(from, payload, out payload) == false)
             mesh.Counters.Drop(DropReason.NotOpened);
         else
-            mesh.Storage?.Tell(new StorageProtocol.DocumentMessageReceived(network, from, payload), ActorRefs.NoSender);
+            mesh.ReceiverOf(UnicastKind.Document)?.Tell(new UnicastReceived(network, from, payload), ActorRefs.NoSender);
     }
 
     private bool IsWithinRate(PeerId via, double cost)

@@ -8,6 +8,9 @@ internal interface ISessionHandler
     /// <summary>Whether it has no work in progress, so that the session may time out.</summary>
     bool IsIdle { get; }
 
+    /// <summary>The size of the messages that wait to be taken. A server's count towards the memory limit of all sessions.</summary>
+    long QueuedBytes => 0;
+
     /// <summary>Takes the next message when the window has room. After null, call <see cref="Session.TransmitSoon"/> when there is more.</summary>
     /// <param name="segment">The number of the segment in which the message will begin.</param>
     SessionMessage? TakeNext(long segment);
@@ -37,9 +40,6 @@ internal interface ISessionClient : ISessionHandler
 /// <summary>The protocol above a <see cref="ServerSession"/>.</summary>
 internal interface ISessionServer : ISessionHandler
 {
-    /// <summary>The size of the messages that wait to be taken.</summary>
-    long QueuedBytes { get; }
-
     /// <summary>Called at the deadlines that were given to <see cref="Session.IsDue"/>, and possibly earlier.</summary>
     void OnTimer();
 }

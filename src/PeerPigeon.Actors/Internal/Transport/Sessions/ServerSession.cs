@@ -9,6 +9,7 @@ internal sealed class ServerSession : Session
     private readonly ISessionAcceptor _acceptor;
     private readonly ISessionServer _server;
     private readonly byte[] _welcome = new byte[SessionCipher.WelcomeBytes];
+    private ISessionHandler? _protocol;
     private int _welcomes;
     private TimeSpan? _welcomedAt;
 
@@ -33,9 +34,11 @@ internal sealed class ServerSession : Session
     public long BufferedBytes { get; private set; }
 
     public override bool IsFlushed => base.IsFlushed
-        && (IsSilent || (_server is { IsIdle: true, QueuedBytes: 0 } && Channel.Deadline is null));
+        && (IsSilent || (_server.IsIdle && QueuedBytes == 0 && Channel.Deadline is null));
 
-    protected override ISessionHandler Handler => _server;
+    protected override ISessionHandler Handler => _protocol ?? _server;
+
+    private long QueuedBytes => _server.QueuedBytes + (_protocol?.QueuedBytes ?? 0);
 
     public void SendWelcome()
     {
@@ -54,7 +57,7 @@ internal sealed class ServerSession : Session
     {
         base.Transmit();
         if (!IsClosed)
-            SetBuffered(_server.QueuedBytes + Channel.BufferedBytes);
+            SetBuffered(QueuedBytes + Channel.BufferedBytes);
     }
 
     // The first data answers the welcome. Without that measurement, the first reply would time out on every slow path.
@@ -82,6 +85,7 @@ internal sealed class ServerSession : Session
             case SessionMessage.TunnelConnect m: Tunnels.Accept(m, m.Service, _acceptor); break;
             case SessionMessage.TunnelOpen m: Tunnels.Accept(m, m.Protocol, _acceptor); break;
             case SessionMessage.TunnelMessage m: Tunnels.Handle(m); break;
+            case var _ when Table.ProtocolOf(message) is { } accept: (_protocol ??= accept(this)).OnMessage(message, sentAt); break;
             default: _server.OnMessage(message, sentAt); break;
         }
     }
@@ -90,6 +94,7 @@ internal sealed class ServerSession : Session
     {
         SetBuffered(0);
         _server.OnClosed();
+        _protocol?.OnClosed();
     }
 
     private void SetBuffered(long bytes)

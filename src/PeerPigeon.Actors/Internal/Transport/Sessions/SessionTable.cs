@@ -15,6 +15,7 @@ internal sealed class SessionTable(SessionTransport transport)
     private readonly Dictionary<PeerIdentity, List<Session>> _byPeer = [];
     private readonly TwoGenerationDictionary<PeerIdentity, RateLimit> _clientHandshakes = new(1024);
     private readonly RateLimit _handshakes = new(perSecond: 500, burst: 2000);
+    private readonly Dictionary<Type, Func<ServerSession, ISessionHandler>> _protocols = [];
     private int _servers;
     private long _bufferedBytes;
 
@@ -29,10 +30,17 @@ internal sealed class SessionTable(SessionTransport transport)
 
     private IEnumerable<Session> All => _byPeer.Values.SelectMany(sessions => sessions);
 
+    /// <summary>Registers a protocol that uses sessions of its own. The first message of this type passes a session from the acceptor to it.</summary>
+    public void Register<TMessage>(Func<ServerSession, ISessionHandler> accept)
+        where TMessage : SessionMessage => _protocols.Add(typeof(TMessage), accept);
+
+    /// <summary>For a server session: what serves the protocol of a message; null if that is the acceptor's.</summary>
+    public Func<ServerSession, ISessionHandler>? ProtocolOf(SessionMessage message) => _protocols.GetValueOrDefault(message.GetType());
+
     /// <summary>Opens a session. Its handshake starts with the first <see cref="Session.TransmitSoon"/>.</summary>
     public ClientSession Open(PeerId server, ISessionClient client) => Add(new ClientSession(this, server, client));
 
-    public void OnPacket(SessionProtocol.PacketReceived received)
+    public void OnPacket(UnicastReceived received)
     {
         PeerId from = received.From.ToLowerCase();
         if (!SessionPacket.TryRead(received.Content, out SessionPacket packet))
@@ -72,7 +80,7 @@ internal sealed class SessionTable(SessionTransport transport)
             OnLinkChanged(change.Entry.Peer);
     }
 
-    public void OnLinks(SessionProtocol.OnDemandLinks links)
+    public void OnLinks(OnDemandProtocol.LinksChanged links)
     {
         transport.OnDemandLinks = links.Links;
         OnLinkChanged(links.Changed);
@@ -159,11 +167,11 @@ internal sealed class SessionTable(SessionTransport transport)
         return limit.TryTake(transport.Clock.Now) && _handshakes.TryTake(transport.Clock.Now);
     }
 
-    private bool IsAuthentic(SessionProtocol.PacketReceived received) =>
+    private bool IsAuthentic(UnicastReceived received) =>
         received.Unverified is not { } frame || transport.Mesh.Ports.Verifier.IsVerified(frame);
 
     // The client may still use the key of an evicted session that a repeated hello has replaced. It detects that from the welcome.
-    private void OnUndecryptable(Session session, SessionProtocol.PacketReceived received)
+    private void OnUndecryptable(Session session, UnicastReceived received)
     {
         transport.Mesh.Counters.Drop(DropReason.NotOpened);
         if (session is ServerSession { IsConfirmed: false } server && TryTakeHandshake(server.Peer) && IsAuthentic(received))

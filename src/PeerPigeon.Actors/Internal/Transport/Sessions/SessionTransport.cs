@@ -61,7 +61,7 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
         ? Managed?.Access.Deny(client, Permission.Use, server, Permission.Use, Features.Remoting)
         : Managed?.Access.Deny(client, Permission.Call, server, Permission.Serve, service);
 
-    public void RequestLink(PeerId member, bool hasTunnel) => owner.Tell(new SessionProtocol.LinkWanted(member, hasTunnel));
+    public void RequestLink(PeerId member, bool hasTunnel) => owner.Tell(new OnDemandProtocol.LinkWanted(member, hasTunnel));
 
     public void Send(PeerId to, SessionPacket packet, int retry = 0) => Send(to, LinkTo(to), packet, retry);
 
@@ -70,7 +70,7 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
     {
         if (to == mesh.Self)
         {
-            actor.Tell(new SessionProtocol.PacketReceived(network, to, packet.ToJson(), Unverified: null, Inbound: null));
+            actor.Tell(new UnicastReceived(network, to, packet.ToJson()));
             return;
         }
 

@@ -44,7 +44,7 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
     private InvalidOperationException Fault(string reason) => new($"the handler of '{Pattern}' {reason}");
 
     private sealed class ScopedHandler<T>(MeshView view, HandlerRegistration registration, IServiceScopeFactory scopes)
-        : RequestHandler<T>(view, registration.Pattern, registration.Options with { AcceptsPublications = true })
+        : RequestHandler<T>(view.Messaging, registration.Pattern, registration.Options with { AcceptsPublications = true })
     {
         private readonly WorkCounter _running = view.Endpoints.Running;
 

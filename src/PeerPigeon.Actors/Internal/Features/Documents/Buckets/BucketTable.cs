@@ -24,7 +24,7 @@ internal sealed class BucketTable
         (_settings, _cipher) = (context.Mesh.Settings.Documents.Buckets, context.Mesh.Ports.Networks?.Find(home));
         _quotas = _settings.Quotas.Where(quota => quota.Key != BucketName.Wildcard)
             .ToDictionary(quota => IdOf(BucketName.Parse(quota.Key)), quota => quota.Value);
-        context.View.Documents.Clear();
+        context.Documents.Clear();
         Default = Add(BucketName.DefaultId, BucketName.Default, _settings.Keeps(BucketName.Default));
         foreach (BucketName name in _settings.Names.Where(name => !name.IsDefault))
             Add(IdOf(name), name, isKept: true);
@@ -95,9 +95,9 @@ internal sealed class BucketTable
         foreach (BucketStore idle in All.Skip(1).Where(store => store.IsIdle && store.Bucket.UsedAt <= idleSince)
             .Where(store => store.Bucket.Name is not { } name || !_settings.Names.Contains(name)).Take(_stores.Count - limit).ToArray())
         {
-            idle.End("the bucket was closed");
+            idle.End("the bucket was closed", new(MeshErrors.Internal, "the bucket was closed; try again"));
             _stores.Remove(idle.Bucket.Id);
-            _context.View.Documents.Remove(idle.Bucket.Id);
+            _context.Documents.Remove(idle.Bucket.Id);
         }
 
         return _stores.Count <= limit;
@@ -106,7 +106,7 @@ internal sealed class BucketTable
     private BucketStore Add(ulong id, BucketName? name, bool isKept)
     {
         bool isDefault = id == BucketName.DefaultId;
-        Bucket bucket = new(id, _home, _context.View.Documents.Add(id)) { Name = name, IsKept = isKept };
+        Bucket bucket = new(id, _home, _context.Documents.Add(id)) { Name = name, IsKept = isKept };
         BucketAccess? access = _context.Mesh.Ports.Managed is { } managed ? new(managed, bucket, _context.LateWrites!) : null;
         StorageContext context = _context with
         {

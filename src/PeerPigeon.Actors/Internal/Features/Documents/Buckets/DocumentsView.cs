@@ -19,6 +19,9 @@ internal sealed class DocumentsView
     /// <summary>Null until the mesh has started.</summary>
     internal volatile DocumentSettings? Settings;
 
+    /// <summary>The subscribers to document changes.</summary>
+    public DocumentFeeds Feeds { get; } = new();
+
     public TimeSpan CatchUpTimeout => (Settings ?? DocumentSettings.Default).CatchUpTimeout;
 
     public BucketState? Find(ulong bucket) => _buckets.GetValueOrDefault(bucket);

@@ -41,7 +41,6 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
     public void Block(Block block, Action<object> reply) => buckets.Default.Write(block, answer =>
     {
         long dropped = answer is Total ? buckets.All.Skip(1).Sum(store => store.Blocked.Sweep()) : 0;
-        buckets.Default.Queues!.DropBlocked();
         foreach (BucketStore store in buckets.All.Where(store => store.IsActive))
             store.Sync.Resync();
         reply(answer is Total total ? new Total(total.Value + dropped) : answer);

@@ -128,7 +128,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     private void Demand(PeerId member, int bytes, bool isUrgent)
     {
         if (PathTo(member).Demand.Add(bytes, isUrgent, Clock.Now - DateTimeOffset.UnixEpoch))
-            Tell(new SessionProtocol.LinkWanted(member, HasTunnel: false));
+            Tell(new OnDemandProtocol.LinkWanted(member, HasTunnel: false));
     }
 
     private Path PathTo(PeerId member)

@@ -19,13 +19,13 @@ internal sealed class Receivers
     public Receivers(QueueContext context)
     {
         _context = context;
-        context.View.Endpoints.Changed += OnChanged;
+        context.Endpoints.Changed += OnChanged;
     }
 
     /// <summary>Raised when a topic may have gained a receiver.</summary>
     public event Action? Changed;
 
-    private EndpointRegistry Registry => _context.View.Endpoints;
+    private EndpointRegistry Registry => _context.Endpoints;
 
     /// <summary>The lower of two attempt limits, where 0 is none.</summary>
     public static int LimitOf(int first, int? second) => first > 0 && second > 0 ? Math.Min(first, second.Value) : Math.Max(first, second ?? 0);

@@ -302,7 +302,7 @@ internal sealed class DurableOutbox
 
     private void Send(OutgoingMessage message, bool isOld)
     {
-        _context.View.Endpoints.ExpectReceipts();
+        _context.Endpoints.ExpectReceipts();
         Table.SetTimer(message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0), () => Expire(message));
         if (!message.IsWork)
             _forwarder.Add(message.Item = new(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld });

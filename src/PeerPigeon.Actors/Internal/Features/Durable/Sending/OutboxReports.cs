@@ -29,7 +29,7 @@ internal sealed class OutboxReports
             : _context.Ledger.Get(OutcomeLedger.Own, id) is not QueueState.Waiting and var known ? known
             : _context.Now < id.RetainedUntil && _wasHandledAsDocument(id) ? QueueState.Handled
             : QueueState.Waiting;
-        return state != QueueState.Waiting ? (null, state) : throw _context.View.Queue.OtherNetworks.Explain(id) ?? new MeshException(
+        return state != QueueState.Waiting ? (null, state) : throw _context.Queue.OtherNetworks.Explain(id) ?? new MeshException(
             MeshErrors.NotFound,
             $"this peer knows no durable message {Labels.Quote(messageId)} in '{_context.Network}'; "
             + $"ask the peer that enqueued it, at most {DurableId.RetentionDays} days after its expiry, or for work after its outcome");
@@ -125,7 +125,7 @@ internal sealed class OutboxReports
         MeshException? error = message.State == QueueState.Handled ? null : Explain(message, message.Outcome);
         if (error is { Code: not MeshErrors.Cancelled })
             _context.Warn(message.MessageId, error.Message);
-        _context.Journal.AfterCommit(() => _context.View.Queue.OnFinished(message.MessageId, error));
+        _context.Journal.AfterCommit(() => _context.Queue.OnFinished(message.MessageId, error));
     }
 
     private MeshException Explain(OutgoingMessage? message, Outcome outcome)

@@ -6,14 +6,14 @@ namespace PeerPigeon.Actors;
 /// <summary>Subscribes to the pattern of a handler, and passes it the publications one at a time, which keeps their order.</summary>
 internal sealed class PublicationPump
 {
-    private readonly MeshView _view;
+    private readonly MessagingView _view;
     private readonly RequestHandler _handler;
     private readonly Subscription _subscription;
     private readonly Task _loop;
     private TimeSpan _stopBy;
     private volatile bool _isStopping;
 
-    private PublicationPump(MeshView view, RequestHandler handler)
+    private PublicationPump(MessagingView view, RequestHandler handler)
     {
         (_view, _handler) = (view, handler);
         _subscription = new(handler.Pattern, handler.Options with { AcceptDurable = false });
@@ -25,7 +25,7 @@ internal sealed class PublicationPump
     }
 
     /// <summary>Starts a pump that runs until the host stops.</summary>
-    public static void Start(MeshView view, RequestHandler handler)
+    public static void Start(MessagingView view, RequestHandler handler)
     {
         PublicationPump pump = new(view, handler);
         view.Endpoints.Stopping += () => _ = pump.DrainAsync();

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Deserializes a message, calls the application in a consumer span, and turns its result or exception into a reply.</summary>
-internal abstract class RequestHandler<TRequest>(MeshView view, string pattern, ReceiveOptions options)
+internal abstract class RequestHandler<TRequest>(MessagingView view, string pattern, ReceiveOptions options)
     : RequestHandler(view.Endpoints, pattern, options)
 {
     /// <summary>Runs the application's code.</summary>
@@ -18,7 +18,7 @@ internal abstract class RequestHandler<TRequest>(MeshView view, string pattern, 
 
     protected sealed override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
     {
-        using Activity? span = MeshActivities.StartConsumer(delivery);
+        using Activity? span = ConsumerSpans.Start(delivery);
         long? started = MessagingMeters.StartProcessing();
         TopicMessage<TRequest>? request = null;
         string? errorType = null;
@@ -58,7 +58,7 @@ internal abstract class RequestHandler<TRequest>(MeshView view, string pattern, 
 
 /// <summary>The handler that <c>Handle</c> registers.</summary>
 internal sealed class RequestHandler<TRequest, TReply>(
-    MeshView view, string pattern, ReceiveOptions options, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler)
+    MessagingView view, string pattern, ReceiveOptions options, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler)
     : RequestHandler<TRequest>(view, pattern, options)
 {
     protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<TRequest> message, CancellationToken cancel) =>

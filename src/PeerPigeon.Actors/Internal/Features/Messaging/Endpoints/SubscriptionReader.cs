@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The result of <c>SubscribeAsync</c>. Each enumeration registers a <see cref="Subscription"/> and deserializes its messages.</summary>
-internal sealed class SubscriptionReader<T>(MeshView view, string pattern, ReceiveOptions options, CancellationToken stop)
+internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, ReceiveOptions options, CancellationToken stop)
     : IAsyncEnumerable<TopicMessage<T>>
 {
     public IAsyncEnumerator<TopicMessage<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
@@ -14,7 +14,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
     // Not an async iterator: Activity.Current reaches the body of the caller's loop only if a synchronous member sets it.
     private sealed class Enumerator : IAsyncEnumerator<TopicMessage<T>>
     {
-        private readonly MeshView _view;
+        private readonly MessagingView _view;
         private readonly Subscription _subscription;
         private readonly CancellationToken _callToken, _loopToken;
         private readonly CancellationTokenSource _ended;
@@ -23,7 +23,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
         private Activity? _span;
         private long? _started;
 
-        public Enumerator(MeshView view, Subscription subscription, CancellationToken callToken, CancellationToken loopToken)
+        public Enumerator(MessagingView view, Subscription subscription, CancellationToken callToken, CancellationToken loopToken)
         {
             (_view, _subscription, _callToken, _loopToken) = (view, subscription, callToken, loopToken);
             _ended = CancellationTokenSource.CreateLinkedTokenSource(callToken, loopToken, view.Ending.Answers);
@@ -37,7 +37,7 @@ internal sealed class SubscriptionReader<T>(MeshView view, string pattern, Recei
             get
             {
                 if (_delivery is not null && _span is null)
-                    _current = _current!.In(_span = MeshActivities.StartConsumer(_delivery));
+                    _current = _current!.In(_span = ConsumerSpans.Start(_delivery));
                 return _current!;
             }
         }

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Runs the application's handler for each stream that a member opens to one service, outside the actors.</summary>
-internal sealed class ServiceListener(MeshView view, string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
+internal sealed class ServiceListener(MessagingView view, string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
     : Endpoint(ServiceNames.TopicOf(ServiceNames.Check(service)), new() { AcceptDurable = false }), IAsyncDisposable
 {
     private readonly Lock _gate = new();
@@ -66,7 +66,7 @@ internal sealed class ServiceListener(MeshView view, string service, Func<Servic
         Task watching = CancelWhenBrokenAsync(tunnel, cancellation);
         try
         {
-            ServiceStream stream = new(tunnel, view);
+            ServiceStream stream = new(tunnel, view.Overlay);
             await handler(stream, stream.Member, cancellation.Token);
         }
         catch (Exception error)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MessagingProtocol;
+using static PeerPigeon.Actors.ProfileProtocol;
 
 namespace PeerPigeon.Actors;
 
@@ -21,6 +22,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     private readonly List<Flush> _flushes = [];
     private readonly Lazy<Random> _random;
     private readonly RosterWatch? _watch;
+    private readonly EndpointRights? _rights;
 
     private MessagingActor(MeshContext mesh, MeshView view, SortedDictionary<NetworkName, NetworkStarted> started)
     {
@@ -30,6 +32,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         _clock = new(this, Context.System.Scheduler);
         _random = new(mesh.Ports.NewRandom);
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);
+        _rights = mesh.Ports.Managed is { } managed ? new(managed, view.Endpoints) : null;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -74,17 +77,17 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         {
             case CommandQueue m: m.Run(Handle); break;
             case INetworkCall m: OnCall(m); break;
-            case SessionProtocol.PacketReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
+            case UnicastReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
             case IncomingMessages.Handled m: m.Server.OnHandled(m.Outcome); break;
             case QueueSessions.ICommand m: Find(m.Network)?.Queues.On(m); break;
             case SessionProtocol.TunnelWritten m: m.Session.Tunnels.OnWritten(m.Tunnel); break;
-            case SessionProtocol.OnDemandLinks m: Find(m.Network)?.OnLinks(m); break;
+            case OnDemandProtocol.LinksChanged m: Find(m.Network)?.OnLinks(m); break;
             case ActorClock.Due m: m.Call(); break;
             case CancelAsk m: Find(m.Call.Network)?.Cancel(m.Call); break;
             case EndpointsChanged: OnEndpointsChanged(); break;
             case MembersProtocol.MembersChanged m: Find(m.Network)?.OnMembers(m); break;
             case Counted m: Find(m.Network)?.OnCounted(m.Expected); break;
-            case RosterProtocol.Changed: _networks.ForEach(network => network.OnRosterChanged()); break;
+            case RosterProtocol.Changed: _rights?.OnRosterChanged(); _networks.ForEach(network => network.OnRosterChanged()); break;
             case LinkTable m: Find(m.Network)?.OnLinks(m); break;
             case NetworkStarted m: OnStarted(m); break;
             case Terminated m: OnStopped(_started.Values.FirstOrDefault(started => started.Router.Equals(m.ActorRef))); break;

@@ -1,5 +1,3 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
 /// <summary>How long a call may hold up a stopping host. These limits apply in addition to the call's own deadline.</summary>
@@ -27,18 +25,4 @@ internal sealed record CallLimits(TimeSpan WithoutLink, TimeSpan? WithoutProgres
         long seen = 0;
         return OpenEnded with { HasAdvanced = () => seen != (seen = progress()) };
     }
-
-    /// <returns>Null for local work, and for a call that needs no limit beside its own deadline.</returns>
-    public static CallLimits? Of(MeshProtocol.ICommand command, MeshView view) => command switch
-    {
-        MeshProtocol.SendBroadcast { Options.Track: not null } or MeshProtocol.SendStream => OpenEnded,
-        MeshProtocol.SendBroadcast => NeedsLink,
-        MeshProtocol.SendJson direct => OfDirectMessage(direct.To, view),
-        MeshProtocol.UseDht or MeshProtocol.ListNetworks => MayNeedLink,
-        MeshProtocol.UseStorage { Command: StorageProtocol.AwaitCatchUp or StorageProtocol.AwaitCopies } => MayNeedLink,
-        _ => null,
-    };
-
-    // A message to a peer that is not there only waits for it to appear.
-    private static CallLimits OfDirectMessage(PeerId to, MeshView view) => new(TimeSpan.Zero, GracePeriod) { HasAdvanced = () => view.MayReach(to) };
 }

@@ -5,13 +5,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The commands and replies of the <see cref="MeshActor"/>, the only actor that the public API sends to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MeshProtocol
+// The commands. Their base type and the common replies are in the base layer, because every actor answers calls.
+public static partial class MeshProtocol
 {
-    /// <summary>A command to the mesh; answered with <see cref="Done"/>, the router's reply, or <see cref="Refused"/>.</summary>
-    public interface ICommand;
-
     /// <summary>Connects to this hub, or to the configured one, and stays connected.</summary>
     public sealed record ConnectMesh(Uri? Hub) : ICommand;
 
@@ -67,18 +63,6 @@ public static class MeshProtocol
         internal NetworkName? Network { get; init; }
     }
 
-    /// <summary>Runs a document storage command.</summary>
-    internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand
-    {
-        /// <summary>The home network in which the call began; null for the current one.</summary>
-        public NetworkName? Network { get; init; }
-
-        public BucketName Bucket { get; init; } = BucketName.Default;
-
-        /// <summary>Selects a store by id instead, whether or not its name is known and it is still kept.</summary>
-        public ulong? BucketId { get; init; }
-    }
-
     /// <summary>Accepts newcomers to the home network through this hub connection, in addition to the mesh's own.</summary>
     internal sealed record MeetNewcomers(ISignalingConnection Hub) : ICommand;
 
@@ -87,12 +71,4 @@ public static class MeshProtocol
 
     /// <summary>Reply to <see cref="ListNetworks"/>: the networks that the hub lists.</summary>
     public sealed record NetworksListed(ImmutableArray<NetworkListing> Networks);
-
-    /// <summary>Reply: the command succeeded.</summary>
-    public sealed record Done;
-
-    /// <summary>Reply: the command failed.</summary>
-    /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
-    /// <param name="Message">A description that names the subject, the value, the limit and the remedy.</param>
-    public sealed record Refused(string Code, string Message);
 }

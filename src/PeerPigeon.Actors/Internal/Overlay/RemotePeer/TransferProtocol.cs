@@ -33,16 +33,6 @@ internal static class TransferProtocol
     /// <param name="Peer">The sender.</param>
     /// <param name="Frame">The frame to send to the sender.</param>
     public sealed record FromReader(PeerId Peer, LinkControl.Transfer Frame) : IDeadLetterSuppression;
-
-    /// <summary>Open a stream to a member that is not a neighbour.</summary>
-    public sealed record OpenToMember(PeerId To, RemotePeerProtocol.OpenStream Stream);
-
-    /// <summary>A signal of a link for streams, on its way in or out.</summary>
-    /// <param name="Peer">The other side.</param>
-    /// <param name="Kind">Offer, answer or candidate.</param>
-    /// <param name="Data">Wrapped by <see cref="StreamLinkSignals"/>.</param>
-    /// <param name="ThroughMesh">Whether members are to carry it although there is a hub.</param>
-    public sealed record Signal(PeerId Peer, SignalKind Kind, RawJson Data, bool ThroughMesh = false) : IDeadLetterSuppression;
 }
 
 /// <summary>The cumulative status of an outgoing transfer on one link.</summary>

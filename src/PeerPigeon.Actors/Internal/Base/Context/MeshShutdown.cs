@@ -9,6 +9,8 @@ namespace PeerPigeon.Actors;
 [SuppressMessage("Design", "CA1001", Justification = "The timers end by themselves within seconds.")]
 internal sealed class MeshShutdown
 {
+    private const string EndMessage = "the mesh has ended: its host has stopped, or is stopping";
+
     private readonly CancellationTokenSource _begun = new(), _subscriptions = new(), _ended = new();
     private TimeProvider _time = TimeProvider.System;
     private Func<bool> _isAlone = static () => false;
@@ -29,6 +31,12 @@ internal sealed class MeshShutdown
 
     /// <summary>Completes when the transport that runs over this mesh has sent its last message. The mesh leaves after that.</summary>
     public Func<Task> WaitForTransport { get; set; } = static () => Task.CompletedTask;
+
+    /// <summary>The exception for a call that was still unanswered when the mesh shut down.</summary>
+    public static MeshException HasEnded() => new(MeshErrors.NotConnected, EndMessage);
+
+    /// <summary>Whether an exception is that of <see cref="HasEnded"/>, which may have crossed an actor as a code and a message.</summary>
+    public static bool IsEnd(MeshException error) => error is { Code: MeshErrors.NotConnected, Message: EndMessage };
 
     /// <summary>The host has begun to stop.</summary>
     /// <param name="isAlone">Whether no link is open, so no message could be sent.</param>

@@ -11,7 +11,7 @@ internal struct SendOperation
     private string? _errorType;
 
     private SendOperation(string name, string spanName, ActivityKind kind, string topic, MeshView view) =>
-        (_name, _topic, _span, _started) = (name, topic, MeshActivities.StartSender(spanName, kind, topic, view), MessagingMeters.StartOperation());
+        (_name, _topic, _span, _started) = (name, topic, CallSpans.StartSender(spanName, kind, topic, view), MessagingMeters.StartOperation());
 
     public static SendOperation Publish(string topic, MeshView view) =>
         new("publish", "peerpigeon.topic.publish", ActivityKind.Producer, topic, view);

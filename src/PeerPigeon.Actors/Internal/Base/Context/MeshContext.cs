@@ -22,11 +22,8 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The configured hubs, in order of preference. An explicit connect may name a hub that is not listed.</summary>
     public ImmutableArray<Uri> Hubs { get; init; } = [];
 
-    /// <summary>The <see cref="StorageActor"/> of the mesh; null for actors that run without a mesh actor.</summary>
-    internal IActorRef? Storage { get; init; }
-
-    /// <summary>The <see cref="MessagingActor"/> of the mesh; null for actors that run without a mesh actor.</summary>
-    internal IActorRef? Messaging { get; init; }
+    /// <summary>The actors that have registered for a kind of datagram in all networks. They also learn of the on-demand links.</summary>
+    internal ImmutableSortedDictionary<UnicastKind, IActorRef> Receivers { get; init; } = ImmutableSortedDictionary<UnicastKind, IActorRef>.Empty;
 
     /// <summary>The <see cref="RosterActor"/> of the mesh; null unless its home network is managed.</summary>
     internal IActorRef? Roster { get; init; }
@@ -76,6 +73,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
+
+    /// <summary>Null for actors that run without a mesh actor.</summary>
+    internal IActorRef? ReceiverOf(UnicastKind kind) => Receivers.GetValueOrDefault(kind);
 
     /// <summary>Returns a copy for an actor on <see cref="MonotonicTime"/>, whose timestamps must still follow the wall clock.</summary>
     internal MeshContext WithWallClock(ITimeProvider time) =>

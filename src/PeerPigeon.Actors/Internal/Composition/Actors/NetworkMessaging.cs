@@ -22,7 +22,8 @@ internal sealed class NetworkMessaging
     {
         (_network, _view) = (network, view);
         _directory = new(network);
-        _endpoints = new(network, view, _directory);
+        _endpoints = new(network, view.Messaging, _directory);
+        Queues = new(network, _directory, view.Queue);
         _publisher = new(network, _directory, _endpoints);
         _requests = new(network, _directory);
         _lookups = new(network, _directory);
@@ -30,6 +31,7 @@ internal sealed class NetworkMessaging
         _tunnels = new(network, _directory, view.Endpoints.OutgoingTunnels);
         network.ProfileReceived += _directory.Introduce;
         network.Sessions.Acceptor = _endpoints;
+        network.Sessions.Register<SessionMessage.QueueData>(Queues.Accept);
         _directory.ProfileChanged += _publisher.Replay;
         _directory.Changed += Review;
         network.Tick += OnTick;
@@ -39,14 +41,14 @@ internal sealed class NetworkMessaging
 
     public SessionTable Sessions => _network.Sessions;
 
-    public QueueSessions Queues => _endpoints.Queues;
+    public QueueSessions Queues { get; }
 
     public bool IsFlushed => _publisher.IsFlushed && !AwaitsMembers && AreQueuesFlushed;
 
     /// <summary>Whether publications or documents wait for members that are returning, or that this peer is still linking with.</summary>
     public bool AwaitsMembers => (_publisher.HasUndelivered || (LosesDocuments && _directory.MayLackMembers)) && !_network.IsFallback
         && (_directory.Expected.AreReturning
-            || (_directory.IsPending && (!_view.IsHubLost || _view.ExpectsLanPeers || _network.Links.Count > 0)));
+            || (_directory.IsPending && (!_view.Overlay.IsHubLost || _view.Overlay.ExpectsLanPeers || _network.Links.Count > 0)));
 
     public bool AreQueuesFlushed => _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed
         && !(LosesDocuments && !_directory.Facts.IsEmpty);
@@ -60,8 +62,8 @@ internal sealed class NetworkMessaging
     /// <summary>Loads the current state, after the messaging actor or the network's members actor has started.</summary>
     public void Start()
     {
-        OnLinks(_view.LinksOf(Name));
-        OnMembers(_view.MembersOf(Name) ?? new([], Estimate: 1) { Directory = DirectoryState.Pending });
+        OnLinks(_view.Overlay.LinksOf(Name));
+        OnMembers(_view.Overlay.MembersOf(Name) ?? new([], Estimate: 1) { Directory = DirectoryState.Pending });
         _directory.RepeatNeeds();
         _endpoints.Refresh(mustAnnounce: true);
     }
@@ -85,7 +87,7 @@ internal sealed class NetworkMessaging
             Review();
     }
 
-    public void OnLinks(SessionProtocol.OnDemandLinks links) => Sessions.OnLinks(links);
+    public void OnLinks(OnDemandProtocol.LinksChanged links) => Sessions.OnLinks(links);
 
     public void OnCall(INetworkCall call)
     {
@@ -130,7 +132,7 @@ internal sealed class NetworkMessaging
         _confirmations.Review();
     }
 
-    public void OnPacket(SessionProtocol.PacketReceived received)
+    public void OnPacket(UnicastReceived received)
     {
         OnEndpointsChanged();       // the packet may have overtaken that notification
         Sessions.OnPacket(received);

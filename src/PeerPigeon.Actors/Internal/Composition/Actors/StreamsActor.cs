@@ -45,10 +45,10 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
             case TransferProtocol.FrameReceived m: _incoming.Take(m, Sender); break;
             case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
             case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
-            case TransferProtocol.OpenToMember m: OnOpen(m, Sender); break;
-            case TransferProtocol.Signal m: _awaited.Run(m.Peer, isRunning => OnSignal(m, isRunning)); break;
+            case OnDemandProtocol.OpenToMember m: OnOpen(m, Sender); break;
+            case OnDemandProtocol.Signal m: _awaited.Run(m.Peer, isRunning => OnSignal(m, isRunning)); break;
             case MembersProtocol.MembersChanged m: _links.OnMembers(m.Members); _awaited.OnMembers(m); break;
-            case SessionProtocol.LinkWanted m: _sessionLinks.Request(m); break;
+            case OnDemandProtocol.LinkWanted m: _sessionLinks.Request(m); break;
             case NetworkRouterProtocol.RouteFrame m when link is { Entry.IsSealed: true } && IsForThisPeer(m): _router.Tell(m); break;
             case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
             case RemotePeerProtocol.BinaryHeard m: Drop(m.Frame); break;
@@ -76,21 +76,21 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
         UnicastKind kind = Unicast.KindOf(received.Content);
         if (kind is UnicastKind.Session or UnicastKind.Document)
             link?.UsedAt = _links.Now;
-        if (kind == UnicastKind.Session && _mesh.Messaging is { } sessions)
-            sessions.Tell(SessionProtocol.PacketReceived.OnLink(_network, received));
+        if (kind == UnicastKind.Session && _mesh.ReceiverOf(UnicastKind.Session) is { } sessions)
+            sessions.Tell(UnicastReceived.OnLink(_network, received));
         else
             _router.Tell(received);
     }
 
-    private void OnOpen(TransferProtocol.OpenToMember open, IActorRef asker) => _awaited.Run(open.To, isRunning =>
+    private void OnOpen(OnDemandProtocol.OpenToMember open, IActorRef asker) => _awaited.Run(open.To, isRunning =>
     {
         if (isRunning)
             _streamLinks.Open(open, asker);
         else
-            asker.Tell(NetworkActor.NoLinkTo(open.To));
+            asker.Tell(NetworkProtocol.NoLinkTo(open.To));
     });
 
-    private void OnSignal(TransferProtocol.Signal signal, bool isRunning)
+    private void OnSignal(OnDemandProtocol.Signal signal, bool isRunning)
     {
         if (!isRunning)
             return;

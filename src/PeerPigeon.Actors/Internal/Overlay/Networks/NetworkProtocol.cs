@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The commands of the <see cref="NetworksActor"/> and <see cref="NetworkActor"/>, and the events that they send to the mesh.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public static class NetworkProtocol
+public static partial class NetworkProtocol
 {
     /// <summary>A command to a network.</summary>
     public interface ICommand;
@@ -57,10 +57,10 @@ public static class NetworkProtocol
     internal sealed record MeshSignalReceived(PeerId From, RawJson Payload) : ICommand;
 
     /// <summary>Forwards a command to the network's router, keeping the sender.</summary>
-    public sealed record ToRouter(NetworkName Network, NetworkRouterProtocol.ICommand Command) : ICommand;
-
-    /// <summary>Forwards a command to the network's DHT, keeping the sender.</summary>
-    public sealed record ToDht(NetworkName Network, DhtProtocol.ICommand Command) : ICommand;
+    public sealed record ToRouter(NetworkName Network, NetworkRouterProtocol.ICommand Command) : ICommand, IAwaitsReply
+    {
+        bool IAwaitsReply.IsCall => Command is IAwaitsReply { IsCall: true };
+    }
 
     /// <summary>Names the home network. The mesh sends it before it joins any network.</summary>
     internal sealed record SetHome(NetworkName Home) : ICommand;
@@ -72,10 +72,10 @@ public static class NetworkProtocol
     internal sealed record Located(Locate Request, IActorRef Router, IActorRef Dht);
 
     /// <summary>Send bytes to a neighbour; answered with <see cref="RemotePeerProtocol.BinaryTaken"/>.</summary>
-    public sealed record SendBinaryTo(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Bytes) : ICommand;
+    public sealed record SendBinaryTo(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Bytes) : ICommand, IAwaitsReply;
 
     /// <summary>Begin a stream to a neighbour; answered by its actor.</summary>
-    public sealed record OpenStreamTo(NetworkName Network, PeerId To, RemotePeerProtocol.OpenStream Stream) : ICommand;
+    public sealed record OpenStreamTo(NetworkName Network, PeerId To, RemotePeerProtocol.OpenStream Stream) : ICommand, IAwaitsReply;
 
     /// <summary>The network's actor stopped, after leaving or after a fault. All its links are gone.</summary>
     public sealed record NetworkReset(NetworkName Network, string Reason) : IEvent;
@@ -117,4 +117,7 @@ public static class NetworkProtocol
 
     /// <summary>A neighbour began a stream.</summary>
     public sealed record StreamArrived(MeshStream Stream) : IEvent;
+
+    /// <summary>The reply to a command for a peer that is not a neighbour.</summary>
+    internal static MeshProtocol.Refused NoLinkTo(PeerId peer) => new(MeshErrors.UnknownPeer, $"no open link to peer {peer}");
 }

@@ -111,15 +111,16 @@ public sealed class DhtCounters
     /// <summary>Queries to legacy neighbours by outcome: 0 found, 1 not found, 2 some neighbour timed out.</summary>
     internal long LegacyOutcomes(int outcome) => Interlocked.Read(ref _legacyOutcomes[outcome]);
 
-    internal void CountAnswered(object answer)
+    internal void CountWritten() => Interlocked.Increment(ref _written);
+
+    internal void CountRead(bool isFound)
     {
-        Interlocked.Add(ref _written, answer is DhtProtocol.PutDone ? 1 : 0);
-        Interlocked.Add(ref _read, answer is DhtProtocol.Got ? 1 : 0);
-        if (answer is DhtProtocol.Got { Record: null })
+        Interlocked.Increment(ref _read);
+        if (!isFound)
             Interlocked.Increment(ref _readNothing);
-        else if (answer is not (DhtProtocol.PutDone or DhtProtocol.Got))
-            Interlocked.Increment(ref _commandsRefused);
     }
+
+    internal void CountRefusedCommand() => Interlocked.Increment(ref _commandsRefused);
 
     internal void CountRepaired()
     {

@@ -108,9 +108,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;
             case SendBinaryTo m: ForwardTo(
                 m.To, new RemotePeerProtocol.SendBinary(m.Bytes), new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
-            case OpenStreamTo m when !_topology.IsLinked(m.To): _streams.Forward(new TransferProtocol.OpenToMember(m.To, m.Stream)); break;
-            case SessionProtocol.ILinkRequest m: _streams.Tell(m); break;
-            case TransferProtocol.Signal m: _signals.Send(m.Peer, m.Kind, m.Data, m.ThroughMesh); break;
+            case OpenStreamTo m when !_topology.IsLinked(m.To): _streams.Forward(new OnDemandProtocol.OpenToMember(m.To, m.Stream)); break;
+            case OnDemandProtocol.ILinkRequest m: _streams.Tell(m); break;
+            case OnDemandProtocol.Signal m: _signals.Send(m.Peer, m.Kind, m.Data, m.ThroughMesh); break;
             case OpenStreamTo m: ForwardTo(m.To, m.Stream, NoLinkTo(m.To)); break;
             case JoinNetwork: OnResume(); break;
             case RestNetwork: OnSuspend(); break;
@@ -443,9 +443,6 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         else
             Sender.Tell(otherwise);
     }
-
-    internal static MeshProtocol.Refused NoLinkTo(PeerId peer) =>
-        new(MeshErrors.UnknownPeer, $"no open link to peer {peer}");
 
     private sealed class LeaveOverdue
     {

@@ -52,7 +52,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
             case Locate m: Find(m.Network)?.Forward(m); break;
             case SetHome m: _home = m.Home; break;
             case SendBinaryTo m: Forward(m.Network, m, new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
-            case OpenStreamTo m: Forward(m.Network, m, NetworkActor.NoLinkTo(m.To)); break;
+            case OpenStreamTo m: Forward(m.Network, m, NoLinkTo(m.To)); break;
             case HubAvailability m: OnHubAvailability(m); break;
             case MeetNewcomers m: Forward(m.Network, m, new MeshProtocol.Refused(MeshErrors.NotConnected, NotJoined(m.Network))); break;
             case JoinNetwork m: OnJoin(m); break;

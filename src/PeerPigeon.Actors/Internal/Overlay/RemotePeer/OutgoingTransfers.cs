@@ -106,7 +106,7 @@ internal sealed class OutgoingTransfers(
     }
 
     private MeshProtocol.Refused? Refusal() =>
-        remote.Link is null || !remote.SupportsTransfers ? NetworkActor.NoLinkTo(remote.Id)
+        remote.Link is null || !remote.SupportsTransfers ? NetworkProtocol.NoLinkTo(remote.Id)
         : _open.Values.Count(open => !open.Status.IsFlushed) >= settings.Outgoing ? OutgoingStreams.Busy(settings, remote.Id)
         : _open.Count >= MaxTransfers ? new(MeshErrors.Busy, $"peer {remote.Id} has not read the last {MaxTransfers} streams yet; send more slowly")
         : null;

@@ -2,11 +2,12 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.LegacyRecordProtocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Stores and replicates the documents of a mesh's home network (docs/documents.md).</summary>
+/// <summary>Runs the documents and the durable messages of a mesh's home network (docs/documents.md).</summary>
 /// <remarks>
 /// It is a sibling of the network actors, so documents stay readable and writable while the mesh is disconnected or in fallback. A member has all
 /// documents of the buckets that it keeps.
@@ -16,6 +17,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromHours(6), KeysTimeout = TimeSpan.FromSeconds(10);
 
     private readonly StorageContext _context;
+    private readonly MeshView _view;
     private readonly RequestRateLimiter _rateLimiter;
     private readonly V040Visitors _visitors;
     private readonly RosterWatch? _watch;
@@ -27,17 +29,19 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private bool _isSwitching;      // waits for the commits of the former home network
     private string? _fault;
     private IActorRef? _awaitingCommits;
-    private HomeDocuments _home;
+    private HomeStorage _home;
 
     private StorageActor(MeshContext mesh, MeshView view, StorageMemory memory)
     {
+        _view = view;
         _context = new(
-            mesh, view, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
+            mesh, view.Overlay, view.Documents, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self,
+            Context.GetLogger());
         _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         (_watch, _keysAtStart) = (RosterWatch.Start(mesh.Ports.Managed, Self), mesh.Ports.Managed?.KeyCount);
         _startedAsNewcomer = mesh.Ports.Managed is { } managed && !managed.Roster.IsMember(managed.Self);
-        _home = new(_context, memory.Home);
-        _visitors = new(_context, (member, probe) => _home.Default.Sync.Send(member, probe), OnMembers);
+        _home = new(_context, view, memory.Home);
+        _visitors = new(_context, (member, probe) => Documents.Default.Sync.Send(member, probe), OnMembers);
     }
 
     /// <inheritdoc />
@@ -45,6 +49,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     /// <inheritdoc />
     public IStash Stash { get; set; } = null!;
+
+    private HomeDocuments Documents => _home.Documents;
 
     /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, NetworkName home)
@@ -75,7 +81,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (HasFailed || _context.Mesh.Fault.IsSet)
             _home.End("the call was interrupted by an internal error", error: null);
         else
-            _home.End("the call was interrupted by the shutdown of the mesh", MeshCalls.HasEnded());
+            _home.End("the call was interrupted by the shutdown of the mesh", MeshShutdown.HasEnded());
     }
 
     /// <inheritdoc />
@@ -84,12 +90,13 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         // From here on, loads and commits fail only because the storage is closed, which is no fault to report.
         if (_context.Mesh.Ports.DocumentsClosing.IsCancellationRequested)
         {
-            MeshException ended = MeshCalls.HasEnded();
+            MeshException ended = MeshShutdown.HasEnded();
             RefuseStashed(new(ended.Code, ended.Message));
             Calls.Refuse(message, Sender, ended.Code, ended.Message);
             return;
         }
 
+        bool hadUnshared = _view.Documents.OnlyInMemory > 0;
         switch (message)
         {
             case not (DocumentCommits.Committed or ActorClock.Due) when _isSwitching: Stash.Stash(); break;
@@ -104,34 +111,36 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case CommitDocuments: _awaitingCommits = Sender; break;
-            case Connecting: IfLoaded(_home.OnJoining); break;
+            case Connecting: IfLoaded(Documents.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
-            case SessionProtocol.OnDemandLinks m: _context.Memory.OnDemandLinks = m.Links; break;
+            case OnDemandProtocol.LinksChanged m: _context.Memory.OnDemandLinks = m.Links; break;
             case LinkTable m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case QueueSessions.Received m: OnQueuePacket(m); break;
             case QueueSessions.Sending m: IfLoaded(() => Array.ForEach(m.Peers, _home.Queues.OnSending)); break;
             case QueueSessions.Closed m: IfLoaded(() => _home.Queues.OnSessionLost(m.Peer)); break;
-            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Default.Sync.OnReceived(m, _rateLimiter)); break;
-            case DocumentMessageReceived m when m.Network == _home.Network: _visitors.OnReceived(m.From); IfLoaded(() => _home.OnMessage(m)); break;
-            case LegacyStored m when m.Record.Network == _home.Network && _home.Default.Bucket.IsKept:
-                IfLoaded(() => _home.Default.Legacy.OnStore(m.Record)); break;
-            case LegacyLinked m when m.Network == _home.Network: IfLoaded(_home.Default.OnLegacyLinked); break;
-            case DocumentMessageReceived or LegacyStored or LegacyLinked: break;      // from a former home network, or not kept
+            case NetworkRouterProtocol.Heard m: IfLoaded(() => Documents.Default.Sync.OnReceived(m, _rateLimiter)); break;
+            case UnicastReceived m when m.Network == _home.Network: _visitors.OnReceived(m.From); IfLoaded(() => Documents.OnMessage(m)); break;
+            case LegacyStored m when m.Record.Network == _home.Network && Documents.Default.Bucket.IsKept:
+                IfLoaded(() => Documents.Default.Legacy.OnStore(m.Record)); break;
+            case LegacyLinked m when m.Network == _home.Network: IfLoaded(Documents.Default.OnLegacyLinked); break;
+            case UnicastReceived or LegacyStored or LegacyLinked: break;      // from a former home network, or not kept
             case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
 
-        _home.PublishCounts();
+        Documents.PublishCounts();
+        if (hadUnshared && _view.Documents.OnlyInMemory == 0 && _view.Endpoints.IsStopping)
+            _view.Queue.Messaging?.Tell(new MessagingProtocol.DocumentsShared(), ActorRefs.NoSender);
         if (_isSwitching && !_home.IsCommitting)
         {
             _isSwitching = false;
             Stash.UnstashAll();
         }
 
-        if (_awaitingCommits is not null && !(_isLoaded && _home.Buckets.All.Any(store => store.IsCommitting)))
+        if (_awaitingCommits is not null && !(_isLoaded && Documents.Buckets.All.Any(store => store.IsCommitting)))
         {
             _awaitingCommits.Tell(new Done());
             _awaitingCommits = null;
@@ -145,15 +154,15 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             then();
     }
 
-    private void ForEachStore(Action<BucketStore> then) => IfLoaded(() => Array.ForEach([.. _home.Active], then));
+    private void ForEachStore(Action<BucketStore> then) => IfLoaded(() => Array.ForEach([.. Documents.Active], then));
 
-    private bool IsOpen(BucketName bucket) => _home.Buckets.Find(_home.Buckets.IdOf(bucket)) is not null;
+    private bool IsOpen(BucketName bucket) => Documents.Buckets.Find(Documents.Buckets.IdOf(bucket)) is not null;
 
     // Lists the stored buckets, and then loads one after the other. After a failure it continues with the step that failed.
     private void Load()
     {
         _fault = null;
-        HomeDocuments home = _home;
+        HomeStorage home = _home;
         IDocumentStorage storage = _context.Mesh.Ports.Documents;
         Loaded? step;
         do
@@ -166,12 +175,12 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             {
                 return Await(storage.ListNetworksAsync(), names =>
                 {
-                    home.Buckets.AddStored(names);
+                    home.Documents.Buckets.AddStored(names);
                     _isListed = true;
                 });
             }
 
-            if (home.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
+            if (home.Documents.Buckets.All.FirstOrDefault(store => !store.IsLoaded) is { } next)
             {
                 return storage is IIndexedDocumentStorage indexed
                     ? Await(indexed.LoadIndexAsync(next.Network), next.Restore)
@@ -182,8 +191,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
                 return Await(home.Queues.LoadAsync(), home.Queues.Restore);
             if (!_knowsOtherQueues)
             {
-                return Await(_context.View.Queue.OtherNetworks.ReloadAsync(storage, home.Network, _context.Log), found =>
-                    (_context.View.Queue.OtherNetworks, _knowsOtherQueues) = (found, true));
+                return Await(_view.Queue.OtherNetworks.ReloadAsync(storage, home.Network, _context.Log), found =>
+                    (_view.Queue.OtherNetworks, _knowsOtherQueues) = (found, true));
             }
 
             (_isLoaded, _context.Memory.AwaitsKeys) = (true, _startedAsNewcomer && _keysAtStart is not null && HasUnreadable());
@@ -226,7 +235,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         if (_fault is null)
             return true;
-        _home.OnJoining();
+        Documents.OnJoining();
         MeshLog.DocumentsUnusable.To(_context.Log, _fault);
         RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
         return false;
@@ -238,7 +247,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             return;
         MeshException changed = NetworkRules.Changed(_home.Network);
         RefuseStashed(new(changed.Code, changed.Message));
-        _home.ResetFeeds();
+        Documents.ResetFeeds();
         _visitors.Clear();
         _context.Memory.Clear();
         Reload(_context.Memory.Home = home, "the mesh has changed its home network", changed);
@@ -256,7 +265,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             _home.OnRosterChanged(managed.Roster);
     }
 
-    private bool HasUnreadable() => _home.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0);
+    private bool HasUnreadable() => Documents.Buckets.All.Any(store => DocumentUsage.CountUnreadable(store.Table) > 0);
 
     // The keys follow the admission with the first link. Until then a read would find nothing, and their arrival would interrupt a write.
     private void AwaitKeys()
@@ -272,7 +281,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _home.End(reason, error);
         (_isLoaded, _isListed, _knowsOtherQueues) = (false, false, false);
-        _home = new(_context, home);
+        _home = new(_context, _view, home);
         Load();
     }
 
@@ -281,7 +290,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _context.Networks.Tell(
             new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
-        IfLoaded(_home.OnJoining);
+        IfLoaded(Documents.OnJoining);
     }
 
     private void OnHomeCounted(bool isAlone)
@@ -320,10 +329,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnFindForLegacyPeer(FindForLegacyPeer find)
     {
-        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? _home.Default.Legacy.OnLookUp(find.Query.Key) : null;
+        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? Documents.Default.Legacy.OnLookUp(find.Query.Key) : null;
         Sender.Tell(new FoundForLegacyPeer(find, found));
     }
 
     /// <summary>The result of one step of loading: an action that uses what was read, or the error.</summary>
-    private sealed record Loaded(HomeDocuments Home, Action? Use, Exception? Error);
+    private sealed record Loaded(HomeStorage Home, Action? Use, Exception? Error);
 }

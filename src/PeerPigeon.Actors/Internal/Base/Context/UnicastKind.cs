@@ -1,0 +1,10 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>The protocols that run between two members.</summary>
+internal enum UnicastKind
+{
+    Record,
+    Document,
+    Signal,
+    Session,
+}

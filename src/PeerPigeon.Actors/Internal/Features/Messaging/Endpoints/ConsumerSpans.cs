@@ -1,0 +1,25 @@
+using System.Diagnostics;
+using static PeerPigeon.Actors.MeshActivities;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The trace spans of handlers and subscription loops.</summary>
+internal static class ConsumerSpans
+{
+    /// <summary>
+    /// Starts the span in which the application processes a message. A sender's trace and baggage continue even if this source has no listener.
+    /// </summary>
+    public static Activity? Start(Delivery delivery)
+    {
+        const string Name = "peerpigeon.process";
+        (string topic, _, string traceParent, string traceState) = delivery.Payload;
+        bool hasParent = ActivityContext.TryParse(traceParent, traceState.Length > 0 ? traceState : null, isRemote: true, out ActivityContext parent);
+        Activity? span = Source.HasListeners()
+            ? Source.StartActivity(Name, ActivityKind.Consumer, parent, [.. TopicTags(topic), new("peerpigeon.from", delivery.From.ToString())])
+            : null;
+        span ??= hasParent ? new Activity(Name) { TraceStateString = parent.TraceState }.SetParentId(traceParent).Start() : null;
+        if (MessageMetadata.BaggageOf(delivery) is { } baggage)
+            MessageMetadata.AddBaggage(span ??= new Activity(Name).Start(), baggage);
+        return span;
+    }
+}

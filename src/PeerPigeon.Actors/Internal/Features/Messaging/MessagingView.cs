@@ -1,0 +1,18 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>What subscriptions, handlers and listeners need outside the actors. It is thread-safe, and exists before the mesh starts.</summary>
+internal sealed class MessagingView(OverlayView overlay)
+{
+    public OverlayView Overlay => overlay;
+
+    /// <summary>The application's subscriptions and request handlers.</summary>
+    public EndpointRegistry Endpoints { get; } = new();
+
+    /// <summary>The serializer that the application chose for the mesh.</summary>
+    public MeshSerializer Serializer { get; set; } = MeshSerializer.Of(chosen: null);
+
+    /// <summary>The shutdown state of the mesh.</summary>
+    public MeshShutdown Ending { get; } = new();
+
+    public EarlyStart EarlyStart { get; } = new();
+}
