@@ -31,6 +31,7 @@ public static class PeerPigeonHttpExtensions
         return builder.ConfigureServices(services =>
         {
             services.TryAddEnumerable(ServiceDescriptor.Singleton<IConnectionListenerFactory, MeshListenerFactory>());
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, SecureMeshRequests>());
             MeshAuthentication.Register(services);
 
             // Without TLS, one endpoint of Kestrel cannot serve both versions.
@@ -50,29 +51,7 @@ public static class PeerPigeonHttpExtensions
     public static IHttpClientBuilder UseMesh(this IHttpClientBuilder builder, string service, To? to = null)
     {
         ServiceNames.Check(service);
-        return builder.UseSocketsHttpHandler((handler, services) =>
-        {
-            IPeerPigeonMesh mesh = services.GetRequiredService<IPeerPigeonMesh>();
-            handler.UseProxy = false;
-
-            // Otherwise a client that lives long would never use a member that joins later.
-            handler.PooledConnectionLifetime = TimeSpan.FromMinutes(2);
-            handler.ConnectCallback = async (context, cancel) =>
-                await mesh.OpenAsync(to ?? await FindAsync(mesh, context.InitialRequestMessage.RequestUri!.Host, cancel), service, cancel);
-        });
-    }
-
-    // A URL has its host in lower case.
-    private static async Task<To> FindAsync(IPeerPigeonMesh mesh, string host, CancellationToken cancel)
-    {
-        try
-        {
-            return await mesh.ResolveAsync(To.Parse(host), cancel);
-        }
-        catch (MeshException error) when (error.Code == MeshErrors.UnknownPeer
-            && mesh.FindMembers(To.All).Where(one => string.Equals(one.Name, host, StringComparison.OrdinalIgnoreCase)).ToArray() is [var only])
-        {
-            return only.PeerId;
-        }
+        return builder.UseSocketsHttpHandler(
+            (handler, services) => new MeshDialer(services.GetRequiredService<IPeerPigeonMesh>(), service, to).Configure(handler));
     }
 }

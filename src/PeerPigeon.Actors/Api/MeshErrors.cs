@@ -213,6 +213,8 @@ public sealed class MeshException : Exception
     /// <param name="message">Describes what failed, the offending value, the limit and how to fix it.</param>
     public MeshException(string code, string message) : base(message) => Code = code;
 
+    internal MeshException(string code, IOException cause) : base(cause.Message, cause) => Code = code;
+
     /// <summary>The error code: one of the constants in <see cref="MeshErrors"/>.</summary>
     public string Code { get; }
 

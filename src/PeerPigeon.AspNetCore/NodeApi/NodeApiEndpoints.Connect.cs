@@ -86,5 +86,10 @@ internal sealed partial class NodeApiEndpoints
             await WebSocketPipe.EndAsync(socket, $"{error.Message} ({error.Code})", cancel);
             return false;
         }
+        catch (IOException)
+        {
+            // The stream broke before the client's last bytes had arrived.
+            return false;
+        }
     }
 }

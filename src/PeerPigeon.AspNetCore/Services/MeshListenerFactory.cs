@@ -39,6 +39,7 @@ internal sealed class MeshListenerFactory(IServiceProvider services) : IConnecti
             MeshConnection connection = new(stream);
             await connection.RunAsync(isHttp2 => (isHttp2 ? listener : http1).TryAdd(connection), cancel);
         });
+        listener.Service.IsDrainedByOwner = true;
         return new(listener);
     }
 

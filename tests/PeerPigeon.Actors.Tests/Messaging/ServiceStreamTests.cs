@@ -87,6 +87,162 @@ public sealed class ServiceStreamTests : MessagingSpec
         Assert.Contains("out of paper", AssertBroken(_held[0], MeshErrors.StreamAborted).Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void Handler_that_disposes_its_stream_ends_it_cleanly_only_by_returning(bool throws)
+    {
+        _shop.Mesh.Accept("report", async (stream, _, cancel) =>
+        {
+            await using (stream)
+                await stream.WriteAsync(new byte[7], cancel);
+            await Delay(20, cancel);
+            if (throws)
+                throw new InvalidOperationException();
+        });
+
+        if (throws)
+            AssertBroken(Open("report"), MeshErrors.HandlerFailed);
+        else
+            Assert.Equal(7, ReadAll(Open("report")).Length);
+    }
+
+    [Fact]
+    public void Disposal_in_the_middle_of_a_write_is_not_a_clean_end()
+    {
+        ServiceStream stream = Open("hold");
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(1), World.Time);
+        Assert.ThrowsAny<OperationCanceledException>(() => World.Run(() => stream.WriteAsync(new byte[1_000_000], timeout.Token).AsTask()));
+
+        Assert.Equal(0, SecondsOf(() => Close(stream)), tolerance: 0.01);
+        AssertBroken(_held[0], MeshErrors.StreamAborted);
+    }
+
+    [Fact]
+    public void Awaited_disposal_completes_when_the_bytes_have_arrived()
+    {
+        ServiceStream stream = OpenAndWrite("hold", 150_000);
+        Task closing = World.Begin(() => stream.DisposeAsync().AsTask());
+        Pass(60);
+        Assert.False(closing.IsCompleted);
+
+        Task<byte[]> reading = World.Runtime.Begin(() => ReadAllAsync(_held[0]));
+        World.Run(() => closing);
+        _office.Crash();
+        Assert.Equal(150_000, World.Run(() => reading).Length);
+    }
+
+    [Theory, InlineData("stall", MeshErrors.StreamAborted), InlineData("power", MeshErrors.PeerUnreachable)]
+    public void Awaited_disposal_reports_bytes_that_did_not_arrive_once(string fault, string code)
+    {
+        ServiceStream stream = Open("hold");
+        Pass(1);
+        if (fault == "power")
+            _shop.Crash(isNoticed: false);
+        World.Run(() => stream.WriteAsync(new byte[fault == "power" ? 1 : 150_000]).AsTask());
+
+        Assert.Equal(code, Assert.IsType<MeshException>(Assert.Throws<IOException>(() => Close(stream)).InnerException).Code);
+        Close(stream);
+        if (fault == "stall")
+            AssertBroken(_held[0], code);
+    }
+
+    [Fact]
+    public void Awaited_disposal_reports_a_late_refusal()
+    {
+        AssertEchoes(Open("echo"), 1);
+        OfferLate(_shop, "printer", () => false);
+        Pass(5);
+
+        Assert.Throws<IOException>(() => Close(OpenAndWrite("printer", 10)));
+    }
+
+    [Fact]
+    public void Awaited_disposal_does_not_wait_after_a_response()
+    {
+        ServiceStream stream = OpenAndWrite("echo", 10);
+        World.Run(() => stream.ReadExactlyAsync(new byte[10]).AsTask());
+        using IDisposable outage = World.Partition(_shop);
+
+        Assert.Equal(0, SecondsOf(() => Close(stream)), tolerance: 0.01);
+        Assert.False(stream.CanRead || stream.CanWrite);
+        Assert.Throws<ArgumentNullException>(() => stream.Write(null!, 0, 0));
+    }
+
+    [Fact]
+    public void Handler_that_does_not_read_learns_that_its_caller_has_gone()
+    {
+        OpenAndWrite("hold", 10).Dispose();
+        Pass(1);
+
+        Assert.True(_held[0].WritesClosed.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public void Stop_waits_for_a_closed_stream_whose_reader_has_paused()
+    {
+        OpenAndWrite("hold", 150_000).Dispose();
+        Task<byte[]> reading = World.Runtime.Begin(async () =>
+        {
+            await Delay(6);
+            return await ReadAllAsync(_held[0]);
+        });
+
+        _office.Leave();
+
+        Assert.Equal(150_000, World.Run(() => reading).Length);
+    }
+
+    [Theory, InlineData(3), InlineData(1000)]
+    public void Stop_waits_a_limited_time_for_a_handler_whose_stream_is_in_use(int rows)
+    {
+        _shop.Mesh.Accept("report", async (stream, _, cancel) =>
+        {
+            for (var i = 0; i < rows; i++)
+            {
+                await Delay(2, cancel);
+                await stream.WriteAsync(new byte[1], cancel);
+            }
+        });
+        ServiceStream stream = Open("report");
+        Pass(1);
+
+        Assert.InRange(SecondsOf(_shop.Leave), 4, 15);
+        if (rows == 3)
+            Assert.Equal(rows, ReadAll(stream).Length);
+        else
+            AssertBroken(stream, MeshErrors.PeerUnreachable);
+    }
+
+    [Fact]
+    public void Member_that_refuses_late_is_skipped_and_then_avoided()
+    {
+        var attempts = 0;
+        OfferLate(_shop, "web", () => ++attempts < 0);
+        OfferLate(Add("shop-2"), "web", () => true);
+        Pass(10);
+
+        Assert.All(Enumerable.Range(0, 20), _ => Assert.Equal("shop-2", World.Run(() => _office.Mesh.OpenAsync(To.Any, "web")).Member.Name));
+        Assert.InRange(attempts, 1, 5);
+    }
+
+    [Fact]
+    public void Balanced_stream_ends_with_its_members_presence_only_if_another_can_take_over()
+    {
+        (ServiceStream balanced, ServiceStream named) = (World.Run(() => _office.Mesh.OpenAsync(To.Any, "echo")), Open("echo"));
+        TestPeer second = Add("shop-2");
+        Pass(5);
+        using (World.Partition(_shop))
+        {
+            World.WaitUntil(() => _office.Mesh.FindMembers(To.Name("shop")).Count == 0, TimeSpan.FromMinutes(2));
+            Pass(5);
+            Assert.False(balanced.WritesClosed.IsCompleted);
+
+            OfferServices(second);
+            Assert.InRange(SecondsOf(() => AssertBroken(balanced, MeshErrors.PeerUnreachable)), 0, 5);
+        }
+
+        AssertEchoes(named, 10);
+    }
+
     [Theory, InlineData(5), InlineData(60)]
     public void Stream_survives_an_outage(int seconds)
     {
@@ -131,18 +287,21 @@ public sealed class ServiceStreamTests : MessagingSpec
     }
 
     [Fact]
-    public void Stream_beyond_the_limit_is_refused_until_another_has_ended()
+    public void Stream_beyond_the_limit_of_its_service_is_refused_until_another_has_ended()
     {
         List<ServiceStream> streams = [.. Enumerable.Range(0, 256).Select(_ => Open("hold"))];
-        Assert.Contains("services.streams-per-member", Fails(MeshErrors.Busy, () => Open("echo")).Message, StringComparison.Ordinal);
+        Assert.Contains("services.streams-per-member", Fails(MeshErrors.Busy, () => Open("hold")).Message, StringComparison.Ordinal);
+        AssertEchoes(Open("echo"), 10);
 
         // The handlers still hold their ends, which the shop counts.
         streams.ForEach(stream => stream.Dispose());
         Pass(1);
-        AssertBroken(Open("echo"), MeshErrors.Busy);
+        AssertBroken(Open("hold"), MeshErrors.Busy);
+        AssertEchoes(Open("echo"), 10);
 
         _held[0].Dispose();
-        AssertEchoes(Open("echo"), 10);
+        Open("hold");
+        World.WaitUntil(() => _held.Count == 257);
     }
 
     [Fact]
@@ -276,6 +435,30 @@ public sealed class ServiceStreamTests : MessagingSpec
     }
 
     private ServiceStream Open(string service) => World.Run(() => _office.Mesh.OpenAsync(To.Name("shop"), service));
+
+    private ServiceStream OpenAndWrite(string service, int length)
+    {
+        ServiceStream stream = Open(service);
+        World.Run(() => stream.WriteAsync(new byte[length]).AsTask());
+        return stream;
+    }
+
+    private void Close(ServiceStream stream) => World.Run(() => stream.DisposeAsync().AsTask(), TimeSpan.FromMinutes(5));
+
+    // As an exposed port does, which first connects to its program.
+    private void OfferLate(TestPeer peer, string service, Func<bool> accepts) => EndpointsOf(peer).Add(
+        new ServiceListener(((PeerPigeonMesh)peer.Mesh).View.Messaging, service, async (stream, _, cancel) =>
+        {
+            await Delay(0.05, cancel);
+            if (accepts())
+                stream.Tunnel.Accept();
+            else
+                stream.Abort();
+            await stream.WritesClosed;
+        })
+        {
+            AcceptsInHandler = true,
+        });
 
     private byte[] ReadAll(Stream stream) => World.Run(() => ReadAllAsync(stream));
 

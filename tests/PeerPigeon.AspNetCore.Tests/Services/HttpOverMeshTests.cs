@@ -72,6 +72,25 @@ public sealed class HttpOverMeshTests(HttpOverMeshTests.Fleet fleet) : IClassFix
         Assert.EndsWith("office", await balanced.GetStringAsync(new Uri("http://anything/admin")), StringComparison.Ordinal);
         HttpRequestException error = await Assert.ThrowsAsync<HttpRequestException>(() => named.GetAsync(new Uri("http://shop-32/")));
         Assert.Equal(MeshErrors.UnknownPeer, Assert.IsType<MeshException>(error.InnerException).Code);
+        Assert.IsType<IOException>(error.InnerException.InnerException);
+    }
+
+    [Fact]
+    public async Task More_requests_than_streams_queue()
+    {
+        using HttpClient http = fleet.Client("shops", version: 1);
+
+        Task[] calls = [.. Enumerable.Range(0, 300).Select(_ => http.GetStringAsync(Url("/crowd")))];
+
+        await Task.WhenAll(calls).WaitAsync(Fleet.HangGuard);
+    }
+
+    [Fact]
+    public async Task Request_counts_as_HTTPS_and_its_redirect_and_cookie_work()
+    {
+        using HttpClient http = fleet.Client("shops", version: 1);
+
+        Assert.Equal("https yes", await http.GetStringAsync(Url("/login")));
     }
 
     [Fact]
@@ -132,6 +151,7 @@ public sealed class HttpOverMeshTests(HttpOverMeshTests.Fleet fleet) : IClassFix
             WebApplicationBuilder shop = WebApplication.CreateSlimBuilder();
             shop.Logging.ClearProviders();
             shop.Services.AddPeerPigeon(mesh => (mesh.StatePath, mesh.Invitation) = (Path.Combine(_directory, "shop"), invitation));
+            shop.Services.AddHttpsRedirection(redirection => redirection.HttpsPort = 8443);
             shop.WebHost.ListenOnMesh("api");
             Map(_shop = shop.Build());
             await _shop.StartAsync();
@@ -151,7 +171,21 @@ public sealed class HttpOverMeshTests(HttpOverMeshTests.Fleet fleet) : IClassFix
 
         private void Map(WebApplication app)
         {
+            (int callers, TaskCompletionSource crowded) = (0, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            app.UseHttpsRedirection();
             app.UseWebSockets();
+            app.MapGet("/crowd", () =>
+            {
+                if (Interlocked.Increment(ref callers) == 128)
+                    crowded.SetResult();
+                return crowded.Task;
+            });
+            app.MapGet("/login", (HttpContext http) =>
+            {
+                http.Response.Cookies.Append("session", "yes", new() { Secure = http.Request.IsHttps });
+                return Results.Redirect($"{http.Request.Scheme}://{http.Request.Host}/session");
+            });
+            app.MapGet("/session", (HttpRequest request) => $"{request.Scheme} {request.Cookies["session"]}");
             app.MapPeerPigeonApi();
             app.MapGet("/admin", [Authorize(Roles = "admin")] (HttpRequest request, ClaimsPrincipal user) =>
                 $"{request.Protocol} {user.FindFirstValue(ClaimTypes.NameIdentifier)} {user.Identity!.Name}");

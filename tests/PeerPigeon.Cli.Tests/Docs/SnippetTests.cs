@@ -8,7 +8,8 @@ namespace PeerPigeon.Cli.Tests.Docs;
 /// <summary>Compiles the C# blocks of the manual against the public API.</summary>
 /// <remarks>
 /// A complete program, which has using directives and creates its host, gets only the implicit usings of a web project. Any other block also gets
-/// SnippetContext.csx and the types that the other blocks of its page declare.
+/// SnippetContext.csx and the types that the other blocks of its page declare. A block marked <c>csharp packages</c> needs packages that this
+/// project lacks, and is skipped.
 /// </remarks>
 [Trait("Category", "Long")]
 public sealed class SnippetTests
@@ -68,7 +69,7 @@ public sealed class SnippetTests
     }
 
     private static SyntaxTree[] Snippets(string page) => [.. DocPage.Blocks(page)
-        .Where(block => block.Info.Split(' ')[0] is "csharp" or "cs")
+        .Where(block => block.Info.Split(' ')[0] is "csharp" or "cs" && block.Info != "csharp packages")
         .Select(block => Parse($"#line {block.Line + 1} \"{page}\"\n{string.Join('\n', block.Lines)}"))];
 
     private static SyntaxTree Parse(string code) => CSharpSyntaxTree.ParseText(code);

@@ -49,6 +49,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         Assert.All(_ports, port => Assert.Equal(IPAddress.Loopback, port.Address));
         await AssertResetAsync(_ports[1], "cannot connect to the program behind it");
         await AssertResetAsync(_ports[2], "has no service 'unlisted'");
+        Assert.Contains("exposed without a state directory", _shop.Errors, StringComparison.Ordinal);
 
         using Socket client = await ConnectAsync(_ports[0]), accepted = await _server.AcceptSocketAsync();
         _shop.Signal(System.Runtime.InteropServices.PosixSignal.SIGTERM);
@@ -124,6 +125,30 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
 
             await Assert.ThrowsAsync<IOException>(() => stream.CopyToAsync(Stream.Null).WaitAsync(TestTimeouts.Mesh));
         }
+    }
+
+    [Fact]
+    public async Task Reset_by_a_client_reaches_a_target_that_has_no_operation_to_notice_it()
+    {
+        using Socket full = await ConnectAsync(_ports[0]), flooded = await _server.AcceptSocketAsync();
+        using Socket halfClosed = await ConnectAsync(_ports[0]), idle = await _server.AcceptSocketAsync();
+        halfClosed.Shutdown(SocketShutdown.Send);
+        Assert.Equal(0, await idle.ReceiveAsync(new byte[1]));
+        Task upload = FloodAsync(full), download = FloodAsync(flooded);
+        for (long before = -1, sent; (sent = (long)(await PortsAsync(_office))[0]["bytesSent"]!) != before; before = sent)
+            await Task.Delay(300);
+
+        full.Close(timeout: 0);
+        halfClosed.Close(timeout: 0);
+
+        await Task.WhenAll(upload, download).WaitAsync(TestTimeouts.Mesh);
+        await CountHandlesAsync();
+
+        static Task FloodAsync(Socket socket) => Assert.ThrowsAnyAsync<Exception>(async () =>
+        {
+            for (byte[] block = new byte[65_536]; ;)
+                await socket.SendAsync(block);
+        });
     }
 
     [Fact]

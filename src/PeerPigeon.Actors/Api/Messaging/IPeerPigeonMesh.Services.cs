@@ -9,14 +9,14 @@ public partial interface IPeerPigeonMesh
     /// </param>
     /// <param name="handler">
     /// Gets the stream, the caller, and a token that is cancelled if the stream breaks. The stream is closed when it returns, and aborted if it
-    /// throws.
+    /// throws, even if the handler has disposed it.
     /// </param>
     /// <returns>Withdraws the service and aborts its streams when it is disposed.</returns>
     /// <exception cref="MeshException">The name is invalid, in use or forbidden, or the home network is "global".</exception>
     IAsyncDisposable Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler) => throw NoMessaging();
 
     /// <summary>Opens a byte stream to a service. Dispose it when you are done.</summary>
-    /// <param name="to">One member, or several. Of those that offer the service, the one with the fewest streams is tried first.</param>
+    /// <param name="to">One member, or several. Of those that offer the service, the healthy one with the fewest streams is tried first.</param>
     /// <param name="service">The name that was given to <see cref="Accept"/> or <c>--expose</c>.</param>
     /// <param name="cancellationToken">Ends the wait, but not the stream.</param>
     /// <remarks>

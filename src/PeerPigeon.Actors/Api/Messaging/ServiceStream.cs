@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -7,8 +8,8 @@ namespace PeerPigeon.Actors;
 /// </summary>
 /// <remarks>
 /// A read returns 0 only if the other end has completed its writes or disposed the stream. If the stream breaks, reads return what has arrived and
-/// then throw an <see cref="IOException"/>, whose inner <see cref="MeshException"/> has the code. Disposing sends the queued bytes in the
-/// background, and then closes cleanly; to report a failure to the other end, call <see cref="Abort"/> first.
+/// then throw an <see cref="IOException"/>, whose inner <see cref="MeshException"/> has the code. Disposing sends the queued bytes and then
+/// closes cleanly, and only <see cref="DisposeAsync"/> waits for that. To report a failure to the other end, call <see cref="Abort"/> first.
 /// </remarks>
 public sealed class ServiceStream : Stream
 {
@@ -31,10 +32,10 @@ public sealed class ServiceStream : Stream
     }
 
     /// <inheritdoc />
-    public override bool CanRead => true;
+    public override bool CanRead => !Tunnel.IsDisposed;
 
     /// <inheritdoc />
-    public override bool CanWrite => true;
+    public override bool CanWrite => !Tunnel.IsDisposed;
 
     /// <inheritdoc />
     public override bool CanSeek => false;
@@ -44,6 +45,12 @@ public sealed class ServiceStream : Stream
 
     /// <inheritdoc />
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>
+    /// Completes, without an exception, when nothing more can be written: the other end has closed the stream, or it is broken. A handler that does
+    /// not read learns from it that its caller has gone.
+    /// </summary>
+    public Task WritesClosed => Tunnel.Ended;
 
     internal Tunnel Tunnel { get; }
 
@@ -64,7 +71,7 @@ public sealed class ServiceStream : Stream
 
     /// <inheritdoc />
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+        ReadAsync(Slice(buffer, offset, count), cancellationToken).AsTask();
 
     /// <summary>Blocks the calling thread until bytes arrive. Inside an actor or in virtual time, read asynchronously instead.</summary>
     public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count).GetAwaiter().GetResult();
@@ -75,7 +82,7 @@ public sealed class ServiceStream : Stream
 
     /// <inheritdoc />
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+        WriteAsync(Slice(buffer, offset, count), cancellationToken).AsTask();
 
     /// <summary>Blocks the calling thread until the bytes are queued. Inside an actor or in virtual time, write asynchronously instead.</summary>
     public override void Write(byte[] buffer, int offset, int count) => WriteAsync(buffer, offset, count).GetAwaiter().GetResult();
@@ -110,10 +117,24 @@ public sealed class ServiceStream : Stream
     /// <inheritdoc />
     public override void EndWrite(IAsyncResult asyncResult) => TaskToAsyncResult.End(asyncResult);
 
+    /// <summary>
+    /// Closes the stream, and waits until the written bytes have reached the other member. It gives up if none are read for
+    /// <c>services.timeout</c>. In a handler it does not wait, because the stream ends only when the handler has returned.
+    /// </summary>
+    /// <exception cref="IOException">Written bytes may not have arrived, and no read or write has reported that.</exception>
+    [SuppressMessage("Usage", "CA2215", Justification = "The base method only calls Dispose, whose work this does.")]
+    public override ValueTask DisposeAsync() => Tunnel.CloseAsync();
+
     /// <inheritdoc />
     protected override void Dispose(bool disposing)
     {
         Tunnel.Close();
         base.Dispose(disposing);
+    }
+
+    private static Memory<byte> Slice(byte[] buffer, int offset, int count)
+    {
+        ValidateBufferArguments(buffer, offset, count);
+        return buffer.AsMemory(offset, count);
     }
 }

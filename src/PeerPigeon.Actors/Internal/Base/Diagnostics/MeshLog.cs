@@ -340,6 +340,13 @@ public static class MeshLog
     public static readonly LogLine ConnectionFailed = new(
         new(1901, nameof(ConnectionFailed)), LogLevel.WarningLevel, "Connection of '{Service}' with {Member}: {Reason}");
 
+    /// <summary>A peer without a state directory exposes a port. It gets a new id at each start, which forwarding peers refuse.</summary>
+    /// <remarks>Give it a state directory.</remarks>
+    public static readonly LogLine ExposedWithoutState = new(
+        new(1902, nameof(ExposedWithoutState)), LogLevel.WarningLevel,
+        "'{Service}' is exposed without a state directory, so forwards to this peer will fail with name_changed after its restart; set --state or "
+        + "StatePath");
+
     /// <summary>All events, ordered by id.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
@@ -355,6 +362,6 @@ public static class MeshLog
         DurableMessageFailed, MessagesInOtherNetwork,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
-        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, ConnectionFailed,
+        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, ConnectionFailed, ExposedWithoutState,
     ];
 }

@@ -170,7 +170,8 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         {
             long now = Progress();
             bool mayDeliver = _networks.Exists(network => network.AwaitsMembers || (hasAwaited && !network.AreQueuesFlushed));
-            bool hasProgressed = now != progress && _flushes.TrueForAll(flush => flush.ExtendsOnProgress);
+            bool hasProgressed = (now != progress || _networks.Exists(network => network.HasLingeringStreams))
+                && _flushes.TrueForAll(flush => flush.ExtendsOnProgress);
             if (_flushes.Count > 0 && round < MaxFlushRounds && (mayDeliver || hasProgressed))
                 WatchFlush(round + 1, now);
             else

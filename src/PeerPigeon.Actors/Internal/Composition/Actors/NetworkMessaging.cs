@@ -7,6 +7,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Creates the messaging components of one network, and passes each input to the one that handles it.</summary>
 internal sealed class NetworkMessaging
 {
+    private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(10);
+
     private readonly NetworkContext _network;
     private readonly MeshView _view;
     private readonly ServiceDirectory _directory;
@@ -58,6 +60,10 @@ internal sealed class NetworkMessaging
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
     public long FlushProgress => Sessions.Servers.Sum(session => session.Acknowledged)
         + _directory.Members.Where(member => !member.HasOnlyMonitorBacklog).Sum(member => member.Session?.Acknowledged ?? 0);
+
+    /// <summary>Whether a stream that the application has closed waits for a reader that may only have paused.</summary>
+    public bool HasLingeringStreams => _directory.Members.Select(member => member.Session).Concat<Session?>(Sessions.Servers)
+        .SelectMany(session => session?.Tunnels.All ?? []).Any(tunnel => tunnel.IsLingering && _network.Now - tunnel.ActiveAt < LingerTime);
 
     /// <summary>Loads the current state, after the messaging actor or the network's members actor has started.</summary>
     public void Start()
@@ -130,6 +136,7 @@ internal sealed class NetworkMessaging
         _lookups.Review();
         _publisher.Review();
         _confirmations.Review();
+        _tunnels.Review();
     }
 
     public void OnPacket(UnicastReceived received)

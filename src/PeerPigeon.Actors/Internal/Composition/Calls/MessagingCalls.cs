@@ -201,6 +201,11 @@ internal sealed class MessagingCalls
         return listener;
     }
 
+    /// <summary>The members that offer a service. A leaf fetches them.</summary>
+    public async Task<IEnumerable<(PeerId Id, string? Name)>> FindProvidersAsync(string service, CancellationToken cancellationToken) =>
+        (await CallAsync(new Lookup(To.Any, ServiceNames.TopicOf(service), CallOptions.Default.Timeout), CallOptions.Default, cancellationToken))
+        .Members;
+
     // A single member is asked even if it announces no such service, because its announcement may be on its way.
     public async Task<Tunnel> OpenTunnelAsync(To to, string service, CancellationToken cancellationToken)
     {
@@ -208,7 +213,7 @@ internal sealed class MessagingCalls
         PeerId[] candidates = [.. (await CallAsync(lookup, CallOptions.Default, cancellationToken)).Members.Select(member => member.Id)];
         for (var attempt = 1; candidates.Length > 0; attempt++)
         {
-            OpenTunnel call = new(candidates, service);
+            OpenTunnel call = new(to, candidates, service);
             try
             {
                 return await CallAsync(call, CallOptions.Default, cancellationToken);
@@ -241,6 +246,7 @@ internal sealed class MessagingCalls
         {
             if (_isUsed && _calls.Actor.IsCompletedSuccessfully)
                 await RunAsync(new Drain(), giveUp);
+            await Task.WhenAll(_view.Endpoints.Current.Endpoints.OfType<ServiceListener>().Select(listener => listener.DrainAsync()));
             await _view.Endpoints.Running.WhenIdle();
             done.TrySetResult();
         }

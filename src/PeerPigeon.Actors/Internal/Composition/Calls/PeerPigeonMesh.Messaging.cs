@@ -8,6 +8,10 @@ public sealed partial class PeerPigeonMesh
     internal async Task<ServiceStream> OpenRemotingAsync(PeerId member) =>
         new(await _messaging.OpenTunnelAsync(member, ServiceNames.Remoting, CancellationToken.None), _view.Overlay);
 
+    /// <inheritdoc cref="MessagingCalls.FindProvidersAsync" />
+    internal Task<IEnumerable<(PeerId Id, string? Name)>> FindProvidersAsync(string service, CancellationToken cancellationToken) =>
+        _messaging.FindProvidersAsync(service, cancellationToken);
+
     /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
     internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
 

@@ -172,6 +172,8 @@ internal sealed class MeshHost
             _handlers.Capacity = settings.EventsWaiting;
             _view.Ports = new(Mesh, _view);
             _view.Ports.Bind(settings.Services);
+            if (_options.StatePath is null && settings.Services.Expose is [var exposed, ..])
+                MeshLog.ExposedWithoutState.To(log, exposed.Service);
             WarnOfFallback(log);
             MeshConnectors connectors = network?.Connect(Mesh.PeerId, usesLan: settings.Lan is not null) ?? await OpenSocketsAsync(system, settings);
             if (_options.StatePath is { } directory)

@@ -25,7 +25,10 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
             PortTraffic traffic = Add(new(rule.Service, rule.Address, Member: null));
             view.Endpoints.Add(new ServiceListener(view.Messaging, rule.Service, async (stream, caller, cancel) => Report(
                 rule.Service, MemberLabel.Of(caller.PeerId, caller.Name),
-                await traffic.CountAsync(() => ExposeAsync(rule, traffic, stream, cancel)))));
+                await traffic.CountAsync(() => ExposeAsync(rule, traffic, stream, cancel))))
+            {
+                AcceptsInHandler = true,
+            });
         }
 
         foreach (ForwardRule rule in settings.Forward)
@@ -50,6 +53,7 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
         try
         {
             using PortConnection connection = new(await TcpDialer.ConnectAsync(rule.Host, rule.Port, timeout.Token), traffic);
+            stream.Tunnel.Accept();
             return await connection.CopyAsync(stream);
         }
         catch (Exception error) when (error is SocketException || (error is OperationCanceledException && !cancel.IsCancellationRequested))
@@ -65,7 +69,7 @@ internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisp
         using PortConnection connection = new(socket, traffic);
         try
         {
-            await using ServiceStream stream = await ((IPeerPigeonMesh)mesh).OpenAsync(await member.ResolveAsync(), rule.Service);
+            using ServiceStream stream = await ((IPeerPigeonMesh)mesh).OpenAsync(await member.ResolveAsync(), rule.Service);
             return await connection.CopyAsync(stream);
         }
         catch (MeshException error)

@@ -9,8 +9,13 @@ internal sealed class PortConnection : IDisposable
 {
     private const int BufferBytes = 64 * 1024;
 
-    // For passing on what arrived before a break, if the program reads.
+    // A program whose machine has lost power is noticed after two minutes.
+    private const int KeepAliveSeconds = 60, KeepAliveIntervalSeconds = 10, KeepAliveProbes = 6;
+
+    // For passing on what arrived before a break, if the other side reads.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan ErrorPollInterval = TimeSpan.FromSeconds(5);
 
     private readonly Socket _socket;
     private readonly PortTraffic _traffic;
@@ -21,6 +26,7 @@ internal sealed class PortConnection : IDisposable
     {
         (_socket, _traffic) = (socket, traffic);
         Configure(resetsOnClose: true);
+        EnableKeepAlive();
     }
 
     /// <summary>Copies until both directions have ended.</summary>
@@ -28,17 +34,26 @@ internal sealed class PortConnection : IDisposable
     public async Task<string?> CopyAsync(ServiceStream stream)
     {
         using CancellationTokenSource ended = new(), broken = new();
-        Task download = DownloadAsync(stream, broken.Token), both = Task.WhenAll(download, UploadAsync(stream, ended.Token));
-        if (await Task.WhenAny(both, stream.Tunnel.Ended) != both)
-            await ended.CancelAsync();
-        if (stream.Tunnel.Error is not null)
+        Task download = DownloadAsync(stream, broken.Token), upload = UploadAsync(stream, ended.Token), both = Task.WhenAll(download, upload);
+        Task vanished = WaitUntilVanishedAsync(upload, ended.Token), end = Task.WhenAny(both, stream.Tunnel.Ended, vanished);
+        if (await Task.WhenAny(end, download) == download && download.Exception?.InnerException is SocketException)
         {
+            // The upload may wait for a reader that in turn waits for the download.
             await both.WaitAsync(Grace, TimeProvider.System).ConfigureAwait(SuppressThrowing);
-            await broken.CancelAsync();
+            AbortForReset(stream);
         }
 
+        await end;
+        await ended.CancelAsync();
+        await vanished.ConfigureAwait(SuppressThrowing);
+        if (stream.Tunnel.Error is not null)
+            await both.WaitAsync(Grace, TimeProvider.System).ConfigureAwait(SuppressThrowing);
+        if (stream.Tunnel.Error is not null || vanished.IsCompletedSuccessfully)
+            await broken.CancelAsync();
         await both.ConfigureAwait(SuppressThrowing);
-        if (!download.IsCompletedSuccessfully)
+
+        // A program that has vanished after its half-close has sent all that it wanted to, so those bytes still end cleanly.
+        if (!download.IsCompletedSuccessfully && !(download.IsCanceled && vanished.IsCompletedSuccessfully))
             AbortForReset(stream);
         Configure(resetsOnClose: stream.Tunnel.Error is not null);
         return stream.Tunnel.Error is { Code: not MeshErrors.Cancelled } error ? error.Message : null;
@@ -59,6 +74,30 @@ internal sealed class PortConnection : IDisposable
         {
             // macOS refuses options once the connection is reset.
         }
+    }
+
+    private void EnableKeepAlive()
+    {
+        try
+        {
+            _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
+            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+        }
+        catch (SocketException)
+        {
+            // The connection is already reset, or the system keeps its own intervals.
+        }
+    }
+
+    // After the program's half-close no receive is pending, so only a poll finds a reset or a failed keep-alive.
+    private async Task WaitUntilVanishedAsync(Task upload, CancellationToken ended)
+    {
+        await upload.ConfigureAwait(SuppressThrowing);
+        do
+            await Task.Delay(ErrorPollInterval, TimeProvider.System, ended);
+        while (_socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is 0);
     }
 
     private async Task UploadAsync(ServiceStream stream, CancellationToken ended)

@@ -33,6 +33,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
 
     public TimeSpan? AbsentSince { get; private set; }
 
+    /// <summary>When it last joined or returned.</summary>
+    public TimeSpan PresentSince { get; private set; }
+
     public bool IsPresent => AbsentSince is null;
 
     public bool IsSuspected { get; set; }
@@ -178,7 +181,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public void SetPresent(bool isPresent)
     {
         AbsentSince = isPresent ? null : network.Now;
-        if (!isPresent)
+        if (isPresent)
+            PresentSince = network.Now;
+        else
             Offers.OnLost();
         Session?.Wake();
         OnTick();

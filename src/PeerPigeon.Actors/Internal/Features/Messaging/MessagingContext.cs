@@ -22,6 +22,8 @@ internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, I
 
     public DateTimeOffset UtcNow => scheduler.Now;
 
+    public Task DelayAsync(TimeSpan delay, CancellationToken stop) => scheduler.DelayAsync(delay, stop);
+
     public void Count(MessagingEvent what, long count = 1) => mesh.Counters.Messaging.Add(what, count);
 
     /// <summary>Counts messages that a local subscription skipped, and logs them at a limited rate.</summary>

@@ -82,8 +82,10 @@ internal static class MessagingProtocol
     public sealed record DocumentsShared : IDeadLetterSuppression;
 
     /// <summary>Opens a tunnel to one of some members of the directory.</summary>
-    public sealed class OpenTunnel(IReadOnlyList<PeerId> candidates, string service) : NetworkCall<Tunnel>
+    public sealed class OpenTunnel(To to, IReadOnlyList<PeerId> candidates, string service) : NetworkCall<Tunnel>
     {
+        public To To => to;
+
         public IReadOnlyList<PeerId> Candidates => candidates;
 
         public string Service => service;

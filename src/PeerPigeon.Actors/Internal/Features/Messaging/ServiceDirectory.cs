@@ -213,7 +213,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
         foreach (MemberQueue member in Members.ToArray())
         {
             ExpireDisplaced(member);
-            if (member.AbsentSince is { } since && network.IsDue(since + network.Context.Settings.BacklogAge))
+            if (member.AbsentSince is { } since && network.IsDue(since + network.Context.Settings.BacklogAge) && !KeepsForTunnels(member))
                 Remove(member, "it has been absent for longer than messaging.backlog-age");
             else
                 member.OnTick();
@@ -265,6 +265,15 @@ internal sealed class ServiceDirectory(NetworkContext network)
         Invalidate();
         if (member.Id != network.Self)
             ProfileChanged?.Invoke(member, knownVersion ?? 0);
+        return true;
+    }
+
+    // Tunnels have a timeout of their own, which can be longer than messaging.backlog-age.
+    private bool KeepsForTunnels(MemberQueue member)
+    {
+        if (member.Session is not { Tunnels.IsEmpty: false })
+            return false;
+        network.WakeAt(network.Now + (network.Context.Mesh.Settings.Services.Timeout / 4));
         return true;
     }
 

@@ -13,12 +13,16 @@ internal sealed class SessionTunnels(Session session)
     private readonly Queue<Tunnel> _ready = [];
     private readonly HashSet<long> _isReady = [];
     private readonly Queue<SessionMessage> _refusals = [];
-    private TimeSpan _usedSince;
+    private readonly Queue<(Tunnel Tunnel, int Bytes, long Segment)> _unacknowledged = [];
+    private (Tunnel Tunnel, int Bytes)? _lastData;      // its last segment is known only when the next message is taken
+    private TimeSpan _usedSince, _nextStallCheck;
     private long _lastId;
 
     public int Count => _open.Count;
 
     public bool IsEmpty => Count == 0;
+
+    public IEnumerable<Tunnel> All => _open.Values;
 
     /// <summary>Whether the other end has shown that it reads packets in binary frames, by taking part in a byte stream.</summary>
     public bool AllowsBinaryFrames { get; private set; }
@@ -92,8 +96,22 @@ internal sealed class SessionTunnels(Session session)
         session.TransmitSoon();
     }
 
+    /// <summary>Tells the tunnels which of their bytes have arrived.</summary>
+    public void OnAcknowledged()
+    {
+        if (session.IsDrained)
+            SealLastData();
+        while (_unacknowledged.TryPeek(out (Tunnel Tunnel, int Bytes, long Segment) data)
+            && (session.IsDrained || data.Segment <= session.Acknowledged))
+        {
+            if (_unacknowledged.Dequeue().Tunnel.OnAcknowledged(data.Bytes))
+                End(data.Tunnel, error: null);
+        }
+    }
+
     public SessionMessage? TakeNext()
     {
+        SealLastData();
         if (_refusals.TryDequeue(out SessionMessage? refusal))
             return refusal;
         while (_ready.TryDequeue(out Tunnel? tunnel))
@@ -103,8 +121,10 @@ internal sealed class SessionTunnels(Session session)
                 _isReady.Remove(tunnel.Id);
             else
                 _ready.Enqueue(tunnel);
-            if (message is TunnelClose or TunnelReset)
+            if (message is TunnelReset || (message is TunnelClose && !tunnel.IsLingering))
                 End(tunnel, error: null);
+            if (message is TunnelData data)
+                _lastData = (tunnel, data.Bytes.Length);
             if (message is not null)
                 return message;
         }
@@ -124,6 +144,8 @@ internal sealed class SessionTunnels(Session session)
             ResetAll(_ => Unreachable($"it has been silent for {Timeout.TotalSeconds:0} s (services.timeout)"));
         else if (session is ClientSession && session.IsDue(heardAt + (Timeout / 4)))
             session.KeepAlive();
+        if (session.Now >= _nextStallCheck)
+            ResetStalled();
 
         // The answer to the keep-alive moves both deadlines.
         session.WakeAt(session.Now + (Timeout / 4));
@@ -150,6 +172,22 @@ internal sealed class SessionTunnels(Session session)
         Array.ForEach([.. _open.Values], tunnel => End(tunnel, Unreachable("it or this peer has restarted or left the network")));
 
     private MeshException Unreachable(string reason) => new(MeshErrors.PeerUnreachable, $"member {session.Peer} cannot be reached: {reason}");
+
+    private void SealLastData()
+    {
+        if (_lastData is var (tunnel, bytes))
+            _unacknowledged.Enqueue((tunnel, bytes, session.NextSegment));
+        _lastData = null;
+    }
+
+    // The application cannot cancel the wait of a disposal.
+    private void ResetStalled()
+    {
+        _nextStallCheck = session.Now + (Timeout / 8);
+        ResetAll(tunnel => tunnel.IsCloseAwaited && session.Now - tunnel.ActiveAt >= Timeout
+            ? new(MeshErrors.StreamAborted, $"it was closed, and its last bytes were not read for {Timeout.TotalSeconds:0} s (services.timeout)")
+            : null);
+    }
 
     private void Add(Tunnel tunnel)
     {
@@ -186,6 +224,9 @@ internal sealed class SessionTunnels(Session session)
 
     private void End(Tunnel tunnel, MeshException? error)
     {
+        // The packet that ends a tunnel can also acknowledge its bytes.
+        if (error is not null)
+            OnAcknowledged();
         _open.Remove(tunnel.Id);
         tunnel.Detach(error);
 

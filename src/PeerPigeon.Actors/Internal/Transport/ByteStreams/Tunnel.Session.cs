@@ -8,9 +8,29 @@ internal sealed partial class Tunnel
 {
     private long _credit = InitialWindow;       // what this end may still send
     private int _allowance = InitialWindow;     // what the other end may
-    private bool _hasSentFirst, _hasSentFinish;
+    private long _acknowledged;
+    private bool _hasSentFirst, _hasSentFinish, _hasSentClose, _hasDroppedBytes;
 
     public required bool IsIncoming { get; init; }
+
+    /// <summary>On the client: called once, with whether the server has accepted the tunnel or failed to.</summary>
+    public Action<bool>? Answered { get; init; }
+
+    /// <summary>The members among which the client has chosen this one, or null if it asked for this one.</summary>
+    public To? Selection { get; init; }
+
+    /// <summary>Whether the application has closed it, and written bytes still wait for the other end.</summary>
+    public bool IsLingering
+    {
+        get
+        {
+            lock (_gate)
+                return IsClosing && !IsDelivered;
+        }
+    }
+
+    /// <summary>Whether <see cref="CloseAsync"/> waits.</summary>
+    public bool IsCloseAwaited => Volatile.Read(ref _isCloseAwaited);
 
     /// <summary>Takes the next message to send, if any. After null, the tunnel signals when it has more.</summary>
     /// <param name="scratch">Holds the bytes of a data message until the next call.</param>
@@ -18,7 +38,8 @@ internal sealed partial class Tunnel
     {
         lock (_gate)
         {
-            SessionMessage? next = _isDetached ? null : !_hasSentFirst ? TakeFirst() : IsV030 ? TakeFrame() : TakeStreamMessage(scratch);
+            SessionMessage? next = _isDetached || _hasSentClose ? null
+                : !_hasSentFirst ? TakeFirst() : IsV030 ? TakeFrame() : TakeStreamMessage(scratch);
             _isSignalled = next is not null;
             return next;
         }
@@ -37,18 +58,40 @@ internal sealed partial class Tunnel
                 AddFrame(_incoming, bytes);
             else
                 _incoming.Add(bytes);
+            if (!_isDisposed)
+                _activeAt = session.Now;
+            ChargeBuffer();
             _readable.Set();
             return true;
         }
     }
 
-    /// <returns>Whether bytes are waiting for the credit.</returns>
+    /// <returns>Whether something has waited for the credit.</returns>
     public bool OnCredit(int bytes)
     {
         lock (_gate)
         {
             _credit += bytes;
-            return _outgoing.Count > 0;
+            if (!IsIncoming && !_isAccepted)
+            {
+                _isAccepted = true;
+                Answered?.Invoke(true);
+            }
+
+            return _outgoing.Count > 0 || IsClosing;
+        }
+    }
+
+    /// <summary>The other member has acknowledged this many further bytes.</summary>
+    /// <returns>Whether the session has kept the tunnel only for them.</returns>
+    public bool OnAcknowledged(int bytes)
+    {
+        lock (_gate)
+        {
+            (_acknowledged, _activeAt) = (_acknowledged + bytes, session.Now);
+            if (IsClosing && IsDelivered)
+                _writable.Set();
+            return _hasSentClose && IsDelivered;
         }
     }
 
@@ -67,7 +110,11 @@ internal sealed partial class Tunnel
     {
         lock (_gate)
         {
-            (_isDetached, _error) = (true, _error ?? error);
+            if (error is not null && !_isAccepted)
+                Answered?.Invoke(false);
+            if (error is { Code: MeshErrors.PeerUnreachable } && IsLingering && !_isCloseAwaited && !_isFailureKnown)
+                ReportLoss?.Invoke($"the last bytes of a closed stream may not have arrived: {error.Message}");
+            (_isDetached, _error, _hasDroppedBytes) = (true, _error ?? error, _outgoing.Count > 0);
             _hasPeerFinished |= _error is null;
             _outgoing.Clear();
             _ended.TrySetResult();
@@ -75,8 +122,10 @@ internal sealed partial class Tunnel
         }
     }
 
-    private SessionMessage TakeFirst()
+    private SessionMessage? TakeFirst()
     {
+        if (IsIncoming && !_isAccepted)
+            return _reset;
         _hasSentFirst = true;
         return IsV030 ? new TunnelOpen(id, service) : IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
     }
@@ -104,9 +153,11 @@ internal sealed partial class Tunnel
             return _outgoing.Count == 0 || service != ServiceNames.Remoting ? _reset : null;
         if (_outgoing.Count > 0)
             return _isDisposed && _allowance == 0 ? new TunnelReset(id, MeshErrors.StreamAborted, "it was closed while neither end was reading") : null;
-        if (_isDisposed)
+
+        // A server that has received the close could no longer refuse the tunnel.
+        if (_hasSentClose = IsClosing && (_isAccepted || _written == 0))
             return new TunnelClose(id);
-        if (!_hasFinished || _hasSentFinish)
+        if (!(_hasFinished || IsClosing) || _hasSentFinish)
             return null;
         _hasSentFinish = true;
         return new TunnelFinish(id);

@@ -10,6 +10,10 @@ namespace PeerPigeon.Actors;
 /// A duplex byte stream inside a session. It has its own flow control, so a stalled reader holds up nothing else. This part is what the application
 /// uses, from any thread.
 /// </summary>
+/// <remarks>
+/// A clean end means that the writer has finished: a tunnel that is disposed during a write is aborted, and an accepted one is closed only when its
+/// handler has returned. A closing tunnel stays in its session until its bytes are acknowledged, so that their loss can be reported.
+/// </remarks>
 /// <param name="session">The session, which only its actor touches.</param>
 /// <param name="id">The tunnel's number in that session.</param>
 /// <param name="service">What it is connected to.</param>
@@ -31,8 +35,11 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     private volatile MeshException? _error;
     private TunnelReset? _reset;
     private TimeSpan _grantedAt = session.Now;
-    private int _window = InitialWindow, _consumed, _grant;
+    private TimeSpan _activeAt = session.Now;
+    private int _window = InitialWindow, _consumed, _grant, _charged;
+    private long _written;
     private bool _hasFinished, _hasPeerFinished, _isDisposed, _isSignalled, _isDetached, _isReleased;
+    private bool _isAccepted, _isHandlerRunning, _isWriteUnfinished, _isCloseAwaited, _isFailureKnown;
 
     public long Id => id;
 
@@ -46,11 +53,31 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     /// <summary>The name that the other end claims, if it has one.</summary>
     public string? PeerName { get; init; }
 
+    /// <summary>Reports written bytes that were lost after the application had closed the tunnel without waiting.</summary>
+    public Action<string>? ReportLoss { get; init; }
+
+    /// <summary>When bytes last arrived or were acknowledged, or the tunnel was opened or disposed.</summary>
+    public TimeSpan ActiveAt
+    {
+        get
+        {
+            lock (_gate)
+                return _activeAt;
+        }
+    }
+
+    public bool IsDisposed => Volatile.Read(ref _isDisposed);
+
     /// <summary>Completes when nothing more can be written: the other end has closed, or the tunnel is broken.</summary>
     public Task Ended => _ended.Task;
 
     /// <summary>Why the tunnel is broken; otherwise null.</summary>
     public MeshException? Error => _error;
+
+    private bool IsClosing => _isDisposed && !_isHandlerRunning;
+
+    // A session also acknowledges the bytes of a tunnel that is going to be refused.
+    private bool IsDelivered => _written == 0 || (_isAccepted && _acknowledged >= _written);
 
     /// <returns>0 only at the clean end, or for an empty buffer once data is there.</returns>
     /// <exception cref="IOException">The tunnel broke before its end. What had arrived is read first.</exception>
@@ -93,8 +120,10 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
                     throw Broken(new(MeshErrors.StreamAborted, "the other end has closed it"));
                 int length = Math.Clamp(SendBufferBytes - _outgoing.Count, 0, bytes.Length);
                 _outgoing.Add(bytes.Span[..length]);
+                _written += length;
                 Signal();
                 bytes = bytes[length..];
+                _isWriteUnfinished = !bytes.IsEmpty;
                 if (bytes.IsEmpty)
                     return;
                 changed = _writable.WaitAsync(cancel);
@@ -128,14 +157,73 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         }
     }
 
-    /// <summary>Ends both directions cleanly, behind the queued bytes.</summary>
+    /// <summary>On the server: accepts the tunnel. Until then an abort refuses it, and the client can go elsewhere.</summary>
+    public void Accept()
+    {
+        lock (_gate)
+        {
+            _isAccepted = true;
+            Signal();
+        }
+    }
+
+    /// <summary>Postpones a clean close until <see cref="EndHandler"/>, because a handler also disposes its stream when it throws.</summary>
+    public void BeginHandler()
+    {
+        lock (_gate)
+            _isHandlerRunning = true;
+    }
+
+    public void EndHandler()
+    {
+        lock (_gate)
+        {
+            Close();
+            _isHandlerRunning = false;
+        }
+    }
+
+    /// <summary>Ends both directions behind the queued bytes: cleanly, unless a write was cancelled halfway or is still running.</summary>
     public void Close()
     {
         lock (_gate)
         {
-            _isDisposed = true;
+            if (_isWriteUnfinished && !_hasFinished && !_isDetached)
+            {
+                _isFailureKnown = true;
+                Abort(new(MeshErrors.StreamAborted, "it was closed in the middle of a write"), sendsQueued: true);
+            }
+
+            if (!_isDisposed)
+                (_isDisposed, _activeAt) = (true, session.Now);
             _incoming.Clear();
+            ChargeBuffer();
             OnChanged();
+        }
+    }
+
+    /// <summary>Closes the tunnel, and waits until the other member has the written bytes. A handler does not wait.</summary>
+    /// <exception cref="IOException">They may not have arrived, and no read or write has reported that.</exception>
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The signal has chosen the scheduler.")]
+    public async ValueTask CloseAsync()
+    {
+        Close();
+        while (true)
+        {
+            Task changed;
+            lock (_gate)
+            {
+                if (IsDelivered || _isFailureKnown || _isHandlerRunning)
+                    return;
+                if (_error is not null || _hasDroppedBytes)
+                    throw Broken(_error ?? new(MeshErrors.StreamAborted, "the other end has not read all bytes"));
+                if (_isDetached)
+                    return;
+                _isCloseAwaited = true;
+                changed = _writable.WaitAsync(CancellationToken.None);
+            }
+
+            await changed.ConfigureAwait(false);
         }
     }
 
@@ -146,9 +234,10 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     {
         lock (_gate)
         {
-            if (_isDisposed || _error is not null)
+            if (IsClosing || _error is not null)
                 return;
             (_error, _reset) = (error, new(id, error.Code, error.Message));
+            _isFailureKnown |= !sendsQueued;
             if (!sendsQueued)
                 _outgoing.Clear();
             _ended.TrySetResult();
@@ -164,27 +253,40 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         queue.Add(frame);
     }
 
-    private IOException Broken(MeshException cause) => new($"the stream of '{service}' with {MemberLabel.Of(Peer, PeerName)} is broken: {cause.Message}", cause);
+    private IOException Broken(MeshException cause)
+    {
+        _isFailureKnown = true;
+        return new($"the stream of '{service}' with {MemberLabel.Of(Peer, PeerName)} is broken: {cause.Message}", cause);
+    }
 
     private void ThrowIfUnusable()
     {
         if (_error is { } error)
             throw Broken(error);
-        ObjectDisposedException.ThrowIf(_isDisposed, typeof(ServiceStream));
+        ObjectDisposedException.ThrowIf(_isDisposed, typeof(Stream));
     }
 
     private int Consume(int bytes)
     {
         _consumed += bytes;
+        ChargeBuffer();
         if (_consumed < _window / 4 || IsV030 || Ended.IsCompleted)
             return bytes;
         TimeSpan now = session.Now;
-        bool grows = _window < MaxWindow && _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval
-            && budget.TryGrow(Peer, _window, session.Transport.Mesh.Settings.Services);
-        (_grant, _window) = (_grant + _consumed + (grows ? _window : 0), grows ? 2 * _window : _window);
+        int growth = _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval ? Math.Min(_window, MaxWindow - _window) : 0;
+        int change = budget.Resize(Peer, growth, spare: Math.Min(_consumed, _window - InitialWindow), session.Transport.Mesh.Settings.Services);
+        (_grant, _window) = (_grant + _consumed + change, _window + change);
         (_consumed, _grantedAt) = (0, now);
         Signal();
         return bytes;
+    }
+
+    private void ChargeBuffer()
+    {
+        int bytes = IsV030 ? 0 : Math.Max(0, _incoming.Count - InitialWindow);
+        if (bytes != _charged)
+            budget.OnBuffered(Peer, bytes - _charged);
+        _charged = bytes;
     }
 
     private void OnChanged()
@@ -195,7 +297,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         if (!_isDetached || !_isDisposed || _isReleased)
             return;
         _isReleased = true;
-        budget.Remove(Peer, _window - InitialWindow);
+        budget.Remove(Peer, service, _window - InitialWindow);
     }
 
     private void Signal()

@@ -2,55 +2,92 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Limits the number of tunnels and the growth of their receive windows, for each member and in total. Thread-safe.</summary>
-/// <remarks>Each direction has its own budget, so that other members cannot use up what this peer's own connections need.</remarks>
+/// <summary>Limits the number of tunnels of each service, and their receive buffers, for each member and in total. Thread-safe.</summary>
+/// <remarks>
+/// Each direction has its own budget, so that other members cannot use up what this peer's own connections need. Memory is charged for buffered
+/// bytes, so the window of an idle tunnel costs nothing. Credit cannot be withdrawn, so the sum of the windows has a wider limit of its own.
+/// </remarks>
 internal sealed class TunnelBudget
 {
-    private readonly Lock _gate = new();
-    private readonly Dictionary<PeerIdentity, (int Tunnels, long Bytes)> _byMember = [];
-    private int _tunnels;
-    private long _bytes;
+    private const int WindowBytesPerBufferByte = 8;
 
-    public int Count => Volatile.Read(ref _tunnels);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Dictionary<PeerIdentity, int>> _tunnels = new(Topics.Comparer);
+    private readonly Dictionary<string, int> _totals = new(Topics.Comparer);
+    private readonly Dictionary<PeerIdentity, (long Windows, long Buffered)> _byMember = [];
+    private long _windows, _buffered;
+    private int _count;
+
+    public int Count => Volatile.Read(ref _count);
 
     /// <returns>Null if the tunnel was counted, and otherwise the limit that it exceeds.</returns>
-    public string? TryAdd(PeerId member, ServiceSettings limits)
+    public string? TryAdd(PeerId member, string service, ServiceSettings limits)
     {
         lock (_gate)
         {
-            if (_byMember.GetValueOrDefault(member).Tunnels >= limits.StreamsPerMember)
-                return $"{limits.StreamsPerMember} streams between the two members (services.streams-per-member)";
-            if (_tunnels >= limits.Streams)
-                return $"{limits.Streams} streams in all (services.streams)";
-            Change(member, 1, 0);
+            if (_tunnels.GetValueOrDefault(service)?.GetValueOrDefault(member) >= limits.StreamsPerMember)
+                return $"{limits.StreamsPerMember} streams of '{service}' between the two members (services.streams-per-member)";
+            if (_totals.GetValueOrDefault(service) >= limits.Streams)
+                return $"{limits.Streams} streams of '{service}' in all (services.streams)";
+            AddTunnels(member, service, 1);
             return null;
         }
     }
 
-    public bool TryGrow(PeerId member, int bytes, ServiceSettings limits)
+    public void Remove(PeerId member, string service, int windowGrowth)
     {
         lock (_gate)
         {
-            bool hasRoom = _byMember.GetValueOrDefault(member).Bytes + bytes <= limits.BufferBytesPerMember && _bytes + bytes <= limits.BufferBytes;
-            if (hasRoom)
-                Change(member, 0, bytes);
-            return hasRoom;
+            AddTunnels(member, service, -1);
+            AddBytes(member, -windowGrowth, 0);
         }
     }
 
-    public void Remove(PeerId member, int grownBytes)
+    /// <summary>The bytes that a tunnel buffers beyond its initial window have changed by this many.</summary>
+    public void OnBuffered(PeerId member, int bytes)
     {
         lock (_gate)
-            Change(member, -1, -grownBytes);
+            AddBytes(member, 0, bytes);
     }
 
-    private void Change(PeerId member, int tunnels, long bytes)
+    /// <summary>Decides on a tunnel's window.</summary>
+    /// <param name="member">The other end.</param>
+    /// <param name="growth">What the tunnel would like to add.</param>
+    /// <param name="spare">What it could give up now.</param>
+    /// <param name="limits">The settings.</param>
+    /// <returns>The change of the window, which is negative while the buffers exceed a limit.</returns>
+    public int Resize(PeerId member, int growth, int spare, ServiceSettings limits)
     {
-        (int Tunnels, long Bytes) before = _byMember.GetValueOrDefault(member);
-        (_tunnels, _bytes) = (_tunnels + tunnels, _bytes + bytes);
-        if (before.Tunnels + tunnels == 0)
+        lock (_gate)
+        {
+            (long windows, long buffered) = _byMember.GetValueOrDefault(member);
+            long freeBuffer = Math.Min(limits.BufferBytesPerMember - buffered, limits.BufferBytes - _buffered);
+            long freeWindow = Math.Min(
+                (WindowBytesPerBufferByte * limits.BufferBytesPerMember) - windows, (WindowBytesPerBufferByte * limits.BufferBytes) - _windows);
+            int change = freeBuffer < 0 ? -spare : growth <= Math.Min(freeBuffer, freeWindow) ? growth : 0;
+            AddBytes(member, change, 0);
+            return change;
+        }
+    }
+
+    private void AddTunnels(PeerId member, string service, int count)
+    {
+        Dictionary<PeerIdentity, int> members = _tunnels.GetValueOrDefault(service) ?? (_tunnels[service] = []);
+        _count += count;
+        _totals[service] = _totals.GetValueOrDefault(service) + count;
+        if ((members[member] = members.GetValueOrDefault(member) + count) == 0)
+            members.Remove(member);
+        if (members.Count > 0)
+            return;
+        _tunnels.Remove(service);
+        _totals.Remove(service);
+    }
+
+    private void AddBytes(PeerId member, long windows, long buffered)
+    {
+        (long Windows, long Buffered) before = _byMember.GetValueOrDefault(member);
+        (_windows, _buffered) = (_windows + windows, _buffered + buffered);
+        if ((_byMember[member] = (before.Windows + windows, before.Buffered + buffered)) == default)
             _byMember.Remove(member);
-        else
-            _byMember[member] = (before.Tunnels + tunnels, before.Bytes + bytes);
     }
 }

@@ -71,7 +71,7 @@ internal sealed class ServerSession : Session
     protected override void OnTimer()
     {
         _server.OnTimer();
-        if (IsDue(ActiveAt + (2 * IdleTimeout)) && _server.IsIdle)
+        if (IsDue(ActiveAt + (2 * IdleTimeout)) && _server.IsIdle && Tunnels.IsEmpty)
             Close();
         else
             Transmit();

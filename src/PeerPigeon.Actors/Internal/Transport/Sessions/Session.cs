@@ -46,6 +46,9 @@ internal abstract class Session
     /// <summary>The number of segments that the other end has acknowledged.</summary>
     public long Acknowledged => Channel.Sender.Acknowledged;
 
+    /// <summary>The number of the segment in which the next message will begin.</summary>
+    public long NextSegment => Channel.Sender.NextNumber;
+
     public long AcknowledgedBytes => Channel.Sender.AcknowledgedBytes;
 
     /// <summary>How often the oldest unanswered packet has been repeated.</summary>
@@ -85,6 +88,7 @@ internal abstract class Session
         {
             if (Channel.Sender.Acknowledged > acknowledged)
                 Path.OnAcknowledged();
+            Tunnels.OnAcknowledged();
             if (!segment.Data.IsEmpty)
                 OnTraffic(segment.Data.Length);
             TransmitSoon();

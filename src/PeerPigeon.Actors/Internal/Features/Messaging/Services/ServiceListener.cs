@@ -6,6 +6,10 @@ namespace PeerPigeon.Actors;
 internal sealed class ServiceListener(MessagingView view, string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
     : Endpoint(ServiceNames.TopicOf(ServiceNames.Check(service)), new() { AcceptDurable = false }), IAsyncDisposable
 {
+    // A stream has no deadline, and may be idle or busy for ever, so a stop cannot simply wait for its handler.
+    private static readonly TimeSpan DrainIdleTime = TimeSpan.FromSeconds(5), MaxDrainTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock _gate = new();
     private readonly List<Tunnel> _running = [];
     private bool _isWithdrawn;
@@ -13,6 +17,12 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
     public string Service => service;
 
     public override bool SharesWork => true;
+
+    /// <summary>Whether the handler calls <see cref="Tunnel.Accept"/>, once it knows that it can serve the stream.</summary>
+    public bool AcceptsInHandler { get; init; }
+
+    /// <summary>Whether a stop leaves the streams to their owner, such as a web server that finishes its requests later.</summary>
+    public bool IsDrainedByOwner { get; set; }
 
     /// <summary>Starts the handler, which never runs on the calling thread.</summary>
     public bool TryAccept(Tunnel tunnel)
@@ -24,8 +34,20 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
             _running.Add(tunnel);
         }
 
+        tunnel.BeginHandler();
+        if (!AcceptsInHandler)
+            tunnel.Accept();
         _ = Task.Factory.StartNew(() => RunAsync(tunnel), CancellationToken.None, TaskCreationOptions.DenyChildAttach, TaskScheduler.Current);
         return true;
+    }
+
+    /// <summary>For a stopping host: waits, for a limited time, for the handlers whose streams are in use.</summary>
+    public async Task DrainAsync()
+    {
+        if (IsDrainedByOwner || view.Endpoints.Context is not { } context)
+            return;
+        for (TimeSpan deadline = context.Now + MaxDrainTime; context.Now < deadline && WasActiveSince(context.Now - DrainIdleTime);)
+            await context.DelayAsync(DrainInterval, CancellationToken.None);
     }
 
     /// <summary>Accepts no further streams, but keeps the open ones.</summary>
@@ -60,6 +82,12 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
             cancellation.Cancel();
     }
 
+    private bool WasActiveSince(TimeSpan time)
+    {
+        lock (_gate)
+            return _running.Exists(tunnel => tunnel.ActiveAt > time);
+    }
+
     private async Task RunAsync(Tunnel tunnel)
     {
         using CancellationTokenSource cancellation = new();
@@ -77,7 +105,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
             tunnel.Abort(new(MeshErrors.HandlerFailed, $"its handler threw {error.GetType().Name}"), sendsQueued: true);
         }
 
-        tunnel.Close();
+        tunnel.EndHandler();
         lock (_gate)
             _running.Remove(tunnel);
         await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

@@ -11,12 +11,15 @@ internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry en
         try
         {
             Func<Tunnel, bool> listener = Find(session.Peer, service, isV030);
-            if (endpoints.IncomingTunnels.TryAdd(session.Peer, network.Context.Mesh.Settings.Services) is { } limit)
+            if (endpoints.IncomingTunnels.TryAdd(session.Peer, service, network.Context.Mesh.Settings.Services) is { } limit)
                 throw new MeshException(MeshErrors.Busy, $"the member has accepted {limit}; close some, or raise its limit");
             Tunnel tunnel = new(session, id, service, endpoints.IncomingTunnels)
             {
                 IsIncoming = true, IsV030 = isV030, PeerName = session.ClientName,
+                ReportLoss = reason => network.Context.ReportStream(service, MemberLabel.Of(session.Peer, session.ClientName), reason),
             };
+            if (service == ServiceNames.Remoting)
+                tunnel.Accept();
             if (listener(tunnel))
                 return tunnel;
             tunnel.Detach(error: null);
