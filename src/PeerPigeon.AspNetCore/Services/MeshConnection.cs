@@ -60,6 +60,9 @@ internal sealed class MeshConnection : DefaultConnectionContext
         await _input.Reader.CompleteAsync();
         await _output.Writer.CompleteAsync();
         await _sending;
+
+        // A stopping host waits only for this call, and then aborts the streams that are still open.
+        _stream.Tunnel.EndHandler();
         _disposed.TrySetResult();
         await base.DisposeAsync();
     }

@@ -17,7 +17,8 @@ public sealed class MeshDialerTests
         await using WebApplication office = await StartAsync("office", NodeType.Server), caller = await StartAsync("shop", NodeType.Leaf);
         await using WebApplication till = await StartAsync("Till-7", NodeType.Leaf), numbered = await StartAsync("12", NodeType.Leaf);
         using CancellationTokenSource hung = new(HangGuard);
-        while (office.Services.GetRequiredService<IPeerPigeonMesh>().FindMembers(To.All).Count(member => member.Name is "shop" or "Till-7" or "12") < 3)
+        IPeerPigeonMesh server = office.Services.GetRequiredService<IPeerPigeonMesh>();
+        while (server.FindMembers(To.All).Count(member => member.Name is "shop" or "Till-7" or "12") < 3)
             await Task.Delay(20, hung.Token);
         using HttpClient http = caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient("mesh");
         http.BaseAddress = new("http://Till-7");
