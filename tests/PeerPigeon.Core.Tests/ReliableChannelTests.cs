@@ -39,6 +39,21 @@ public sealed class ReliableChannelTests
     }
 
     [Fact]
+    public void Sender_on_a_link_is_limited_only_by_the_number_of_segments()
+    {
+        SegmentSender sender = new() { LinkSegmentBytes = 2048 };
+
+        while (sender.HasRoom)
+        {
+            sender.Add(new byte[sender.SegmentBytes], default);
+            sender.Transmit(default);
+        }
+
+        Assert.Equal(SegmentSender.MaxSegments, sender.NextNumber - 1);
+        Assert.Equal(SegmentSender.MaxSegmentBytes, sender.SegmentBytes);
+    }
+
+    [Fact]
     public void Message_that_never_ends_is_refused_at_the_size_limit()
     {
         var channel = new ReliableChannel(() => null, (_, _) => Assert.Fail("nothing is complete"));

@@ -23,6 +23,12 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
     /// <summary>Whether every message taken so far has been acknowledged.</summary>
     public bool IsDrained => Sender.NextNumber == Sender.Acknowledged + 1 && _remainder.IsEmpty;
 
+    /// <summary>Whether the next segment continues a message.</summary>
+    public bool IsInMessage => !_remainder.IsEmpty;
+
+    /// <summary>While the next message is being taken: the room that is left in its segment.</summary>
+    public int Room { get; private set; }
+
     public int BufferedBytes => Sender.BufferedBytes + _remainder.Length + _receiver.BufferedBytes;
 
     /// <returns>False if the other side violated the protocol.</returns>
@@ -35,6 +41,9 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
 
     /// <inheritdoc cref="SegmentReceiver.Hurry" />
     public void HurryAck(TimeSpan now) => _receiver.Hurry(now);
+
+    /// <summary>Returns an acknowledgement without data, for a segment that may wait before it is sent.</summary>
+    public Segment Acknowledge(TimeSpan now) => new(_receiver.Received, now, now + _clockOffset, 0, TimeSpan.Zero, default);
 
     /// <summary>Queues an empty segment, which the other side acknowledges at once.</summary>
     public void Probe(TimeSpan now) => Sender.Add([], now);
@@ -62,6 +71,7 @@ internal sealed class ReliableChannel(Func<SessionMessage?> next, Action<ReadOnl
         {
             if (_remainder.IsEmpty)
             {
+                Room = room;
                 if (next() is not { } message)
                     break;
                 buffers.Message.ResetWrittenCount();

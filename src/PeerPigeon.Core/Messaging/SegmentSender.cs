@@ -2,14 +2,14 @@ namespace PeerPigeon.Core;
 
 /// <summary>The sending half of a session: a sliding window with go-back-N retransmission, and the timer of RFC 6298.</summary>
 /// <remarks>
-/// Links are reliable, so segments are lost only with a link or a route. The window therefore follows the queuing delay instead of loss, which also
-/// keeps a session from filling the queues of a slow line. All times are monotonic.
+/// Links are reliable, so segments are lost only with a link or a route. On a route, the window therefore follows the queuing delay instead of
+/// loss. A link has its own congestion control, so there only the number of segments is limited. All times are monotonic.
 /// </remarks>
 internal sealed class SegmentSender
 {
     public const int MaxSegments = 128, MaxSegmentBytes = 32 * 1024;
 
-    private const int MinWindow = 16 * 1024, MaxWindow = 1024 * 1024;
+    private const int MinSegmentBytes = 2 * 1024, MinWindow = 16 * 1024, MaxWindow = 1024 * 1024;
     private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(100), BaselineLifetime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongRoundTrip = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(8);
@@ -26,9 +26,6 @@ internal sealed class SegmentSender
     /// <summary>The number of the last acknowledged segment.</summary>
     public long Acknowledged { get; private set; }
 
-    /// <summary>The size of all acknowledged segments.</summary>
-    public long AcknowledgedBytes { get; private set; }
-
     /// <summary>The number that the next new segment gets.</summary>
     public long NextNumber => Acknowledged + _unacknowledged.Count + 1;
 
@@ -39,10 +36,19 @@ internal sealed class SegmentSender
     public TimeSpan? Deadline => _timerStart + TimeoutAfter(Timeouts);
 
     /// <summary>Whether another segment may be transmitted. After a timeout, a single segment probes the path.</summary>
-    public bool HasRoom => _bytesInFlight < _window && _transmitted < (Timeouts > 0 ? 1 : MaxSegments);
+    public bool HasRoom => (LinkSegmentBytes is not null || _bytesInFlight < _window) && _transmitted < (Timeouts > 0 ? 1 : MaxSegments);
 
     /// <summary>The size to which a new segment should be filled.</summary>
-    public int SegmentBytes => Math.Min(_window / 4, MaxSegmentBytes);
+    /// <remarks>On a link, segments start small and grow with the data in flight, so that their number does not limit a long line.</remarks>
+    public int SegmentBytes => Math.Min(
+        LinkSegmentBytes is { } size ? Math.Max(Math.Min(size, MinSegmentBytes + _bytesInFlight), _bytesInFlight / 32) : _window / 4,
+        MaxSegmentBytes);
+
+    /// <summary>The segment size that the link asks for, if a link paces this sender. Null on a route.</summary>
+    public int? LinkSegmentBytes { get; set; }
+
+    /// <summary>Whether a segment exists that is not in flight.</summary>
+    public bool HasUntransmitted => _transmitted < _unacknowledged.Count;
 
     public int BufferedBytes { get; private set; }
 
@@ -89,9 +95,9 @@ internal sealed class SegmentSender
         _unacknowledged.RemoveRange(0, count);
         (_transmitted, _bytesInFlight) = (Math.Max(0, _transmitted - count), Math.Max(0, _bytesInFlight - bytes));
         (Acknowledged, Timeouts, BufferedBytes) = (ack, 0, BufferedBytes - bytes);
-        AcknowledgedBytes += bytes;
         Measure(roundTrip, now);
-        _window = Math.Clamp(_window + (IsDelayed ? -bytes / 2 : wasWindowUsed ? bytes : 0), MinWindow, MaxWindow);
+        int growth = IsDelayed ? -bytes / 2 : wasWindowUsed ? bytes : 0;
+        _window = LinkSegmentBytes is null ? Math.Clamp(_window + growth, MinWindow, MaxWindow) : MinWindow;
         _timerStart = _unacknowledged.Count == 0 ? null : now;
     }
 

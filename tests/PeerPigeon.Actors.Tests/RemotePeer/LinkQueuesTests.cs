@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace PeerPigeon.Actors.Tests;
 
 public sealed class LinkQueuesTests
@@ -20,6 +18,16 @@ public sealed class LinkQueuesTests
         Array.ForEach(links[..delayed], link => link.QueueDelay = TimeSpan.FromSeconds(seconds));
 
         Assert.Equal(isCongested, queues.IsCongested);
+    }
+
+    [Fact]
+    public void On_demand_links_count_only_while_they_are_delayed()
+    {
+        (LinkQueues queues, FakeRoamingLink[] links) = Open(20, isOnDemand: true);
+
+        links[0].QueueDelay = links[1].QueueDelay = TimeSpan.FromSeconds(2);
+
+        Assert.True(queues.IsCongested);
     }
 
     [Fact]
@@ -52,11 +60,11 @@ public sealed class LinkQueuesTests
         }
     }
 
-    private (LinkQueues Queues, FakeRoamingLink[] Links) Open(int count)
+    private (LinkQueues Queues, FakeRoamingLink[] Links) Open(int count, bool isOnDemand = false)
     {
         FakeRoamingLink[] links = [.. Enumerable.Range(0, count).Select(_ => new FakeRoamingLink(_bench.Open()))];
-        LinkTable table = links.Index().Aggregate(
-            LinkTable.Empty, (all, link) => all.Set(new(VirtualActors.Peer(link.Index + 1), ActorRefs.Nobody, link.Item)));
-        return (new(() => table, _bench.Clock), links);
+        LinkQueues queues = new();
+        Array.ForEach(links, link => queues.Add(link, isOnDemand, _bench.Clock));
+        return (queues, links);
     }
 }

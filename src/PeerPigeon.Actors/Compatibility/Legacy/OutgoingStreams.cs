@@ -69,6 +69,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     {
         if (_open.Remove(abort.StreamId))
             output.Send(new StreamFrame.Abort(abort.StreamId, abort.Reason).Encode(), isControl: true);
+        Pump();
     }
 
     /// <summary>Handles the neighbour's abort of a stream.</summary>
@@ -78,6 +79,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         if (!_open.Remove(abort.StreamId, out TaskCompletionSource<string>? broken))
             return false;
         broken.TrySetResult($"the receiver refused it: {abort.Reason}");
+        Pump();
         return true;
     }
 

@@ -17,7 +17,6 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
     private const int ProbesUntilSilent = 2, UnusedRequest = int.MaxValue;
     private static readonly TimeSpan FirstDelay = TimeSpan.FromSeconds(1), MaxDelay = TimeSpan.FromHours(6);
 
-    private readonly LinkQueues _queues = new(() => context.Memory.Links, context.Clock);
     private readonly Dictionary<PeerIdentity, Candidate> _candidates = [];
     private MembersChanged? _members;
     private LinkTable? _links;
@@ -92,7 +91,7 @@ internal sealed class V040Visitors(StorageContext context, Action<PeerId, Docume
         context.Clock.Once(candidate, delay, () =>
         {
             Probe(member, candidate, attempt + 1, 2 * delay < MaxDelay ? 2 * delay : MaxDelay);
-            if (attempt >= ProbesUntilSilent && !_queues.IsCongested)
+            if (attempt >= ProbesUntilSilent && !context.Mesh.Sending.Queues.IsCongested)
                 SetSilent(candidate, isSilent: true);
         });
     }

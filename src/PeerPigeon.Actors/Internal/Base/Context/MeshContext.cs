@@ -37,6 +37,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>Set when a supervising actor has failed.</summary>
     internal FaultFlag Fault { get; init; } = new();
 
+    /// <summary>Shared by all links of the mesh, in every network, because they share one line.</summary>
+    internal SendScheduler Sending { get; } = new();
+
     /// <summary>The agent string that this build sends in announcements.</summary>
     public static string Agent { get; } = $"peerpigeon-actors/{ProductVersion.Text}";
 
@@ -47,7 +50,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords,
         Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.Quiet,
-        Protocol.Capabilities.DocumentFeeds,
+        Protocol.Capabilities.DocumentFeeds, Protocol.Capabilities.Fragments,
         .. Settings.Documents.Buckets.Keeps(BucketName.Default)
             ? [Protocol.Capabilities.Documents, Protocol.Capabilities.CausalDocuments]
             : ImmutableArray<string>.Empty,

@@ -27,7 +27,7 @@ internal sealed class ActorClock(IWithTimers actor, ITimeProvider time) : IActor
     public void Cancel(object key) => actor.Timers.Cancel(key);
 
     /// <summary>The message that carries a timer's callback or a deferred action to the actor.</summary>
-    public sealed class Due(Action then)
+    public sealed class Due(Action then) : Akka.Event.IDeadLetterSuppression
     {
         public void Call() => then();
     }

@@ -57,7 +57,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members = new(mesh, network, random, _clock, MonotonicTime.Of(scheduler));
         _members.Add(application);
         _neighbours = new(settings, _members, _clock);
-        _queues = new(() => _links, _clock);
+        _queues = mesh.Sending.Queues;
 
         // Only a lease can expire a peer without a key, and the defence against idle links judges them by the announcements that they carry.
         MemberRules own = mesh.Ports.Key is null || mesh.Settings.Topology.RequiresRelaying ? settings.Rules.Frequent : settings.Rules;

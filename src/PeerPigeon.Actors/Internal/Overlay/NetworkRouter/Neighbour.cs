@@ -149,6 +149,9 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public void Send(RemotePeerProtocol.SendFrame frame) => link.Tell(frame);
 
     /// <summary>Sends a direct message to this legacy neighbour, followed by a query that proves its receipt.</summary>
+    public void SendDatagram(Unicast datagram) =>
+        link.Tell(datagram.IsBulk ? new RemotePeerProtocol.SendBulk(datagram.ToFrame()) : new RemotePeerProtocol.SendFrame(datagram.ToFrame()));
+
     public void SendForReceipt(ReadOnlyMemory<byte> utf8, FrameId message) => link.Tell(new RemotePeerProtocol.SendForReceipt(utf8, message));
 
     public void SendControl(LinkControl notice) => Send(new(notice.Encode()) { IsControl = true });

@@ -71,7 +71,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
         _backpressure = new(mesh.Settings, _neighbours, _clock, peer => MeshLog.PublisherThrottled.To(_log, network, LabelOf(peer)));
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
-        LinkQueues queues = new(() => _links, _clock);
+        LinkQueues queues = mesh.Sending.Queues;
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, queues, random, _clock, Context.Parent);
         _nextHops = new(_neighbours, _routes);
         _routed = new(mesh, _neighbours, _routes, _nextHops, queues, _frames, _clock, Context.Parent);

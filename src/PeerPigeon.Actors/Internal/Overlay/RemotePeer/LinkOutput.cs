@@ -5,34 +5,42 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Schedules all outgoing frames of a link by priority: control frames, then messages, then streams.</summary>
+/// <summary>Schedules all outgoing frames of a link by priority: control frames, then messages and sparse flows, then busy flows.</summary>
 /// <remarks>
 /// A link is first in, first out, so it gets only a <see cref="SendWindow"/> at a time and the rest waits here, where it can be overtaken.
-/// Routed frames and broadcasts take turns. Streams keep their own queues, and send when <see cref="Writable"/> is raised. Where the link
-/// allows it, they get the smaller <see cref="StreamWindow"/>.
+/// Routed frames and broadcasts take turns. Sessions, documents and files are <see cref="LinkFlows"/>. Files keep their own queues, and send when
+/// <see cref="Writable"/> is raised. Where the link allows it, bulk data gets the smaller <see cref="StreamWindow"/>.
 /// </remarks>
-/// <param name="mesh">Provides the queue limits and timeouts.</param>
+/// <param name="mesh">Provides the scheduler, the queue limits and the timeouts.</param>
 /// <param name="remote">Holds the link.</param>
 /// <param name="router">Is notified of congestion.</param>
 /// <param name="clock">Schedules the polling of a busy link.</param>
 /// <param name="end">Closes the link.</param>
-internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef router, IActorClock clock, Action<LinkEnding> end)
+internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef router, IActorClock clock, Action<LinkEnding> end) : LinkFlows.IWriter
 {
     // Allowed beyond the window, so that a stream chunk that filled it does not block messages. Sized for a typical chunk and for the largest.
     private const long BroadcastHeadroom = 24 * 1024, RoutedHeadroom = 96 * 1024;
     private const long BlockingBytes = 256 * 1024;
 
+    // A bulk datagram up to this size needs no turn, unless it follows a larger one.
+    private const int SmallDatagramBytes = 1024;
+
+    // A link that takes longer to send its last frame is slow, even if it then runs dry.
+    private static readonly TimeSpan QuickDrain = TimeSpan.FromMilliseconds(50);
+
     private readonly SendQueue _controls = new(mesh.Settings.Link.QueueBytes);
     private readonly SendQueue _routed = new(mesh.Settings.Link.QueueBytes);
     private readonly Queue<Message> _messages = [];      // never shed: the router holds further broadcasts back, and binary messages are refused
     private readonly BacklogFeed _backlog = new(remote.Id, router);
+    private readonly FlowQueue _datagrams = new();
     private SendWindow _window = new();
     private StreamWindow _streamWindow = new();
     private long _messageBytes;
     private long _unsent;
     private DateTimeOffset _progressAt;
+    private TimeSpan _flowWrittenAt;
+    private byte _fragmentedFrames;
     private bool _isPolling;
-    private bool _isStreamWaiting;
     private bool _awaitsLowWater;
     private bool _isFull;
     private bool _isBehind;
@@ -47,14 +55,20 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     /// <summary>Raised when they were control frames.</summary>
     public event Action? ControlShed;
 
-    /// <summary>Raised when the queues are empty, so that a refused stream can try again.</summary>
+    /// <summary>Raised when a refused stream may try again.</summary>
     public event Action? Writable;
 
     /// <summary>Bytes that the link has sent while more waited. It grows only as long as the neighbour acknowledges data.</summary>
     public long Progress { get; private set; }
 
     /// <summary>The largest chunk that a stream should send now, so that a message does not wait long behind it.</summary>
-    public int ChunkBytes => remote.Link is ILowWaterLink ? _streamWindow.ChunkBytes : StreamFrame.MaxChunkBytes;
+    public int ChunkBytes => remote.Link is ILowWaterLink ? _streamWindow.ChunkBytes : _window.ChunkBytes;
+
+    bool LinkFlows.IWriter.IsLeaving => _isLeaving;
+
+    private LinkTurn Turn => field ??= new(mesh.Sending, clock, Ping, OnTurn);
+
+    private LinkFlows Flows => field ??= new(this, Turn, clock);
 
     private bool HasFrames => !_controls.IsEmpty || !_routed.IsEmpty || _messages.Count > 0;
 
@@ -83,6 +97,40 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     public void SendControl(LinkControl control) => Send(control.Encode(), isControl: true);
 
+    /// <summary>Sends or queues a packet of a flow. The flow's sender bounds the queue.</summary>
+    public void Send(SendFlow flow, ReadOnlyMemory<byte> frame, TrafficClasses classes)
+    {
+        FlowQueue.Packet packet = new(frame, classes, flow);
+        if (LinkFor(frame) is not { } link)
+        {
+            Release(packet);
+            return;
+        }
+
+        if (classes.HasFlag(TrafficClasses.Bulk))
+            _window.OnBulk();
+        Flows.Add(flow.Queue, packet);
+        DrainFlows(link);
+    }
+
+    /// <summary>Sends or queues a datagram as bulk data.</summary>
+    public void SendBulk(ReadOnlyMemory<byte> utf8)
+    {
+        if (LinkFor(utf8) is not { } link)
+            return;
+        if (!_datagrams.IsEmpty && _datagrams.Bytes + utf8.Length > mesh.Settings.Link.QueueBytes)
+        {
+            mesh.Counters.Drop(DropReason.LinkFull);
+            return;
+        }
+
+        bool isSmall = _datagrams.IsEmpty && utf8.Length <= SmallDatagramBytes;
+        if (!isSmall)
+            _window.OnBulk();
+        Flows.Add(_datagrams, new(utf8, isSmall ? TrafficClasses.Interactive : TrafficClasses.Bulk, Sender: null));
+        DrainFlows(link);
+    }
+
     /// <summary>Sends or queues a broadcast.</summary>
     public void SendBroadcast(ReadOnlyMemory<byte> utf8)
     {
@@ -106,16 +154,36 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (remote.Link is not { } link)
             return SendOutcome.Closed;
         var chunk = new Message(header, bytes);
-        SendOutcome outcome = !HasFrames && HasRoomForChunk(link) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost
-            ? Write(link, chunk, isControl: false)
-            : SendOutcome.Full;
-        if (outcome == SendOutcome.Full)
+        bool maySend = !HasFrames && Flows.IsTimeForFiles && HasRoomForChunk(link) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost;
+        SendOutcome outcome = maySend && (_isLeaving || Turn.TryUse()) ? Write(link, chunk, isControl: false) : SendOutcome.Full;
+        if (outcome == SendOutcome.Sent)
         {
-            _isStreamWaiting = true;
-            StartPolling();
+            OnFlowWritten(bytes.Length);
+            Turn.OnWritten(link, bytes.Length);
+            Flows.OnChunkWritten(bytes.Length);
+        }
+        else if (outcome == SendOutcome.Full)
+        {
+            Flows.OnChunkRefused();
         }
 
+        StartPolling();
         return outcome;
+    }
+
+    /// <summary>A file starts, and will ask for <see cref="ChunkBytes"/>.</summary>
+    public void OnFileOpened() => _window.OnBulk();
+
+    public void OnPong(LinkControl.Pong pong) => Turn.OnPong(pong);
+
+    public void OnLinkOpened(bool isOnDemand) => mesh.Sending.Queues.Add(remote.Link!, isOnDemand, clock);
+
+    /// <summary>The link closes or its actor stops, so other links must not wait for it.</summary>
+    public void LeaveScheduler()
+    {
+        Turn.End();
+        if (remote.Link is { } link)
+            mesh.Sending.Queues.Remove(link);
     }
 
     /// <inheritdoc cref="BacklogFeed.OnFetched" />
@@ -136,7 +204,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             return;
         _isLeaving = true;
         clock.Once("leave", mesh.Settings.Link.LeaveTimeout, SendGoodbyeAndClose);
-        if (!HasFrames)
+        if (Flows.HasPackets)
+            StartPolling();
+        else if (!HasFrames)
             SendGoodbyeAndClose();
     }
 
@@ -169,9 +239,80 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         _routed.Clear();
         _messages.Clear();
         _backlog.Reset();
-        (_window, _streamWindow, _messageBytes, _unsent, _isStreamWaiting, _awaitsLowWater) = (new(), new(), 0, 0, false, false);
+        Flows.Clear(flow => Release(flow.Remove()));
+        (_window, _streamWindow, _messageBytes, _unsent, _awaitsLowWater) = (new(), new(), 0, 0, false);
         StopPolling();
         SetCongestion(isFull: false, _isBehind);
+    }
+
+    // Flows leave half of the send limit to messages, whose publishers are held back when the link is full.
+    bool LinkFlows.IWriter.HasRoom(ILink link, FlowWindow window) => _controls.IsEmpty && window switch
+    {
+        FlowWindow.Sparse => HasRoom(link, RoutedHeadroom),
+        _ when link.PendingBytes > link.SendLimit / 2 && !_isLeaving => false,
+        FlowWindow.Interactive => HasRoom(link, headroom: 0),
+        _ => HasRoomForChunk(link),
+    };
+
+    int LinkFlows.IWriter.Write(ILink link, FlowQueue flow)
+    {
+        ReadOnlyMemory<byte> whole = flow.First.Bytes, frame = whole;
+        int length = whole.Length - flow.Offset;
+        if (flow == _datagrams && remote.SupportsFragments && link.IsSealed && (flow.Offset > 0 || length > ChunkBytes))
+            frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length = Math.Min(length, ChunkBytes));
+        if (Write(link, new(null, frame), isControl: false, whole) == SendOutcome.Full)
+            return 0;
+        OnFlowWritten(frame.Length);
+        flow.Offset += length;
+        if (flow.Offset == whole.Length)
+        {
+            _fragmentedFrames += (byte)(length < whole.Length ? 1 : 0);
+            Release(flow.Remove());
+        }
+
+        return frame.Length;
+    }
+
+    bool LinkFlows.IWriter.TryServeFiles()
+    {
+        if (HasFrames || _isLeaving)
+            return false;
+        Writable?.Invoke();
+        return true;
+    }
+
+    // A sender may queue one packet on a slow link, and on a fast one enough to last until its actor runs again.
+    private void Release(FlowQueue.Packet packet)
+    {
+        int packetBytes = Math.Min(ChunkBytes, _window.ChunkBytes);
+        packet.Sender?.Remove(packet.Bytes.Length, packet.Classes, packetBytes, allowance: Math.Max(packetBytes, _window.Bytes - (2 * packetBytes)));
+    }
+
+    private void OnFlowWritten(int bytes)
+    {
+        _flowWrittenAt = clock.Monotonic;
+        _window.OnAccepted(bytes, _flowWrittenAt);
+    }
+
+    private void DrainFlows(ILink link)
+    {
+        Flows.Drain(link);
+        if (Flows.IsBlocked || Turn.IsHeld)
+            StartPolling();
+    }
+
+    private void Ping(LinkControl.Ping ping)
+    {
+        if (remote.IsNative)
+            SendControl(ping);
+    }
+
+    private void OnTurn()
+    {
+        _window.Restart();
+        _streamWindow.Restart();
+        StartPolling();
+        Drain(remote.Link!);
     }
 
     private ILink? LinkFor(ReadOnlyMemory<byte> utf8)
@@ -205,7 +346,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     private bool HasRoomForChunk(ILink link)
     {
         if (link is not ILowWaterLink notifier || _isLeaving)
-            return HasRoom(link, headroom: 0);
+            return Observe(link) <= _window.BulkBytes || _isLeaving;
 
         if (_awaitsLowWater)
             return false;
@@ -239,17 +380,25 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return _unsent = unsent;
     }
 
-    private SendOutcome Write(ILink link, Message message, bool isControl)
+    // The packet is given for a flow, and is more than the message if that is a fragment.
+    private SendOutcome Write(ILink link, Message message, bool isControl, ReadOnlyMemory<byte>? packet = null)
     {
-        SendOutcome outcome = message.Header is not { } header ? link.TrySend(new(message.Bytes, SessionPacket.IsBinary(message.Bytes.Span)))
+        ReadOnlySpan<byte> bytes = message.Bytes.Span;
+        SendOutcome outcome = message.Header is not { } header
+            ? link.TrySend(new(message.Bytes, SessionPacket.IsBinary(bytes) || FrameFragments.IsFragment(bytes)))
             : link.PendingBytes > link.SendLimit - message.Cost ? SendOutcome.Full
             : WritePair(link, header, message.Bytes);
         if (outcome == SendOutcome.Sent)
         {
             _unsent += message.Bytes.Length;      // the next Observe counts any decrease as sent
+            int fragmentHeader = packet is not null && FrameFragments.IsFragment(bytes) ? FrameFragments.HeaderBytes : 0;
+            if (fragmentHeader > 0)
+                mesh.Counters.Traffic.CountSent(TrafficPurpose.Upkeep, fragmentHeader);
             mesh.Counters.Traffic.CountSent(
-                message.Header is null ? FramePurpose.OfSent(message.Bytes.Span) : TrafficPurpose.Own,
-                message.Bytes.Length + (message.Header?.Length ?? 0));
+                message.Header is null ? FramePurpose.OfSent((packet ?? message.Bytes).Span) : TrafficPurpose.Own,
+                message.Bytes.Length + (message.Header?.Length ?? 0) - fragmentHeader);
+            if (!isControl && message.Header is null && packet is null)
+                Flows.OnOtherWritten(message.Bytes.Length);
             if (!isControl && message.Header is null)
                 Sent?.Invoke(message.Bytes.Length);
         }
@@ -289,7 +438,12 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             return;
         DateTimeOffset now = clock.Now;
         bool ranDry = Observe(link) == 0;
-        _window.Update(Progress, ranDry, link.RoundTrip, now);
+        if (HasFrames || !(Flows.IsBlocked || Turn.IsHeld))
+            _window.Update(Progress, ranDry, link.RoundTrip, now);
+        else if (Flows.IsBlocked)
+            _window.Update(Progress, ranDry && clock.Monotonic - _flowWrittenAt <= QuickDrain, link.RoundTrip, now);
+        else
+            OnIdlePoll(now);
         TimeSpan limit = mesh.Settings.Link.StallTimeout;
         if (now - _progressAt >= limit)
         {
@@ -297,13 +451,21 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             return;
         }
 
+        Turn.Update(link, Flows.HasBulk);
         Drain(link);
         if (remote.Link is null)
             return;
         if (_messages.Count > 0 || _backlog.IsBlocked)
             _backlog.OnWaiting(Progress, now);
-        else if (!HasFrames && !_isStreamWaiting)
+        else if (!HasFrames && !Flows.IsBlocked && !Turn.IsHeld)
             StopPolling();
+    }
+
+    // Only the turn is being watched. Nothing waits for the link, so its rate and its lack of progress mean nothing.
+    private void OnIdlePoll(DateTimeOffset now)
+    {
+        _progressAt = now;
+        _window.Begin(Progress, now);
     }
 
     private void Drain(ILink link)
@@ -318,18 +480,11 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         }
 
         _backlog.OnDrained(_messageBytes, _window.Bytes);
-        if (HasFrames)
-            return;
-        SetCongestion(isFull: false, _isBehind);
-        if (_isLeaving)
-        {
+        if (!HasFrames)
+            SetCongestion(isFull: false, _isBehind);
+        DrainFlows(link);
+        if (_isLeaving && !HasFrames && !Flows.HasPackets)
             SendGoodbyeAndClose();
-        }
-        else if (_isStreamWaiting)
-        {
-            _isStreamWaiting = false;
-            Writable?.Invoke();
-        }
     }
 
     private bool TryWriteFirst(ILink link, SendQueue queue, bool isControl)

@@ -35,6 +35,7 @@ internal sealed class OutgoingTransfers(
         var transfer = new Outgoing(open.Id) { ChangedAt = clock.Now };
         _open[open.Id] = transfer;
         output.SendControl(open);
+        output.OnFileOpened();
         if (!clock.IsRunning("transfers"))
             clock.Every("transfers", settings.ResumeTimeout / 10, AbortStalled);
         asker.Tell(new StreamTaken(open.Id, self, Task.FromResult("")) { Status = transfer.Updates.Reader, Network = remote.Network });

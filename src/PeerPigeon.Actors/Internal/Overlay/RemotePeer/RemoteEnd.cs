@@ -21,6 +21,8 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     /// <summary>Whether the peer supports transfers: resumable, acknowledged streams.</summary>
     public bool SupportsTransfers { get; private set; }
 
+    public bool SupportsFragments { get; private set; }
+
     public ILink? Link { get; private set; }
 
     /// <summary>The attempt number of the handshake that opened the link, or 0 without a link. Link events with another number are stale.</summary>
@@ -33,6 +35,7 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     {
         IsNative |= capabilities.Contains(Capabilities.Topology);
         SupportsTransfers = capabilities.Contains(Capabilities.Streams);
+        SupportsFragments = capabilities.Contains(Capabilities.Fragments);
     }
 
     public void Attach(int number, ILink link) => (LinkNumber, Link) = (number, link);

@@ -122,6 +122,12 @@ public static class RemotePeerProtocol
     /// <summary>Sends a datagram for the other end of the link. If the link has just closed, the datagram's protocol retransmits it.</summary>
     internal sealed record SendPacket(ReadOnlyMemory<byte> Utf8) : IDeadLetterSuppression;
 
+    /// <summary>Sends a packet behind the earlier ones of its flow, which has counted it.</summary>
+    internal sealed record SendInFlow(SendFlow Flow, ReadOnlyMemory<byte> Frame, TrafficClasses Classes) : IDeadLetterSuppression;
+
+    /// <summary>Sends a datagram as bulk data, behind the earlier ones.</summary>
+    internal sealed record SendBulk(ReadOnlyMemory<byte> Utf8) : IDeadLetterSuppression;
+
     /// <summary>Sends a control frame. The neighbour must have declared support for it.</summary>
     public sealed record Say(LinkControl Control) : ICommand;
 

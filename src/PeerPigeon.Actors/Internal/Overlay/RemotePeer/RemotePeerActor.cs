@@ -33,6 +33,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly OutgoingTransfers _transfers;
     private readonly TransferFrames _transferFrames;
     private readonly BinaryFrames _binary;
+    private readonly FrameFragments _fragments;
     private readonly RosterGate? _gate;      // null unless the network is managed
     private readonly RosterWatch? _watch;
     private readonly bool _isOnDemand;
@@ -66,6 +67,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _transfers = new(mesh.Settings.Stream, _remote, _output, self, clock, () => streams.Tell(new TransferProtocol.Released(), self));
         _transferFrames = new(_remote, _transfers, streams, self);
         _binary = new(mesh, peer, _incoming, _transferFrames, parent, _log, EndLink);
+        _fragments = new(mesh.Counters);
         _output.Writable += _outgoing.Pump;
         _output.Writable += _transfers.Pump;
         if (mesh.ManagedIn(network) is { } managed)
@@ -84,6 +86,8 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case BacklogFetched m: _output.OnBacklogFetched(m.IsBlocked); break;
             case SendFrame m: _output.Send(m.Utf8, m.IsControl); break;
             case SendPacket m: _output.Send(m.Utf8, isControl: false); break;
+            case SendInFlow m: _output.Send(m.Flow, m.Frame, m.Classes); break;
+            case SendBulk m: _output.SendBulk(m.Utf8); break;
             case SendForReceipt m: _receipts.Send(m.Utf8, m.Message); break;
             case MakeOffer when _gate is { IsTransferring: true }: break;
             case MakeOffer m: _handshakes.Offer(m); break;
@@ -134,6 +138,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         _watch?.Stop();
         _handshakes.Stop();
+        _output.LeaveScheduler();
         // A neighbour forgets a peer that says it left. After a fault this peer is still a member and wants to reconnect, so it sends no goodbye.
         string reason = HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork;
         EndTraffic(new(reason));
@@ -163,6 +168,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         if (_remote.Link is not null)
             Detach(new(LinkReasons.Replaced), isReplaced: true);
         _remote.Attach(opened.Attempt, opened.Link);
+        _output.OnLinkOpened(_isOnDemand);
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
         _roundTrip.Start(opened.Link is DirectLink direct ? direct.OnRoundTrip : null);
         if (_isOnDemand)
@@ -197,10 +203,12 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         ILink link = _remote.Link!;
         link.Close(end.Reason);
+        _output.LeaveScheduler();
         _remote.Detach();
         _probes.Stop();
         _lag.Stop();
         _binary.Clear();
+        _fragments.Clear();
         _output.OnLinkEnded(isReplaced);
         EndTraffic(end);
         Context.Parent.Tell(new LinkClosed(_remote.Id, link.Kind, end.Reason, end.OnPurpose, end.LeftNetwork));
@@ -227,9 +235,17 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         }
 
         _probes.OnReceived();
-        if (inbound.IsBinary)
+        if (!inbound.IsBinary)
+            OnText(inbound);
+        else if (_binary.AwaitsFrame || _remote.Link is not { IsSealed: true } link || !FrameFragments.IsFragment(inbound.Payload.Span))
             OnBinary(inbound);
-        else if (DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
+        else if (_fragments.Take(inbound, link.MaxFrameBytes) is { } whole)
+            OnText(whole);
+    }
+
+    private void OnText(InboundFrame inbound)
+    {
+        if (DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
             OnDecoded(frame, inbound);
         else
             OnMalformed(rejection, inbound);
@@ -276,6 +292,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _probes.OnPong(pong);
         _lag.OnPong(pong);
         _roundTrip.OnPong(pong);
+        _output.OnPong(pong);
     }
 
     private void OnFrame(DataFrame frame)

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>
@@ -12,9 +14,33 @@ internal sealed class SendWindow
     private static readonly TimeSpan MinQueue = TimeSpan.FromMilliseconds(25), MaxQueue = TimeSpan.FromMilliseconds(100);
 
     private DateTimeOffset _measuredAt;
-    private long _sentBefore;
+    private TimeSpan _burstStart;
+    private long _sentBefore, _burstBytes;
+    private bool _hasCarriedBulk;
 
     public long Bytes { get; private set; } = InitialBytes;
+
+    /// <summary>The limit for bulk data. On a slow line it admits one frame at a time.</summary>
+    public long BulkBytes => Bytes - (MinBytes / 2);
+
+    /// <summary>The largest frame of bulk data, a power of two.</summary>
+    public int ChunkBytes => 1 << (int)long.Log2(Math.Min(Bytes / 2, StreamFrame.MaxChunkBytes));
+
+    /// <summary>Starts again from the smallest window, because the line is shared and earlier measurements no longer hold.</summary>
+    public void Restart() => Bytes = MinBytes;
+
+    /// <summary>Bulk data does not get the initial window, which it would fill at once, and which takes half a second at 256 kbit/s.</summary>
+    public void OnBulk() => (Bytes, _hasCarriedBulk) = (_hasCarriedBulk || Bytes != InitialBytes ? Bytes : MinBytes, true);
+
+    /// <summary>Counts data that did not have to wait. A link that never queues is not measured, but should still get large frames.</summary>
+    public void OnAccepted(int bytes, TimeSpan now)
+    {
+        if (now - _burstStart > MaxQueue)
+            (_burstStart, _burstBytes) = (now, 0);
+        _burstBytes += bytes;
+        if (_burstBytes >= 8 * Bytes && ChunkBytes < StreamFrame.MaxChunkBytes)
+            Bytes *= 2;
+    }
 
     /// <summary>Starts a measurement when data begins to queue for the link.</summary>
     public void Begin(long sent, DateTimeOffset now) => (_sentBefore, _measuredAt) = (sent, now);

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The limit on a link's unsent bytes for streams, and the size of their chunks. A message cannot overtake what the link has accepted, so both are
+/// The limit on a link's unsent bytes for bulk data, and the size of its chunks. A message cannot overtake what the link has accepted, so both are
 /// about 2 ms of a slow line. That is less than a polling interval, and so needs a link that reports its low-water mark.
 /// </summary>
 internal sealed class StreamWindow
@@ -29,6 +29,9 @@ internal sealed class StreamWindow
 
     /// <summary>Starts a measurement when data begins to queue for the link.</summary>
     public void Begin(long sent, DateTimeOffset now) => (_sentBefore, _measuredAt) = (sent, now);
+
+    /// <inheritdoc cref="SendWindow.Restart" />
+    public void Restart() => Bytes = MinBytes;
 
     /// <summary>The link ran out of data before it was refilled, as on a fast line or a busy machine.</summary>
     public void OnUnderrun() => Bytes = Math.Min(Bytes * 3 / 2, MaxBytes);

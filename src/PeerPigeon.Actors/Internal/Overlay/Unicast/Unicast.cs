@@ -20,6 +20,9 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
     /// <summary>Whether the known routes have failed, so that the router should search for another.</summary>
     public bool NeedsSearch { get; init; }
 
+    /// <summary>Whether it shares a link with other bulk data, instead of going first.</summary>
+    public bool IsBulk { get; init; }
+
     /// <summary>The content of the frame.</summary>
     public RawJson Encode() => Kind switch
     {
@@ -29,7 +32,11 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
     };
 
     /// <summary>Writes to a sealed link to the member, which needs no signature and no hop acknowledgement.</summary>
-    public void SendOn(IActorRef link) => link.Tell(new RemotePeerProtocol.SendPacket(new LinkControl.Records(Encode()).Encode()));
+    public void SendOn(IActorRef link) =>
+        link.Tell(IsBulk ? new RemotePeerProtocol.SendBulk(ToFrame()) : new RemotePeerProtocol.SendPacket(ToFrame()));
+
+    /// <summary>The frame for a sealed link to the member.</summary>
+    public byte[] ToFrame() => new LinkControl.Records(Encode()).Encode();
 
     public static UnicastKind KindOf(RawJson content) =>
         SessionPacket.IsPacket(content) ? UnicastKind.Session

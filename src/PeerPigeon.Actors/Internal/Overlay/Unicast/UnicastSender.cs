@@ -38,7 +38,7 @@ internal sealed class UnicastSender(
     private bool TrySendOnLink(Unicast datagram)
     {
         if (mesh.Ports.Key is not null && neighbours.Find(datagram.To) is { IsSealed: true } near && near.Supports(Capabilities.LinkRecords))
-            near.Send(new(new LinkControl.Records(datagram.Encode()).Encode()));
+            near.SendDatagram(datagram);
         else if (datagram.Kind != UnicastKind.Signal && nextHops.OnDemandLinkTo(datagram.To) is { } link)
             datagram.SendOn(link.Actor);
         else

@@ -4,13 +4,17 @@ using static PeerPigeon.Protocol.SessionMessage;
 namespace PeerPigeon.Actors;
 
 /// <summary>The tunnels of one session. The client opens them, and either end closes them. Those with something to send take turns.</summary>
+/// <remarks>A tunnel that was idle sends a short write as interactive data. Anything more is bulk, and a turn is at most one segment.</remarks>
 internal sealed class SessionTunnels(Session session)
 {
-    private const int MaxRefusals = 8192;
+    private const int MaxRefusals = 8192, SparseBytes = 4 * 1024;
+
+    // What a data message and its fragment add to the bytes of a tunnel, at most.
+    private const int DataOverhead = 16;
 
     private readonly SortedDictionary<long, Tunnel> _open = [];
     private readonly SortedDictionary<long, (TaskCompletionSource<Tunnel> Result, TimeSpan Deadline)> _opening = [];
-    private readonly Queue<Tunnel> _ready = [];
+    private readonly Queue<(Tunnel Tunnel, int BytesLeft)> _sparse = [], _busy = [];
     private readonly HashSet<long> _isReady = [];
     private readonly Queue<SessionMessage> _refusals = [];
     private readonly Queue<(Tunnel Tunnel, int Bytes, long Segment)> _unacknowledged = [];
@@ -92,7 +96,7 @@ internal sealed class SessionTunnels(Session session)
     public void OnWritten(Tunnel tunnel)
     {
         if (_open.ContainsKey(tunnel.Id) && _isReady.Add(tunnel.Id))
-            _ready.Enqueue(tunnel);
+            _sparse.Enqueue((tunnel, SparseBytes));
         session.TransmitSoon();
     }
 
@@ -109,28 +113,10 @@ internal sealed class SessionTunnels(Session session)
         }
     }
 
-    public SessionMessage? TakeNext()
-    {
-        SealLastData();
-        if (_refusals.TryDequeue(out SessionMessage? refusal))
-            return refusal;
-        while (_ready.TryDequeue(out Tunnel? tunnel))
-        {
-            SessionMessage? message = tunnel.TakeNext(session.Transport.TunnelScratch);
-            if (message is null or TunnelClose or TunnelReset)
-                _isReady.Remove(tunnel.Id);
-            else
-                _ready.Enqueue(tunnel);
-            if (message is TunnelReset || (message is TunnelClose && !tunnel.IsLingering))
-                End(tunnel, error: null);
-            if (message is TunnelData data)
-                _lastData = (tunnel, data.Bytes.Length);
-            if (message is not null)
-                return message;
-        }
+    /// <summary>Takes the next interactive message. Its data fits into the given room.</summary>
+    public SessionMessage? TakeNext(int room) => _refusals.TryDequeue(out SessionMessage? refusal) ? refusal : Take(_sparse, room);
 
-        return null;
-    }
+    public SessionMessage? TakeBulk(int room) => Take(_busy, room);
 
     /// <summary>Ends the openings that took too long, and all tunnels if the other end has been silent for too long.</summary>
     public void OnAlarm()
@@ -170,6 +156,37 @@ internal sealed class SessionTunnels(Session session)
 
     public void OnSessionClosed() =>
         Array.ForEach([.. _open.Values], tunnel => End(tunnel, Unreachable("it or this peer has restarted or left the network")));
+
+    private SessionMessage? Take(Queue<(Tunnel Tunnel, int BytesLeft)> ready, int room)
+    {
+        SealLastData();
+        while (room > DataOverhead && ready.TryDequeue(out (Tunnel Tunnel, int BytesLeft) next))
+        {
+            // Akka.Remote's heartbeats share their tunnel with all other messages, so it is never bulk.
+            Tunnel tunnel = next.Tunnel;
+            bool isRemoting = tunnel.Service == ServiceNames.Remoting;
+            if (ready == _sparse && !isRemoting && tunnel.HasOnlyDataBeyond(next.BytesLeft))
+            {
+                _busy.Enqueue((tunnel, BytesLeft: 0));
+                continue;
+            }
+
+            SessionMessage? message = tunnel.TakeNext(session.Transport.TunnelScratch, room - DataOverhead);
+            int bytesLeft = next.BytesLeft - (message is TunnelData data && !isRemoting ? Math.Min(data.Bytes.Length, next.BytesLeft) : 0);
+            if (message is null or TunnelClose or TunnelReset)
+                _isReady.Remove(tunnel.Id);
+            else
+                (bytesLeft > 0 ? _sparse : _busy).Enqueue((tunnel, bytesLeft));
+            if (message is TunnelReset || (message is TunnelClose && !tunnel.IsLingering))
+                End(tunnel, error: null);
+            if (message is TunnelData sent)
+                _lastData = (tunnel, sent.Bytes.Length);
+            if (message is not null)
+                return message;
+        }
+
+        return null;
+    }
 
     private MeshException Unreachable(string reason) => new(MeshErrors.PeerUnreachable, $"member {session.Peer} cannot be reached: {reason}");
 

@@ -34,15 +34,23 @@ internal sealed partial class Tunnel
 
     /// <summary>Takes the next message to send, if any. After null, the tunnel signals when it has more.</summary>
     /// <param name="scratch">Holds the bytes of a data message until the next call.</param>
-    public SessionMessage? TakeNext(byte[] scratch)
+    /// <param name="maxBytes">The most that it may carry.</param>
+    public SessionMessage? TakeNext(byte[] scratch, int maxBytes)
     {
         lock (_gate)
         {
             SessionMessage? next = _isDetached || _hasSentClose ? null
-                : !_hasSentFirst ? TakeFirst() : IsV030 ? TakeFrame() : TakeStreamMessage(scratch);
+                : !_hasSentFirst ? TakeFirst() : IsV030 ? TakeFrame() : TakeStreamMessage(scratch, maxBytes);
             _isSignalled = next is not null;
             return next;
         }
+    }
+
+    /// <summary>Whether more than this many bytes wait, and no opening or credit precedes them.</summary>
+    public bool HasOnlyDataBeyond(int bytes)
+    {
+        lock (_gate)
+            return _hasSentFirst && _grant == 0 && _outgoing.Count > bytes;
     }
 
     /// <returns>False if the other end has sent more than it may.</returns>
@@ -130,7 +138,7 @@ internal sealed partial class Tunnel
         return IsV030 ? new TunnelOpen(id, service) : IsIncoming ? new TunnelCredit(id, 0) : new TunnelConnect(id, service);
     }
 
-    private SessionMessage? TakeStreamMessage(byte[] scratch)
+    private SessionMessage? TakeStreamMessage(byte[] scratch, int maxBytes)
     {
         if (_grant > 0)
         {
@@ -141,7 +149,7 @@ internal sealed partial class Tunnel
 
         if (_outgoing.Count > 0 && _credit > 0)
         {
-            int length = _outgoing.Take(scratch.AsSpan(0, (int)Math.Min(_credit, scratch.Length)));
+            int length = _outgoing.Take(scratch.AsSpan(0, (int)Math.Min(_credit, maxBytes)));
             _credit -= length;
             if (_outgoing.Count <= SendBufferBytes / 2)
                 _writable.Set();

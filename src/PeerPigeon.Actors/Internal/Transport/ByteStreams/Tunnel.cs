@@ -25,6 +25,9 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
 
     private const int MaxWindow = 2 * 1024 * 1024, SendBufferBytes = 128 * 1024, MaxFramedBytes = 4 * 1024 * 1024;
 
+    // Bytes that are read and not yet granted again are missing from the window, which limits a long, fast line.
+    private const int MaxGrantBytes = 128 * 1024;
+
     // A reader that takes a quarter of the window within this time may be limited by it.
     private static readonly TimeSpan GrowthInterval = TimeSpan.FromMilliseconds(400);
 
@@ -270,7 +273,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     {
         _consumed += bytes;
         ChargeBuffer();
-        if (_consumed < _window / 4 || IsV030 || Ended.IsCompleted)
+        if (_consumed < Math.Min(_window / 4, MaxGrantBytes) || IsV030 || Ended.IsCompleted)
             return bytes;
         TimeSpan now = session.Now;
         int growth = _incoming.Count < _window / 2 && now - _grantedAt < GrowthInterval ? Math.Min(_window, MaxWindow - _window) : 0;

@@ -15,6 +15,9 @@ internal interface ISessionHandler
     /// <param name="segment">The number of the segment in which the message will begin.</param>
     SessionMessage? TakeNext(long segment);
 
+    /// <summary>Like <see cref="TakeNext"/>, for messages that may wait for all other traffic of this peer.</summary>
+    SessionMessage? TakeBulk() => null;
+
     /// <summary>Receives each message once and in order, with the local time at which it was sent.</summary>
     void OnMessage(SessionMessage message, TimeSpan sentAt);
 

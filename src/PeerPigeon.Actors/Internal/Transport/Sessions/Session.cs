@@ -12,7 +12,8 @@ internal abstract class Session
     private readonly SessionPacketType _dataType;
     private SessionScheduler.Alarm? _alarm;
     private bool _isScheduled;
-    private bool _isTunnelTurn;
+    private bool _isTunnelTurn, _isBulkTurn;
+    private TrafficClasses _room, _inSegment, _lastTaken;
     private bool _wantsAcknowledgement;
 
     protected Session(SessionTable table, PeerId peer, long id, SessionPacketType dataType)
@@ -48,8 +49,6 @@ internal abstract class Session
 
     /// <summary>The number of the segment in which the next message will begin.</summary>
     public long NextSegment => Channel.Sender.NextNumber;
-
-    public long AcknowledgedBytes => Channel.Sender.AcknowledgedBytes;
 
     /// <summary>How often the oldest unanswered packet has been repeated.</summary>
     public virtual int Retries => Channel.Sender.Timeouts;
@@ -143,7 +142,7 @@ internal abstract class Session
         }
 
         _wantsAcknowledgement = false;
-        WakeAt(maySend ? Channel.Deadline : Channel.AckDeadline);
+        WakeAt(maySend || Path.IsLinked ? Channel.Deadline : Channel.AckDeadline);
     }
 
     /// <summary>Returns whether a deadline has passed, and otherwise sets the session's timer for it.</summary>
@@ -202,13 +201,14 @@ internal abstract class Session
     private bool SendSegments(TimeSpan now)
     {
         SegmentSender sender = Channel.Sender;
-        bool maySend;
-        while (Channel.Poll(Transport.Buffers, now, maySend = Path.TryEnter()) is { } segment && Cipher is { } cipher)
+        bool maySend, owesAck = Channel.AckDeadline is not null;
+        while (Channel.Poll(Transport.Buffers, now, maySend = BeginSegment(now)) is { } segment && Cipher is not null)
         {
-            Transport.Buffers.Segment.ResetWrittenCount();
-            segment.Write(Transport.Buffers.Segment);
-            SessionPacket packet = new(_dataType, Id, cipher.Encrypt(Transport.Buffers.Segment.WrittenSpan, Transport.Epoch));
-            Path.Send(packet, segment.Number > 0 ? segment.Number : null, segment.Number > 0 ? sender.Timeouts : 0);
+            // Bulk data can wait for seconds, which the acknowledgement in it must not.
+            if (owesAck && Path.IsLinked && segment.Number > 0 && _inSegment == TrafficClasses.Bulk)
+                Send(Channel.Acknowledge(now));
+            owesAck = false;
+            Send(segment);
             if (!segment.Data.IsEmpty || sender.Timeouts > 0)
                 OnTraffic(segment.Data.Length);
         }
@@ -216,10 +216,50 @@ internal abstract class Session
         return maySend;
     }
 
-    private SessionMessage? TakeInTurn()
+    private void Send(Segment segment)
+    {
+        Transport.Buffers.Segment.ResetWrittenCount();
+        segment.Write(Transport.Buffers.Segment);
+        SessionPacket packet = new(_dataType, Id, Cipher!.Encrypt(Transport.Buffers.Segment.WrittenSpan, Transport.Epoch));
+        if (segment.Number == 0)
+        {
+            Path.Send(packet, number: null, retry: 0);
+            return;
+        }
+
+        _isBulkTurn = !_inSegment.HasFlag(TrafficClasses.Bulk);
+        Path.Send(packet, segment.Number, Channel.Sender.Timeouts, _inSegment);
+    }
+
+    /// <returns>Whether the next segment may carry data.</returns>
+    private bool BeginSegment(TimeSpan now)
+    {
+        SegmentSender sender = Channel.Sender;
+        _room = Path.CheckRoom();
+        _inSegment = sender.HasUntransmitted ? TrafficClasses.Interactive : Channel.IsInMessage ? _lastTaken : TrafficClasses.None;
+
+        // A link that takes nothing may be dead, so a timeout does not wait for room.
+        return (Path.IsLinked && (sender.Timeouts > 0 || sender.Deadline <= now)) || (_room != TrafficClasses.None && _room.HasFlag(_inSegment));
+    }
+
+    // Interactive messages go first, except after a segment without bulk data, so that they cannot starve it.
+    private SessionMessage? TakeInTurn() =>
+        (_isBulkTurn ? Take(TrafficClasses.Bulk) : null) ?? Take(TrafficClasses.Interactive) ?? Take(TrafficClasses.Bulk);
+
+    private SessionMessage? Take(TrafficClasses kind)
+    {
+        SessionMessage? message = !_room.HasFlag(kind) ? null
+            : kind == TrafficClasses.Bulk ? Tunnels.TakeBulk(Channel.Room) ?? Handler.TakeBulk()
+            : TakeInteractive();
+        if (message is not null)
+            (_inSegment, _lastTaken) = (_inSegment | kind, kind);
+        return message;
+    }
+
+    private SessionMessage? TakeInteractive()
     {
         _isTunnelTurn = !_isTunnelTurn;
-        return _isTunnelTurn ? Tunnels.TakeNext() ?? TakeNext() : TakeNext() ?? Tunnels.TakeNext();
+        return _isTunnelTurn ? Tunnels.TakeNext(Channel.Room) ?? TakeNext() : TakeNext() ?? Tunnels.TakeNext(Channel.Room);
     }
 
     private SessionMessage? TakeNext() => Handler.TakeNext(Channel.Sender.NextNumber);

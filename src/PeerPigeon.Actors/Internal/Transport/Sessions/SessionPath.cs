@@ -2,19 +2,25 @@ using System.Buffers.Text;
 using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The path of one session: a link to its peer, or else the overlay and its share of the <see cref="RoutedWindow"/>.</summary>
+/// <summary>The path of one session: a flow on a link to its peer, or else the overlay and its share of the <see cref="RoutedWindow"/>.</summary>
 /// <remarks>Segments are numbered, so a change of path needs no agreement with the other end.</remarks>
 internal sealed class SessionPath(Session session, SessionTransport transport, SegmentSender sender)
 {
     private readonly Queue<(long Number, int Bytes)> _charges = [];
     private LinkEntry? _link = transport.LinkTo(session.Peer);
+    private SendFlow? _flow;
     private TimeSpan _chargedUntil;
     private TimeSpan? _queuedSince;
 
     public bool IsRouted => _link is null && session.Peer != transport.Mesh.Self;
+
+    public bool IsLinked => _link is not null;
+
+    private SendFlow Flow => _flow ??= new(() => transport.Clock.Next(session.TransmitSoon));
 
     /// <summary>Moves to the best path. Packets on a path that still works are left to arrive.</summary>
     /// <param name="isOverdue">Whether a packet has timed out on the present path.</param>
@@ -27,6 +33,7 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
         if (_link?.Identity == before?.Identity)
             return false;
         bool resends = isOverdue || (before is not null && !transport.IsOpen(before));
+        _flow = null;
         Release();
         sender.OnPathChanged(resends);
         return resends;
@@ -35,9 +42,19 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     /// <summary>Whether the session may send data. Otherwise it transmits again when it may.</summary>
     public bool TryEnter() => !IsRouted || transport.Window.TryEnter(session);
 
+    /// <summary>The classes of data that the session may send. It transmits again when there is room for the others.</summary>
+    public TrafficClasses CheckRoom()
+    {
+        // A link that hides its queue cannot pace the session, which then keeps its own window.
+        sender.LinkSegmentBytes = _link is { Link: not ILowWaterLink { KnowsUnsentBytes: false } } ? Flow.PacketBytes : null;
+        return IsLinked ? Flow.CheckRoom() : TryEnter() ? TrafficClasses.Interactive | TrafficClasses.Bulk : TrafficClasses.None;
+    }
+
     /// <summary>Whether an overdue packet probably still waits in a queue, which a retransmission would only lengthen.</summary>
     public bool IsQueued(TimeSpan now)
     {
+        if (_flow?.ExplainsDelay(sender.NextNumber - 1 - sender.Acknowledged) == true)
+            return true;
         LinkQueues queues = transport.Queues;
         if (IsRouted ? queues.IsLineQueued || queues.IsLineDelayed : queues.IsQueued(_link?.Link) || queues.IsDelayed(_link?.Link))
             return now - (_queuedSince ??= now) < LinkQueues.MaxWait;
@@ -49,12 +66,13 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     /// <param name="packet">The packet.</param>
     /// <param name="number">The number of its segment, 0 for a hello, or null if it is not acknowledged.</param>
     /// <param name="retry">How often it has timed out.</param>
-    public void Send(SessionPacket packet, long? number, int retry)
+    /// <param name="classes">What its segment carries. Acknowledgements and retries bypass the flow.</param>
+    public void Send(SessionPacket packet, long? number, int retry, TrafficClasses classes = TrafficClasses.Interactive)
     {
         if (retry > 0)
             _queuedSince = null;
-        if (_link is not null && retry == 0 && session.Tunnels.AllowsBinaryFrames && packet.Type != SessionPacketType.Hello)
-            _link.Actor.Tell(new RemotePeerProtocol.SendPacket(packet.ToBinary()));
+        if (_link is not null && retry == 0 && packet.Type != SessionPacketType.Hello)
+            SendOn(_link, packet, number is null ? TrafficClasses.None : classes);
         else
             transport.Send(session.Peer, _link, packet, retry);
         if (!IsRouted || number is not { } charged)
@@ -89,5 +107,20 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
     {
         while (_charges.TryDequeue(out (long, int Bytes) charge))
             transport.Window.Release(charge.Bytes);
+    }
+
+    private void SendOn(LinkEntry link, SessionPacket packet, TrafficClasses classes)
+    {
+        byte[] frame = session.Tunnels.AllowsBinaryFrames
+            ? packet.ToBinary()
+            : new Unicast(link.Peer, UnicastKind.Session, packet.ToJson()).ToFrame();
+        if (classes == TrafficClasses.None)
+        {
+            link.Actor.Tell(new RemotePeerProtocol.SendPacket(frame));
+            return;
+        }
+
+        Flow.Add(frame.Length, classes);
+        link.Actor.Tell(new RemotePeerProtocol.SendInFlow(Flow, frame, classes));
     }
 }

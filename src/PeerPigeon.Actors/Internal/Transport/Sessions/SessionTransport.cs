@@ -39,8 +39,8 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     public SegmentBuffers Buffers { get; } = new();
 
-    /// <summary>Its size is that of a tunnel's turn.</summary>
-    public byte[] TunnelScratch => field ??= new byte[16 * 1024];
+    /// <summary>Holds a tunnel's data until it is copied into its segment.</summary>
+    public byte[] TunnelScratch => field ??= new byte[SegmentSender.MaxSegmentBytes];
 
     public LinkTable Links { get; set; } = LinkTable.Empty;
 
@@ -48,7 +48,7 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     public RoutedWindow Window => field ??= new(Clock);
 
-    public LinkQueues Queues => field ??= new(() => Links, Clock);
+    public LinkQueues Queues => mesh.Sending.Queues;
 
     /// <summary>A sealed link to the member, if there is one.</summary>
     public LinkEntry? LinkTo(PeerId member) => Links.Find(member) is { IsSealed: true } link ? link : OnDemandLinks.GetValueOrDefault(member);

@@ -6,32 +6,28 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Carries the synchronization of all buckets, and paces it so that messages and requests do not queue behind it.</summary>
 /// <remarks>
-/// A member has one request outstanding per partner, whose size follows the queueing delay, as in LEDBAT. It answers only a few partners at a time,
-/// because their requests together could fill its line.
+/// A member has one request outstanding per partner, whose size follows the queueing delay, as in LEDBAT. That protects its
+/// own line from many partners. Answers are bulk data, so the <see cref="SendScheduler"/> protects the line of the partner.
 /// </remarks>
 /// <param name="context">Has all members and links.</param>
 /// <param name="home">The home network.</param>
 internal sealed class SyncTransport(StorageContext context, NetworkName home)
 {
-    private const int MinBudget = 2 * 1024, FirstBudget = 8 * 1024, MaxBudget = 48 * 1024, MaxUploads = 4, MaxPeers = 4096;
+    private const int MinBudget = 2 * 1024, FirstBudget = 8 * 1024, MaxBudget = 48 * 1024, MaxPeers = 4096;
 
     // More than this is not worth routing through other members.
     private const int LinkBytes = 8 * 1024;
 
-    private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(150), UploadPoll = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxUploadTime = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(150);
     private static readonly TimeSpan LinkWait = TimeSpan.FromSeconds(3), LinkRetry = TimeSpan.FromSeconds(30);
 
-    private readonly LinkQueues _queues = new(() => context.Memory.Links, context.Clock);
     private readonly Dictionary<PeerIdentity, Path> _paths = [];
-    private readonly OrderedDictionary<(PeerIdentity Peer, ulong Bucket), Action> _waitingUploads = [];
-    private readonly List<(PeerId Peer, DateTimeOffset At)> _uploads = [];
 
     /// <summary>All members and links, whatever buckets they keep.</summary>
     public StorageMemory Network => context.Memory;
 
     /// <inheritdoc cref="LinkQueues.IsCongested" />
-    public bool IsCongested => _queues.IsCongested;
+    public bool IsCongested => context.Mesh.Sending.Queues.IsCongested;
 
     private IActorClock Clock => context.Clock;
 
@@ -41,8 +37,11 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     public void Send(PeerId to, DocumentMessage message)
     {
         RawJson payload = message.Encode();
-        Tell(new Unicast(to, UnicastKind.Document, payload) { NeedsSearch = message.IsRepeated });
-        if (message.Step is DocumentStep.Changes or DocumentStep.Fetched or DocumentStep.Compared && LinkTo(to) is null)
+
+        // These stay in order on a link, so that a probe is answered after a slow fetch, which then need not be repeated.
+        bool isBulk = message.Step is DocumentStep.Changes or DocumentStep.Fetched or DocumentStep.Compared;
+        Tell(new Unicast(to, UnicastKind.Document, payload) { NeedsSearch = message.IsRepeated, IsBulk = isBulk });
+        if (isBulk && LinkTo(to) is null)
             Demand(to, payload.Utf8.Length, isUrgent: false);
     }
 
@@ -89,38 +88,13 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         path.Budget = (int)Math.Clamp(budget, MinBudget, MaxBudget);
     }
 
-    /// <summary>Answers a request for this many bytes when the line has room. It replaces the member's earlier request for the bucket.</summary>
-    public void Upload(PeerId member, ulong bucket, long bytes, Action answer)
-    {
-        _uploads.RemoveAll(upload => upload.Peer.SameBytes(member));
-        if (bytes <= MinBudget && _waitingUploads.Count == 0)
-            answer();
-        else if (_waitingUploads.Count < MaxPeers)
-            _waitingUploads[(member, bucket)] = answer;
-        StartUploads();
-    }
+    /// <summary>The bytes that have arrived on the link to a member, including those of an incomplete answer.</summary>
+    public long BytesFrom(PeerId member) => context.Mesh.Sending.Queues.BytesFrom(member);
 
     private static void Next(Path path)
     {
         while (!path.IsBusy && path.Waiting.TryDequeue(out Func<int, bool>? tryRequest))
             path.IsBusy = tryRequest(path.Budget);
-    }
-
-    // An answer takes a moment to reach its link, and then counts until the link has sent it.
-    private void StartUploads()
-    {
-        _uploads.RemoveAll(upload =>
-            Clock.Now - upload.At is var age && (age >= MaxUploadTime || (age >= UploadPoll && LinkTo(upload.Peer) is not { UnsentBytes: > 0 })));
-        while (_uploads.Count < MaxUploads && _waitingUploads.Count > 0)
-        {
-            ((PeerIdentity member, _), Action answer) = _waitingUploads.GetAt(0);
-            _waitingUploads.RemoveAt(0);
-            _uploads.Add((member.Id, Clock.Now));
-            answer();
-        }
-
-        if (_waitingUploads.Count > 0 && !Clock.IsRunning(this))
-            Clock.Once(this, UploadPoll, StartUploads);
     }
 
     private ILink? LinkTo(PeerId member) => (Network.Links.Find(member) ?? Network.OnDemandLinks.GetValueOrDefault(member))?.Link;

@@ -35,14 +35,12 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     public bool HasLinks => memory.Links.Entries.Count > 0;
 
     /// <inheritdoc cref="LinkQueues.IsCongested" />
-    public bool IsCongested => Queues.IsCongested;
+    public bool IsCongested => context.Mesh.Sending.Queues.IsCongested;
 
     public bool IsLeaf => context.Mesh.Settings.NodeType == NodeType.Leaf;
 
     /// <summary>Whether the member list is still arriving.</summary>
     public bool IsJoining => memory.Directory?.Directory is null or DirectoryState.Pending;
-
-    private LinkQueues Queues => field ??= new(() => memory.Links, context.Clock);
 
     private Dictionary<PeerIdentity, Member> Members => _members ??= FindMembers();
 

@@ -16,7 +16,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
     private const int RetriesWithoutMember = 5, RetriesOnBusyLine = 3;
 
-    // A session needs a slot for a burst of more than the first size, and passes it on after the second, which can fill a slow line by itself.
+    // A burst of more than the first size is bulk data. One of the second size can fill a slow line by itself.
     private const int SmallBurstBytes = 4 * 1024, BurstBytes = 64 * 1024;
 
     // A client closes an idle session after five minutes, without telling the server.
@@ -25,8 +25,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<PeerIdentity, Channel> _clients = [], _servers = [];
-    private readonly BulkSlots<Channel> _slots = new(static channel => channel.Session.TransmitSoon());
-    private long _unreadBytes, _acknowledgedBytes;
+    private long _unreadBytes;
     private bool _isWatching;
 
     public bool IsFlushed => _clients.Values.Concat(_servers.Values).All(channel => channel.QueuedBytes == 0 || !directory.IsReachable(channel.Peer));
@@ -79,13 +78,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             Channel[] busy = [.. _clients.Values.Concat(_servers.Values).Where(channel => !channel.IsIdle)];
             if (Array.FindAll(busy, channel => channel.TakeProgress()) is { Length: > 0 } sending)
                 view.Storage?.Tell(new Sending(Array.ConvertAll(sending, channel => channel.Peer)), ActorRefs.NoSender);
-
-            // A member that does not answer must not keep the others waiting.
-            foreach (Channel channel in _slots.Active.Where(channel => channel.IsIdle || channel.Session.Retries >= RetriesOnBusyLine).ToArray())
-                _slots.Release(channel);
-            _slots.Measure(_acknowledgedBytes);
-            _acknowledgedBytes = 0;
-            if (busy.Length > 0 || _slots.HasWaiting)
+            if (busy.Length > 0)
                 WatchProgress();
         });
     }
@@ -102,7 +95,6 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
     private void OnClosed(Channel channel)
     {
-        _slots.Release(channel);
         Dictionary<PeerIdentity, Channel> channels = channel.Session is ServerSession ? _servers : _clients;
         if (channels.GetValueOrDefault(channel.Peer) == channel && channels.Remove(channel.Peer))
             view.Storage?.Tell(new Closed(network.Name, channel.Peer), ActorRefs.NoSender);
@@ -138,7 +130,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
     public sealed class Channel(QueueSessions owner, PeerId peer) : ISessionClient
     {
         private readonly Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> _packets = [], _answers = [];
-        private long _acknowledged, _countedBytes, _burstBytes, _turnBytes;
+        private long _acknowledged, _burstBytes;
 
         public PeerId Peer => peer;
 
@@ -167,33 +159,15 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
         {
             bool hasProgressed = Session.Acknowledged > _acknowledged;
             _acknowledged = Session.Acknowledged;
-            CountAcknowledged();
             return hasProgressed || Session.Retries <= (_burstBytes >= BurstBytes || owner.IsLineBusy ? RetriesOnBusyLine : 0);
         }
 
         public void OnRead(Received received) => Interlocked.Add(ref owner._unreadBytes, -received.Packet.Length - PacketOverhead);
 
-        public SessionMessage? TakeNext(long segment)
-        {
-            CountAcknowledged();
-            if (_turnBytes > 0 && (IsIdle || (_turnBytes >= BurstBytes && owner._slots.HasWaiting)))
-            {
-                _turnBytes = 0;
-                owner._slots.Release(this);
-            }
+        // Answers are never bulk: they are paced by the member's offers, and it cannot continue without them.
+        public SessionMessage? TakeNext(long segment) => Take(_answers) ?? (_burstBytes <= SmallBurstBytes ? Take(_packets) : null);
 
-            // Answers need no slot: they are paced by the member's offers, and it cannot continue without them.
-            if (!_answers.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
-            {
-                if (_packets.Count == 0 || (_burstBytes > SmallBurstBytes && !owner._slots.TryTake(this)))
-                    return null;
-                next = _packets.Dequeue();
-                _turnBytes += next.Packet.Length;
-            }
-
-            QueuedBytes -= next.Packet.Length + PacketOverhead;
-            return new SessionMessage.QueueData(Session.Now - next.At, next.Packet);
-        }
+        public SessionMessage? TakeBulk() => _burstBytes > SmallBurstBytes ? Take(_packets) : null;
 
         public void OnMessage(SessionMessage message, TimeSpan sentAt)
         {
@@ -219,10 +193,12 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
             owner.OnClosed(this);
         }
 
-        private void CountAcknowledged()
+        private SessionMessage.QueueData? Take(Queue<(ReadOnlyMemory<byte> Packet, TimeSpan At)> queue)
         {
-            owner._acknowledgedBytes += Session.AcknowledgedBytes - _countedBytes;
-            _countedBytes = Session.AcknowledgedBytes;
+            if (!queue.TryDequeue(out (ReadOnlyMemory<byte> Packet, TimeSpan At) next))
+                return null;
+            QueuedBytes -= next.Packet.Length + PacketOverhead;
+            return new(Session.Now - next.At, next.Packet);
         }
     }
 }

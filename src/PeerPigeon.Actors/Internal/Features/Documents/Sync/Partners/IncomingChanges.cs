@@ -16,6 +16,9 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     // The slowest rate at which an answer is expected, in bytes per second.
     private const double SlowRate = 8000;
 
+    // More than the upkeep of a link brings within a timeout.
+    private const int BusyLinkBytes = 2048;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2), PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly WantedVersions _wanted = new(partner.Id, sync);
@@ -23,6 +26,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     private DocumentMessage? _firstAnswer;
     private (DocumentMessage Message, DateTimeOffset SentAt)? _request;
     private long? _position;
+    private long _receivedBytes;
     private bool? _wantsEager;
     private int _lastRequest, _failures;
     private bool _mustOpen, _mustAck, _isInLine, _isEnded, _wasIdle = true;
@@ -211,6 +215,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     {
         _request = (request with { Session = Session, Request = _lastRequest = (_lastRequest + 1) % 10_000 }, sync.Clock.Now);
         sync.Send(partner.Id, _request.Value.Message);
+        _receivedBytes = Transport.BytesFrom(partner.Id);
         sync.Clock.Once(this, timeout, OnTimeout);
     }
 
@@ -223,7 +228,10 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
 
     private void OnTimeout()
     {
-        if (sync.Clock.Now - _request?.SentAt < LinkQueues.MaxWait && Transport.IsCongested)
+        // The answer shares the partner's link with its other bulk data.
+        long before = _receivedBytes;
+        _receivedBytes = Transport.BytesFrom(partner.Id);
+        if (sync.Clock.Now - _request?.SentAt < LinkQueues.MaxWait && (Transport.IsCongested || _receivedBytes - before >= BusyLinkBytes))
         {
             sync.Clock.Once(this, Timeout, OnTimeout);
             return;

@@ -197,11 +197,7 @@ internal sealed class Partners : IPartnerHost
                     OnInterest(partner, (PartnerInterest)interest, request.Epoch);
                 break;
             case DocumentStep.Fetch:
-                _sync.Context.Transport.Upload(partner.Id, _sync.Context.Bucket.Id, request.Versions.Sum(version => (long)version.Size), () =>
-                {
-                    if (partner.Outgoing == outgoing)
-                        _sync.Send(partner.Id, Fetch(request));
-                });
+                _sync.Send(partner.Id, Fetch(request));
                 break;
             case DocumentStep.Ack:
                 partner.IsLazy = !request.IsEager ?? partner.IsLazy;

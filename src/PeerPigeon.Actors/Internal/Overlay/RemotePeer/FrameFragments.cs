@@ -1,0 +1,78 @@
+using System.Buffers.Binary;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Splits a large text frame into binary frames, so that other frames can pass between them, and reassembles it.</summary>
+/// <remarks>Only datagrams are split, one at a time on a link. An incomplete one is dropped, and its protocol repeats it.</remarks>
+/// <param name="counters">Counts the headers, and what is dropped.</param>
+internal sealed class FrameFragments(MeshCounters counters)
+{
+    public const int HeaderBytes = 10;
+
+    // Neither JSON nor a session packet begins with it. The frame's number, its length and the fragment's offset follow.
+    private const byte Marker = 16;
+
+    // The link's receive window counts only the last fragment of a frame, so the frames that wait to be handled need a limit of their own.
+    private const long MaxUnreleasedBytes = 4 << 20;
+
+    private byte[]? _frame;
+    private byte _number;
+    private int _received;
+    private long _unreleased;
+
+    public static bool IsFragment(ReadOnlySpan<byte> frame) => frame is [Marker, ..] && frame.Length > HeaderBytes;
+
+    public static byte[] Encode(byte number, ReadOnlySpan<byte> frame, int offset, int length)
+    {
+        var fragment = new byte[HeaderBytes + length];
+        (fragment[0], fragment[1]) = (Marker, number);
+        BinaryPrimitives.WriteInt32BigEndian(fragment.AsSpan(2), frame.Length);
+        BinaryPrimitives.WriteInt32BigEndian(fragment.AsSpan(6), offset);
+        frame.Slice(offset, length).CopyTo(fragment.AsSpan(HeaderBytes));
+        return fragment;
+    }
+
+    /// <summary>Takes a fragment, and returns the text frame that it completes, if any.</summary>
+    public InboundFrame? Take(InboundFrame fragment, int maxFrameBytes)
+    {
+        counters.Traffic.CountReceived(TrafficPurpose.Upkeep, HeaderBytes);
+        if (!TryAppend(fragment.Payload.Span, maxFrameBytes) || _frame is not { } frame || _received < frame.Length)
+        {
+            fragment.Release();
+            return null;
+        }
+
+        _frame = null;
+        Interlocked.Add(ref _unreleased, frame.Length);
+        return new(frame, isBinary: false, new Owner(this, fragment));
+    }
+
+    public void Clear() => _frame = null;
+
+    private bool TryAppend(ReadOnlySpan<byte> fragment, int maxFrameBytes)
+    {
+        int length = BinaryPrimitives.ReadInt32BigEndian(fragment[2..]), offset = BinaryPrimitives.ReadInt32BigEndian(fragment[6..]);
+        ReadOnlySpan<byte> bytes = fragment[HeaderBytes..];
+        if (offset == 0 && length >= bytes.Length && length <= maxFrameBytes && Volatile.Read(ref _unreleased) <= MaxUnreleasedBytes)
+            (_frame, _number, _received) = (GC.AllocateUninitializedArray<byte>(length), fragment[1], 0);
+        if (_frame?.Length != length || fragment[1] != _number || offset != _received || bytes.Length > length - offset)
+        {
+            counters.Drop(DropReason.InvalidContent);
+            return false;
+        }
+
+        bytes.CopyTo(_frame.AsSpan(offset));
+        _received += bytes.Length;
+        return true;
+    }
+
+    private sealed class Owner(FrameFragments fragments, InboundFrame last) : IFrameOwner
+    {
+        public void OnReleased(InboundFrame frame)
+        {
+            Interlocked.Add(ref fragments._unreleased, -frame.Payload.Length);
+            last.Release();
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>One link's side of the <see cref="SendScheduler"/>: asks for turns, ends them, and probes the line.</summary>
+/// <remarks>A turn ends when its data has been delivered, so that the next link does not add to it.</remarks>
+internal sealed class LinkTurn
+{
+    // Above the nonces of LinkProbes, and below those of RoundTripMeter.
+    private const long FirstNonce = 1L << 38;
+
+    // The whole round trip, because a link that opened on a busy line has never measured an empty one.
+    private static readonly TimeSpan ClearRoundTrip = TimeSpan.FromMilliseconds(250), ProbeInterval = TimeSpan.FromMilliseconds(500);
+
+    // A dead or stalled link must not keep the others waiting.
+    private static readonly TimeSpan MaxDeliveryTime = TimeSpan.FromSeconds(4);
+
+    private readonly SendScheduler _scheduler;
+    private readonly SendScheduler.Ticket _ticket;
+    private readonly IActorClock _clock;
+    private readonly Action<LinkControl.Ping> _ping;
+    private readonly Action _onStarted;
+    private State _state;
+    private TimeSpan _startedAt, _writtenAt;
+    private TimeSpan? _probedAt;
+    private long _writtenUpTo, _nonce = FirstNonce;
+
+    /// <param name="scheduler">The scheduler of the mesh.</param>
+    /// <param name="clock">The clock of the link's actor.</param>
+    /// <param name="ping">Sends a ping, if the peer answers them.</param>
+    /// <param name="onStarted">Called when a turn starts after a wait.</param>
+    public LinkTurn(SendScheduler scheduler, IActorClock clock, Action<LinkControl.Ping> ping, Action onStarted)
+    {
+        (_scheduler, _clock, _ping, _onStarted) = (scheduler, clock, ping, onStarted);
+        _ticket = new(() => clock.Next(OnNotified));
+    }
+
+    private enum State
+    {
+        Idle,
+        Waiting,
+        Sending,
+        Delivering,
+    }
+
+    /// <summary>Whether the link has a turn, and must therefore call <see cref="Update"/> regularly.</summary>
+    public bool IsHeld => _state is State.Sending or State.Delivering;
+
+    /// <summary>Whether the link may send bulk data now. Otherwise it is queued for a turn, or must first end its present one.</summary>
+    public bool TryUse()
+    {
+        if (_state == State.Idle)
+            (_state, _startedAt) = (_scheduler.Enter(_ticket, _clock.Monotonic) ? State.Sending : State.Waiting, _clock.Monotonic);
+        return _state == State.Sending;
+    }
+
+    public void OnWritten(ILink link, int bytes)
+    {
+        (_writtenUpTo, _writtenAt) = (link.BytesOut, _clock.Monotonic);
+        _scheduler.OnSent(bytes, _writtenAt);
+    }
+
+    /// <summary>Ends the turn if it is over or unused.</summary>
+    public void Update(ILink link, bool hasBulk)
+    {
+        if (!IsHeld)
+            return;
+        TimeSpan now = _clock.Monotonic;
+        if (_state == State.Sending && _scheduler.IsOver(now - _startedAt))
+            _state = State.Delivering;
+        if ((_state == State.Delivering || !hasBulk) && (link.BytesOut - link.PendingBytes >= _writtenUpTo || now - _writtenAt >= MaxDeliveryTime))
+            End();
+    }
+
+    public void OnPong(LinkControl.Pong pong)
+    {
+        if (pong.Nonce == _nonce && _clock.Monotonic - _probedAt <= ClearRoundTrip)
+            Report(isClear: true);
+    }
+
+    public void End()
+    {
+        if (_state != State.Idle)
+            _scheduler.Leave(_ticket);
+        (_state, _writtenUpTo) = (State.Idle, 0);
+        StopProbe();
+    }
+
+    private void OnNotified()
+    {
+        if (_state != State.Waiting)
+            return;
+        (bool hasTurn, bool mustProbe) = _scheduler.StateOf(_ticket);
+        if (hasTurn)
+        {
+            StopProbe();
+            (_state, _startedAt) = (State.Sending, _clock.Monotonic);
+            _onStarted();
+        }
+        else if (mustProbe && _probedAt is null)
+        {
+            _probedAt = _clock.Monotonic;
+            _clock.Once(this, ProbeInterval, () => Report(isClear: false));
+            _ping(new(++_nonce));
+        }
+    }
+
+    private void Report(bool isClear)
+    {
+        StopProbe();
+        _scheduler.OnProbed(_ticket, isClear);
+    }
+
+    private void StopProbe()
+    {
+        if (_probedAt is not null)
+            _clock.Cancel(this);
+        _probedAt = null;
+    }
+}

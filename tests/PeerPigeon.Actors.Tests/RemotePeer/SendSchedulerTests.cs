@@ -1,0 +1,54 @@
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class SendSchedulerTests
+{
+    private readonly SendScheduler _scheduler = new();
+    private readonly SendScheduler.Ticket[] _links = [.. Enumerable.Range(0, 5).Select(_ => new SendScheduler.Ticket(() => { }))];
+
+    public SendSchedulerTests() => Array.ForEach(_links, link => _scheduler.Enter(link, TimeSpan.Zero));
+
+    private int[] Sending => [.. Enumerable.Range(0, _links.Length).Where(index => _scheduler.StateOf(_links[index]).HasTurn)];
+
+    private SendScheduler.Ticket Prober => _links.Single(link => _scheduler.StateOf(link).MustProbe);
+
+    [Fact]
+    public void Links_take_turns_in_order()
+    {
+        Assert.Equal([0, 1], Sending);
+
+        _scheduler.Leave(_links[0]);
+        _scheduler.Enter(_links[0], TimeSpan.Zero);
+        _scheduler.Leave(_links[1]);
+
+        Assert.Equal([2, 3], Sending);
+    }
+
+    [Fact]
+    public void Fast_line_needs_no_turns()
+    {
+        _scheduler.OnSent(1_000_000, TimeSpan.Zero);
+        _scheduler.OnSent(1, TimeSpan.FromSeconds(1));
+
+        Assert.Equal(_links.Length, Sending.Length);
+        Assert.False(_scheduler.IsOver(TimeSpan.FromHours(1)));
+    }
+
+    [Fact]
+    public void Link_that_fails_its_probe_keeps_its_place()
+    {
+        _scheduler.OnProbed(Prober, isClear: false);
+        Assert.Same(_links[3], Prober);
+
+        _scheduler.OnProbed(Prober, isClear: true);
+
+        Assert.Equal([0, 1, 2], Sending);
+    }
+
+    [Fact]
+    public void Closed_link_passes_the_probe_on()
+    {
+        _scheduler.Leave(Prober);
+
+        Assert.Same(_links[3], Prober);
+    }
+}
