@@ -39,7 +39,7 @@ public sealed record DocumentMessage(
     private static readonly JsonFieldNames Names = new(
         "step", "places", "numbers", "entries", "causal", "more", "without", "now", "forgotten", "settled", "request", "bucket", "session",
         "position", "versions", "epoch", "interest", "limit", "room", "answered", "peers", "eager", "partial", "queues", "pending",
-        "bucketName");
+        "bucketName", "packed");
 
     private static readonly string[] Steps =
     [
@@ -116,6 +116,9 @@ public sealed record DocumentMessage(
     /// <summary>Whether it concerns versions that still have to be passed on.</summary>
     internal bool HasPending { get; init; }
 
+    /// <summary>In a fetch: the answer may contain packed values. In that answer: it may do so.</summary>
+    internal bool IsPacked { get; init; }
+
     /// <summary>Whether an earlier attempt went unanswered. It is not encoded.</summary>
     internal bool IsRepeated { get; init; }
 
@@ -156,6 +159,7 @@ public sealed record DocumentMessage(
         output.Boolean("queues"u8, IsQueuesOnly ? true : null);
         output.Boolean("pending"u8, HasPending ? true : null);
         output.Text("bucketName"u8, BucketName);
+        output.Boolean("packed"u8, IsPacked ? true : null);
         output.Close('}');
         return new(output.ToArray());
     }
@@ -189,7 +193,7 @@ public sealed record DocumentMessage(
             Interest = fields.OptionalInt("interest", 0, 2), Limit = fields.OptionalInt("limit"), Room = fields.OptionalInteger("room", 0),
             Answered = fields.OptionalInt("answered"), Peers = fields.Peers("peers", MaxPeers), IsEager = fields.OptionalBoolean("eager"),
             IsPartial = fields.IsTrue("partial"), IsQueuesOnly = fields.IsTrue("queues"), HasPending = fields.IsTrue("pending"),
-            BucketName = fields.OptionalText("bucketName", ProtocolLimits.MaxNameLength),
+            BucketName = fields.OptionalText("bucketName", ProtocolLimits.MaxNameLength), IsPacked = fields.IsTrue("packed"),
         };
         return fields.Done(ref message, out rejection);
     }

@@ -40,7 +40,12 @@ internal abstract partial record SessionMessage
     }
 
     /// <summary>Parses a message. Returns null if it is malformed or of an unknown type.</summary>
-    public static SessionMessage? Read(ReadOnlyMemory<byte> bytes)
+    public static SessionMessage? Read(ReadOnlyMemory<byte> bytes) =>
+        bytes.Span is [CompressedType, ..] ? ReadCompressed(new(bytes[1..])) : ReadPlain(bytes);
+
+    public abstract void Write(ArrayBufferWriter<byte> output);
+
+    private static SessionMessage? ReadPlain(ReadOnlyMemory<byte> bytes)
     {
         var fields = new BinaryFieldReader(bytes);
         long type = fields.ReadNumber();
@@ -79,8 +84,6 @@ internal abstract partial record SessionMessage
         TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;
         return fields.HasFailed || (payload is not null && Topics.Validate(payload.Topic, allowsWildcards: false) is not null) ? null : message;
     }
-
-    public abstract void Write(ArrayBufferWriter<byte> output);
 
     private static void WriteType(ArrayBufferWriter<byte> output, int type, TopicPayload payload)
     {

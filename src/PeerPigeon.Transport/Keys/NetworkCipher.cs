@@ -103,27 +103,8 @@ public sealed class NetworkCipher : IDisposable
     /// <returns>False if it was encrypted with an unknown key or other associated data, or modified.</returns>
     public bool TryOpen(ReadOnlySpan<byte> encrypted, string bound, [NotNullWhen(true)] out byte[]? message)
     {
-        message = null;
-        if (encrypted.Length < Overhead)
-            return false;
-        ReadOnlySpan<byte> head = encrypted[..HeadBytes];
-        byte[] opened = new byte[encrypted.Length - Overhead];
-        lock (_gate)
-        {
-            if (_disposed || Find(head) is not { } derived)
-                return false;
-            try
-            {
-                derived.Cipher.Decrypt(Nonce(head), encrypted[HeadBytes..^TagBytes], encrypted[^TagBytes..], opened, Encoding.UTF8.GetBytes(bound));
-            }
-            catch (AuthenticationTagMismatchException)
-            {
-                return false;
-            }
-        }
-
-        message = opened;
-        return true;
+        message = encrypted.Length < Overhead ? null : TryDecrypt(encrypted[..HeadBytes], Nonce(encrypted[..HeadBytes]), encrypted[HeadBytes..], bound);
+        return message is not null;
     }
 
     /// <summary>Encrypts JSON as JSON: <c>{"sealed":…}</c>, in base64url.</summary>
@@ -148,6 +129,33 @@ public sealed class NetworkCipher : IDisposable
         message = default;
         return encrypted.Base64UrlField("sealed") is { } bytes && TryOpen(bytes, bound, out byte[]? opened)
             && RawJson.TryParse(opened, ProtocolLimits.Default, out message, out _);
+    }
+
+    /// <summary>
+    /// Encrypts another form of a message with that message's key. The result has the same head, and a random nonce after it that no message uses.
+    /// </summary>
+    /// <returns>Null if the message cannot be decrypted.</returns>
+    internal byte[]? TryRepack(ReadOnlySpan<byte> encrypted, string bound, Func<byte[], byte[]> pack)
+    {
+        if (!TryOpen(encrypted, bound, out byte[]? message))
+            return null;
+        byte[] nonce = new byte[NonceBytes];
+        lock (_gate)
+            _random.NextBytes(nonce);
+        nonce[0] |= 0x80;
+        return TryEncrypt([.. encrypted[..HeadBytes], .. nonce], nonce, pack(message), bound);
+    }
+
+    /// <summary>Recreates the encrypted message from the result of <see cref="TryRepack"/>.</summary>
+    /// <returns>Null if it cannot be decrypted or unpacked.</returns>
+    internal byte[]? TryRestore(ReadOnlySpan<byte> repacked, string bound, Func<byte[], byte[]?> unpack)
+    {
+        if (repacked.Length < Overhead + NonceBytes)
+            return null;
+        ReadOnlySpan<byte> head = repacked[..HeadBytes], nonce = repacked.Slice(HeadBytes, NonceBytes);
+        return TryDecrypt(head, nonce, repacked[(HeadBytes + NonceBytes)..], bound) is { } packed && unpack(packed) is { } message
+            ? TryEncrypt(head, Nonce(head), message, bound)
+            : null;
     }
 
     /// <summary>The start time of the newest message key, if it is in the future.</summary>
@@ -208,6 +216,40 @@ public sealed class NetworkCipher : IDisposable
 
     private static ReadOnlySpan<byte> Prove(MessageSecret secret, ReadOnlySpan<byte> transcript) =>
         HMACSHA256.HashData(HKDF.Expand(HashAlgorithmName.SHA256, secret.Secret, KeyBytes, "link"u8.ToArray()), transcript).AsSpan(0, ProofBytes);
+
+    // The prefix of the result begins with the head that selects the key.
+    private byte[]? TryEncrypt(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> nonce, byte[] message, string bound)
+    {
+        byte[] result = new byte[prefix.Length + message.Length + TagBytes];
+        prefix.CopyTo(result);
+        lock (_gate)
+        {
+            if (_disposed || Find(prefix[..HeadBytes]) is not { } derived)
+                return null;
+            derived.Cipher.Encrypt(nonce, message, result.AsSpan(prefix.Length..^TagBytes), result.AsSpan(^TagBytes..), Encoding.UTF8.GetBytes(bound));
+        }
+
+        return result;
+    }
+
+    private byte[]? TryDecrypt(ReadOnlySpan<byte> head, ReadOnlySpan<byte> nonce, ReadOnlySpan<byte> ciphertext, string bound)
+    {
+        byte[] opened = new byte[ciphertext.Length - TagBytes];
+        lock (_gate)
+        {
+            if (_disposed || Find(head) is not { } derived)
+                return null;
+            try
+            {
+                derived.Cipher.Decrypt(nonce, ciphertext[..^TagBytes], ciphertext[^TagBytes..], opened, Encoding.UTF8.GetBytes(bound));
+                return opened;
+            }
+            catch (AuthenticationTagMismatchException)
+            {
+                return null;
+            }
+        }
+    }
 
     // The commitment is derived from the salt, so it is enough as the cache key.
     private DerivedKey? Find(ReadOnlySpan<byte> head)

@@ -85,8 +85,8 @@ public sealed class DrainTests : MessagingSpec
         List<TopicMessage<string>> rows = Subscribe<string>(_caller, "rows");
         Subscribe<string>(_second, ">");
         Pass(5);
-        World.Links.LimitBandwidth(_caller.Id, null, 60_000);
-        World.Links.LimitBandwidth(_second.Id, null, 60_000);
+        World.Links.LimitBandwidth(_caller.Id, null, 45_000);
+        World.Links.LimitBandwidth(_second.Id, null, 45_000);
         Task<string> call = BeginAsk(_caller, To.Any, options: Patient);
         Publish(_first, "rows", Enumerable.Repeat(new string('x', 1000), 200));
         Publish(_first, "noise", Enumerable.Repeat(new string('x', 100_000), 30));

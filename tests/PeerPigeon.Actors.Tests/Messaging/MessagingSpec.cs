@@ -5,7 +5,8 @@ namespace PeerPigeon.Actors.Tests;
 /// <summary>A network of named members in virtual time.</summary>
 public abstract class MessagingSpec(string settings = "", ulong seed = 52) : IDisposable
 {
-    protected TestWorld World { get; } = new(Seeds.Of(seed), $"akka.loglevel = ERROR\n{settings}");
+    // Large values in these tests are filler that stands for data which does not compress.
+    protected TestWorld World { get; } = new(Seeds.Of(seed), $"akka.loglevel = ERROR\npeerpigeon.messaging.compression = off\n{settings}");
 
     public void Dispose()
     {

@@ -56,7 +56,7 @@ public sealed class OverloadTests : MessagingSpec
         TestPeer api = Add("api");
         api.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult(new string('x', 15_000)));
         Pass(5);
-        World.Links.LimitBandwidth(api.Id, 100_000, null);
+        World.Links.LimitBandwidth(api.Id, 75_000, null);
 
         string[] outcomes = Load(_caller, perSecond: 10, seconds: 50)[200..];
 
@@ -69,7 +69,7 @@ public sealed class OverloadTests : MessagingSpec
     {
         Add("api").Mesh.Handle<string, string>("work", (_, _) => Task.FromResult("api"));
         Pass(5);
-        World.Links.LimitBandwidth(_caller.Id, 100_000, null);
+        World.Links.LimitBandwidth(_caller.Id, 75_000, null);
         List<Task<string>> calls = [];
 
         for (var i = 0; i < 500; i++, Pass(0.1))

@@ -14,7 +14,8 @@ public abstract class DocumentBench : IDisposable
     private readonly string _settings;
     private SimulatedWorld? _world;
 
-    protected DocumentBench(string settings = "") => _settings = settings;
+    // Large values in these tests are filler that stands for data which does not compress.
+    protected DocumentBench(string settings = "") => _settings = $"peerpigeon.messaging.compression = off\n{settings}";
 
     /// <summary>The seed of the world. Set it before the first peer is added.</summary>
     protected ulong Seed { get; set; } = 3;

@@ -77,6 +77,10 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
 
+    /// <summary>Whether to compress on a link, or on the overlay if it is null. Within a LAN, compressing takes longer than sending.</summary>
+    internal bool CompressesOn(ILink? link) =>
+        Settings.Messaging.Compresses && link is not { IsRelayed: false, RoundTrip.TotalMilliseconds: < 2 };
+
     /// <summary>Null for actors that run without a mesh actor.</summary>
     internal IActorRef? ReceiverOf(UnicastKind kind) => Receivers.GetValueOrDefault(kind);
 

@@ -6,6 +6,8 @@ internal sealed record MessagingSettings(
 {
     private const long MinBytes = 2 * Protocol.TopicPayload.MaxBytes;
 
+    public bool Compresses { get; init; } = true;
+
     public static MessagingSettings Default => field ??= SettingsReader.Of(MeshSettings.Reference).Parse(Read);
 
     public static MessagingSettings Read(SettingsReader read) => new(
@@ -15,5 +17,8 @@ internal sealed record MessagingSettings(
         read.Count("messaging.pending-requests", 1, 1_000_000),
         read.Count("messaging.sessions", 1, 1_000_000),
         read.Count("messaging.links", 0, 100_000),
-        read.Time("messaging.link-idle"));
+        read.Time("messaging.link-idle"))
+    {
+        Compresses = read.Switch("messaging.compression"),
+    };
 }

@@ -31,6 +31,9 @@ internal sealed class DocumentEncryption
         KeysId = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
     }
 
+    /// <summary>Null in a network without a key, whose links compress whole messages instead.</summary>
+    public PackedEntries? Packing => _cipher is null ? null : new(_cipher, ContextOf);
+
     /// <summary>Changes when this peer's key or the network's keys do, because they determine which entries are readable.</summary>
     public ulong KeysId { get; }
 

@@ -48,6 +48,20 @@ internal sealed class FrameFragments(MeshCounters counters)
         return new(frame, isBinary: false, new Owner(this, fragment));
     }
 
+    /// <summary>Returns the text frame that a packed frame stands for, or null. It counts against the same limit as reassembled frames.</summary>
+    public InboundFrame? Unpack(InboundFrame packed, int maxFrameBytes)
+    {
+        if (Volatile.Read(ref _unreleased) > MaxUnreleasedBytes || PackedFrames.TryUnpack(packed.Payload, maxFrameBytes) is not { } text)
+        {
+            counters.Drop(DropReason.InvalidContent);
+            packed.Release();
+            return null;
+        }
+
+        Interlocked.Add(ref _unreleased, text.Length);
+        return new(text, isBinary: false, new Owner(this, packed));
+    }
+
     public void Clear() => _frame = null;
 
     private bool TryAppend(ReadOnlySpan<byte> fragment, int maxFrameBytes)

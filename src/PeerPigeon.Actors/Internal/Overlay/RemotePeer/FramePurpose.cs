@@ -28,7 +28,7 @@ internal static class FramePurpose
 
     public static TrafficPurpose OfSent(ReadOnlySpan<byte> frame)
     {
-        if (SessionPacket.IsBinary(frame))
+        if (SessionPacket.IsBinary(frame) || PackedFrames.IsPacked(frame))
             return TrafficPurpose.Own;
         if (TrySkip(ref frame, "{\"type\":\"pigeon\",\"kind\":\""u8))
         {

@@ -118,6 +118,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         if (LinkFor(utf8) is not { } link)
             return;
+        if (remote.SupportsFragments && link.IsSealed)
+            utf8 = PackedFrames.Pack(utf8, mesh.CompressesOn(link));
         if (!_datagrams.IsEmpty && _datagrams.Bytes + utf8.Length > mesh.Settings.Link.QueueBytes)
         {
             mesh.Counters.Drop(DropReason.LinkFull);
@@ -385,7 +387,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         ReadOnlySpan<byte> bytes = message.Bytes.Span;
         SendOutcome outcome = message.Header is not { } header
-            ? link.TrySend(new(message.Bytes, SessionPacket.IsBinary(bytes) || FrameFragments.IsFragment(bytes)))
+            ? link.TrySend(new(message.Bytes, SessionPacket.IsBinary(bytes) || FrameFragments.IsFragment(bytes) || PackedFrames.IsPacked(bytes)))
             : link.PendingBytes > link.SendLimit - message.Cost ? SendOutcome.Full
             : WritePair(link, header, message.Bytes);
         if (outcome == SendOutcome.Sent)

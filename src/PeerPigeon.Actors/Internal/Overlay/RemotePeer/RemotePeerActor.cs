@@ -236,17 +236,27 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
         _probes.OnReceived();
         if (!inbound.IsBinary)
-            OnText(inbound);
-        else if (_binary.AwaitsFrame || _remote.Link is not { IsSealed: true } link || !FrameFragments.IsFragment(inbound.Payload.Span))
+            OnText(inbound, inbound.Payload.Length);
+        else if (_binary.AwaitsFrame || _remote.Link is not { IsSealed: true } link)
+            OnBinary(inbound);
+        else if (PackedFrames.IsPacked(inbound.Payload.Span))
+            OnWhole(inbound, link);
+        else if (!FrameFragments.IsFragment(inbound.Payload.Span))
             OnBinary(inbound);
         else if (_fragments.Take(inbound, link.MaxFrameBytes) is { } whole)
-            OnText(whole);
+            OnWhole(whole, link);
     }
 
-    private void OnText(InboundFrame inbound)
+    private void OnWhole(InboundFrame frame, ILink link)
+    {
+        if ((PackedFrames.IsPacked(frame.Payload.Span) ? _fragments.Unpack(frame, link.MaxFrameBytes) : frame) is { } text)
+            OnText(text, frame.Payload.Length);
+    }
+
+    private void OnText(InboundFrame inbound, int wireBytes)
     {
         if (DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
-            OnDecoded(frame, inbound);
+            OnDecoded(frame, inbound, wireBytes);
         else
             OnMalformed(rejection, inbound);
     }
@@ -264,9 +274,9 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _gossip.TakePacket(inbound);
     }
 
-    private void OnDecoded(DataFrame frame, InboundFrame inbound)
+    private void OnDecoded(DataFrame frame, InboundFrame inbound, int wireBytes)
     {
-        _mesh.Counters.Traffic.CountReceived(FramePurpose.OfReceived(frame, _mesh.Self), inbound.Payload.Length);
+        _mesh.Counters.Traffic.CountReceived(FramePurpose.OfReceived(frame, _mesh.Self), wireBytes);
         if (frame.Control is not (LinkControl.Ping or LinkControl.Pong))
             _roundTrip.OnTraffic();
         if (frame.Kind == DataFrameKind.Gossip)

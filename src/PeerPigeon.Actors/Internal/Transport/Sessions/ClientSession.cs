@@ -22,6 +22,7 @@ internal sealed class ClientSession : Session
     {
         (_client, _link) = (client, new(Transport.Mesh.Settings.Messaging.LinkIdle));
         Transport.Random.Value.NextBytes(_secret);
+        SessionCipher.BinaryMark.CopyTo(_secret.AsSpan(^SessionCipher.BinaryMark.Length));
     }
 
     public override int Retries => Cipher is null ? _hellos - 1 : base.Retries;
@@ -36,8 +37,10 @@ internal sealed class ClientSession : Session
     /// <summary>Handles a handshake packet whose sender is authenticated.</summary>
     public void OnControl(SessionPacket packet)
     {
-        if (packet is { Type: SessionPacketType.Welcome, Body.Length: SessionCipher.WelcomeBytes } && Cipher is null)
+        if (packet is { Type: SessionPacketType.Welcome, Body.Length: SessionCipher.WelcomeBytes or SessionCipher.WelcomeBytes + 1 }
+            && Cipher is null)
         {
+            IsBinary = packet.Body.Length > SessionCipher.WelcomeBytes;
             Cipher = new(_secret, _welcome = packet.Body.ToArray(), isClient: true);
             ServerRun = BinaryPrimitives.ReadInt64BigEndian(packet.Body.Span[SessionCipher.ServerNonceBytes..]);
             OnWelcome();

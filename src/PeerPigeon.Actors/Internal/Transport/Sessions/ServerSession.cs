@@ -8,7 +8,7 @@ internal sealed class ServerSession : Session
 {
     private readonly ISessionAcceptor _acceptor;
     private readonly ISessionServer _server;
-    private readonly byte[] _welcome = new byte[SessionCipher.WelcomeBytes];
+    private readonly byte[] _welcome;
     private ISessionHandler? _protocol;
     private int _welcomes;
     private TimeSpan? _welcomedAt;
@@ -16,6 +16,8 @@ internal sealed class ServerSession : Session
     public ServerSession(SessionTable table, ISessionAcceptor acceptor, PeerId client, long id, byte[] secret, long run)
         : base(table, client, id, SessionPacketType.ServerData)
     {
+        IsBinary = secret.AsSpan().EndsWith(SessionCipher.BinaryMark);
+        _welcome = new byte[SessionCipher.WelcomeBytes + (IsBinary ? 1 : 0)];
         Transport.Random.Value.NextBytes(_welcome.AsSpan(..SessionCipher.ServerNonceBytes));
         BinaryPrimitives.WriteInt64BigEndian(_welcome.AsSpan(SessionCipher.ServerNonceBytes), run);
         Cipher = new(secret, _welcome, isClient: false);

@@ -55,6 +55,9 @@ internal abstract class Session
 
     public bool IsClosed { get; private set; }
 
+    /// <summary>Whether both ends read binary frames and compressed messages. The handshake decides it.</summary>
+    public bool IsBinary { get; protected set; }
+
     public SessionTunnels Tunnels { get; }
 
     public SessionTransport Transport => Table.Transport;
@@ -251,9 +254,10 @@ internal abstract class Session
         SessionMessage? message = !_room.HasFlag(kind) ? null
             : kind == TrafficClasses.Bulk ? Tunnels.TakeBulk(Channel.Room) ?? Handler.TakeBulk()
             : TakeInteractive();
-        if (message is not null)
-            (_inSegment, _lastTaken) = (_inSegment | kind, kind);
-        return message;
+        if (message is null)
+            return null;
+        (_inSegment, _lastTaken) = (_inSegment | kind, kind);
+        return IsBinary && message.Content.Length >= Compression.MinBytes && Path.Compresses ? Transport.Compression.Apply(message) : message;
     }
 
     private SessionMessage? TakeInteractive()

@@ -12,6 +12,12 @@ internal sealed class SessionCipher(byte[] secret, byte[] serverNonce, bool isCl
 
     private const int NumberBytes = 8, NonceBytes = 12, TagBytes = 16;
 
+    /// <summary>
+    /// The end of the secret of a client that reads binary frames and compressed messages. Earlier versions take it for random bytes, as with the
+    /// downgrade signal of TLS 1.3. A server that reads them too adds a byte to its welcome, so both ends know before their first message.
+    /// </summary>
+    public static ReadOnlySpan<byte> BinaryMark => "binary/1"u8;
+
     private readonly AesGcm _sending = Derive(secret, serverNonce, isClient), _receiving = Derive(secret, serverNonce, !isClient);
     private long _number;
 

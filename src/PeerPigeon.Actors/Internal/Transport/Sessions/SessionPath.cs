@@ -20,6 +20,8 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
 
     public bool IsLinked => _link is not null;
 
+    public bool Compresses => session.Peer != transport.Mesh.Self && transport.Mesh.CompressesOn(_link?.Link);
+
     private SendFlow Flow => _flow ??= new(() => transport.Clock.Next(session.TransmitSoon));
 
     /// <summary>Moves to the best path. Packets on a path that still works are left to arrive.</summary>
@@ -111,7 +113,7 @@ internal sealed class SessionPath(Session session, SessionTransport transport, S
 
     private void SendOn(LinkEntry link, SessionPacket packet, TrafficClasses classes)
     {
-        byte[] frame = session.Tunnels.AllowsBinaryFrames
+        byte[] frame = session.IsBinary || session.Tunnels.AllowsBinaryFrames
             ? packet.ToBinary()
             : new Unicast(link.Peer, UnicastKind.Session, packet.ToJson()).ToFrame();
         if (classes == TrafficClasses.None)

@@ -39,6 +39,8 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     public SegmentBuffers Buffers { get; } = new();
 
+    public SessionCompression Compression => field ??= new();
+
     /// <summary>Holds a tunnel's data until it is copied into its segment.</summary>
     public byte[] TunnelScratch => field ??= new byte[SegmentSender.MaxSegmentBytes];
 

@@ -196,6 +196,18 @@ internal sealed class DocumentSync : ISyncHost
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
     public void OnMessage(PeerId from, DocumentMessage message)
     {
+        if (message is { Step: DocumentStep.Fetched, IsPacked: true, Entries: var entries })
+        {
+            // The fetch is repeated after its timeout, and then asks for the values as they are stored.
+            if (_table.Encryption.Packing?.TryRestore(ref entries) != true)
+            {
+                _context.Transport.RefusePacked(from);
+                return;
+            }
+
+            message = message with { Entries = entries };
+        }
+
         if (message.Now is { } now)
         {
             // A reading that has waited in queues would look like a slow clock.

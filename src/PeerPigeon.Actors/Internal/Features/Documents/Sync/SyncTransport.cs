@@ -36,6 +36,8 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
 
     public void Send(PeerId to, DocumentMessage message)
     {
+        if (message.Step == DocumentStep.Fetch && home.IsPrivate && !PathTo(to).RefusesPacked)
+            message = message with { IsPacked = true };
         RawJson payload = message.Encode();
 
         // These stay in order on a link, so that a probe is answered after a slow fetch, which then need not be repeated.
@@ -44,6 +46,12 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         if (isBulk && LinkTo(to) is null)
             Demand(to, payload.Utf8.Length, isUrgent: false);
     }
+
+    /// <summary>Whether compressing is worthwhile on the path to a member.</summary>
+    public bool CompressesFor(PeerId member) => context.Mesh.CompressesOn(LinkTo(member));
+
+    /// <summary>A member has sent packed values that this peer cannot restore, so later fetches ask for the stored ones.</summary>
+    public void RefusePacked(PeerId member) => PathTo(member).RefusesPacked = true;
 
     /// <summary>Whether to wait a moment before fetching this much, because a link to the member is being opened.</summary>
     public bool AwaitsLink(PeerId member, long bytes)
@@ -123,6 +131,8 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
         public Queue<Func<int, bool>> Waiting { get; } = [];
 
         public bool IsBusy { get; set; }
+
+        public bool RefusesPacked { get; set; }
 
         public int Budget { get; set; } = FirstBudget;
 

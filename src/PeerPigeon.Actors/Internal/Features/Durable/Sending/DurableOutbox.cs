@@ -305,7 +305,8 @@ internal sealed class DurableOutbox
         _context.Endpoints.ExpectReceipts();
         Table.SetTimer(message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0), () => Expire(message));
         if (!message.IsWork)
-            _forwarder.Add(message.Item = new(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld });
+            _forwarder.Add(
+                message.Item = new(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey });
         Added?.Invoke(message, isOld);
     }
 

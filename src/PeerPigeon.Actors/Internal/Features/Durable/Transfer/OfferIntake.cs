@@ -14,6 +14,18 @@ internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableI
 
     public void OnOffer(PeerId member, QueuePacket.Offer offer, TimeSpan age, QueueSessions.Channel? channel)
     {
+        if (offer.IsUnsealed)
+        {
+            // The session has proved the member, which takes the place of the body's tag.
+            if (!member.SameBytes(offer.Key.From) || offer.Key.To != context.Self || context.Cipher.Reseal(offer.Key, offer.Body) is not { } body)
+            {
+                context.Mesh.Counters.Drop(DropReason.InvalidContent);
+                return;
+            }
+
+            offer = offer with { Body = body, IsUnsealed = false };
+        }
+
         (PeerIdentity, FlowKey) key = (member, offer.Key.Flow);
         if (offer.Index == 0)
             _rounds.Set(key, new(offer.Round, context.Journal.Failures));

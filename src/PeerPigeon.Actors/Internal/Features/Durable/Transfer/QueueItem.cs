@@ -21,6 +21,9 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
     /// <summary>The body of a notice, which stays in memory.</summary>
     public byte[]? Body { get; init; }
 
+    /// <summary>The public key of the addressee, for an own message.</summary>
+    public string? AddresseeKey { get; init; }
+
     /// <summary>This peer's signature, once an own item has gone to a custodian.</summary>
     public byte[]? Signature { get; set; }
 

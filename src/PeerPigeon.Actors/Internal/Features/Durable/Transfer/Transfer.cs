@@ -235,7 +235,11 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             _activeAt = Now;
         _pending.Enqueue((item, body.Length));
         (_bytes, _offers, item.WasSent) = (_bytes + body.Length, _offers + (withBody ? 0 : 1), true);
-        context.Send(target, new QueuePacket.Offer(_round, _sent++, item.Key, TimeSpan.FromMilliseconds(timeLeft), item.Size, body));
+        QueuePacket.Offer offer = new(_round, _sent++, item.Key, TimeSpan.FromMilliseconds(timeLeft), item.Size, body);
+        if (body.Length >= Compression.MinBytes && IsDirect && item.AddresseeKey is { } addressee && context.Members.MayCompressFor(target)
+            && context.Cipher.Unseal(item.Key, body, addressee) is { } unsealed)
+            offer = offer with { Body = unsealed, IsUnsealed = true };
+        context.Send(target, offer);
     }
 
     private TimeSpan NextDeadline() => _pausedUntil ?? (_pending.Count > 0

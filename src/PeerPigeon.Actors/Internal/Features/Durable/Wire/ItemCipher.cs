@@ -43,8 +43,7 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network)
         prefix.WrittenSpan.CopyTo(body);
         Span<byte> rest = body.AsSpan(prefix.WrittenCount);
         Random.NextBytes(rest[..SaltBytes]);
-        using AesGcm aes = Derive(secret, rest[..SaltBytes], key);
-        aes.Encrypt(stackalloc byte[NonceBytes], content, rest[SaltBytes..^TagBytes], rest[^TagBytes..]);      // each key encrypts once
+        Encrypt(secret, key, content, rest);
         return body;
     }
 
@@ -72,6 +71,26 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network)
         }
     }
 
+    /// <summary>
+    /// The body of an own item with its content in clear, which the session with the addressee can compress before it encrypts it. The stored
+    /// body keeps its format, so that either end can still be rolled back to an earlier version.
+    /// </summary>
+    /// <returns>Null if it is damaged.</returns>
+    public byte[]? Unseal(ItemKey key, byte[] body, string addresseeKey) =>
+        Open(key, body, addresseeKey) is { } content ? [.. body.AsSpan(..^(content.Length + TagBytes)), .. content] : null;
+
+    /// <summary>Recreates the body from the result of <see cref="Unseal"/>. The caller must know that it came from the author.</summary>
+    /// <returns>Null if it is malformed.</returns>
+    public byte[]? Reseal(ItemKey key, ReadOnlyMemory<byte> unsealed)
+    {
+        (_, _, string publicKey, ReadOnlyMemory<byte> rest) = Split(unsealed);
+        if (rest.Length < SaltBytes || Agree(publicKey) is not var (id, secret) || !id.SameBytes(key.From))
+            return null;
+        byte[] body = [.. unsealed.Span, .. new byte[TagBytes]];
+        Encrypt(secret, key, rest.Span[SaltBytes..], body.AsSpan(unsealed.Length - rest.Length));
+        return body;
+    }
+
     public byte[] Sign(ItemKey key, ReadOnlyMemory<byte> body) => Own.Sign([.. ContextOf(key), .. Split(body).Signed.Span]);
 
     public bool IsSignedByAuthor(ItemKey key, ReadOnlyMemory<byte> body)
@@ -94,6 +113,13 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network)
         output.Write(_context);
         key.Write(output);
         return output.WrittenSpan;
+    }
+
+    // The output begins with the salt, so each key encrypts one content.
+    private void Encrypt(byte[] secret, ItemKey key, ReadOnlySpan<byte> content, Span<byte> output)
+    {
+        using AesGcm aes = Derive(secret, output[..SaltBytes], key);
+        aes.Encrypt(stackalloc byte[NonceBytes], content, output[SaltBytes..^TagBytes], output[^TagBytes..]);
     }
 
     private AesGcm Derive(byte[] secret, ReadOnlySpan<byte> salt, ItemKey key)

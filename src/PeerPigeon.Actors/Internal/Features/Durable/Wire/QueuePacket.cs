@@ -59,10 +59,14 @@ internal abstract record QueuePacket
     public static QueuePacket? Read(ReadOnlyMemory<byte> bytes)
     {
         var fields = new BinaryFieldReader(bytes);
-        QueuePacket? packet = fields.ReadNumber() switch
+        long type = fields.ReadNumber();
+        QueuePacket? packet = type switch
         {
-            1 => new Offer(
-                fields.ReadNumber(), fields.ReadNumber(), ItemKey.Read(ref fields), fields.ReadTime(), fields.ReadCount(), fields.ReadBlock()),
+            1 or 10 => new Offer(
+                fields.ReadNumber(), fields.ReadNumber(), ItemKey.Read(ref fields), fields.ReadTime(), fields.ReadCount(), fields.ReadBlock())
+            {
+                IsUnsealed = type == 10,
+            },
             2 => new Answer(
                 fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Skipped), ReadState(ref fields)),
             3 => new Release(ItemKey.Read(ref fields)),
@@ -111,9 +115,12 @@ internal abstract record QueuePacket
     /// <summary>Offers an item, with or without its body. The offers of a round are numbered from 0, and are accepted only without gaps.</summary>
     public sealed record Offer(long Round, long Index, ItemKey Key, TimeSpan TimeLeft, int Size, ReadOnlyMemory<byte> Body) : QueuePacket
     {
+        /// <summary>Whether the body is in the form of <see cref="ItemCipher.Unseal"/>. Only from an author to its addressee.</summary>
+        public bool IsUnsealed { get; init; }
+
         protected override void Write(ArrayBufferWriter<byte> output)
         {
-            output.WriteNumber(1);
+            output.WriteNumber(IsUnsealed ? 10 : 1);
             output.WriteNumber(Round);
             output.WriteNumber(Index);
             Key.Write(output);

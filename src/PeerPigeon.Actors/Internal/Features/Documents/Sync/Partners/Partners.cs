@@ -197,7 +197,7 @@ internal sealed class Partners : IPartnerHost
                     OnInterest(partner, (PartnerInterest)interest, request.Epoch);
                 break;
             case DocumentStep.Fetch:
-                _sync.Send(partner.Id, Fetch(request));
+                _sync.Send(partner.Id, request.IsPacked ? Pack(Fetch(request), partner.Id) : Fetch(request));
                 break;
             case DocumentStep.Ack:
                 partner.IsLazy = !request.IsEager ?? partner.IsLazy;
@@ -237,6 +237,11 @@ internal sealed class Partners : IPartnerHost
         else
             incoming.Compare();
     }
+
+    private DocumentMessage Pack(DocumentMessage answer, PeerId member) =>
+        _sync.Table.Encryption.Packing is { } packing && _sync.Context.Transport.CompressesFor(member)
+            ? answer with { Entries = ImmutableArray.CreateRange(answer.Entries, packing.Pack), IsPacked = true }
+            : answer;
 
     private DocumentMessage Fetch(DocumentMessage request)
     {
