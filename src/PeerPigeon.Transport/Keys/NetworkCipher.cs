@@ -103,7 +103,9 @@ public sealed class NetworkCipher : IDisposable
     /// <returns>False if it was encrypted with an unknown key or other associated data, or modified.</returns>
     public bool TryOpen(ReadOnlySpan<byte> encrypted, string bound, [NotNullWhen(true)] out byte[]? message)
     {
-        message = encrypted.Length < Overhead ? null : TryDecrypt(encrypted[..HeadBytes], Nonce(encrypted[..HeadBytes]), encrypted[HeadBytes..], bound);
+        message = encrypted.Length < Overhead
+            ? null
+            : TryDecrypt(encrypted[..HeadBytes], Nonce(encrypted[..HeadBytes]), encrypted[HeadBytes..], bound);
         return message is not null;
     }
 
@@ -226,7 +228,8 @@ public sealed class NetworkCipher : IDisposable
         {
             if (_disposed || Find(prefix[..HeadBytes]) is not { } derived)
                 return null;
-            derived.Cipher.Encrypt(nonce, message, result.AsSpan(prefix.Length..^TagBytes), result.AsSpan(^TagBytes..), Encoding.UTF8.GetBytes(bound));
+            derived.Cipher.Encrypt(
+                nonce, message, result.AsSpan(prefix.Length..^TagBytes), result.AsSpan(^TagBytes..), Encoding.UTF8.GetBytes(bound));
         }
 
         return result;

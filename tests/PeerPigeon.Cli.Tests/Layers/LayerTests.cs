@@ -66,7 +66,8 @@ public sealed class LayerTests
 
     private static bool PointsUp(string from, string to) => Array.IndexOf(Layers, LayerOf(to)) > Array.IndexOf(Layers, LayerOf(from));
 
-    private static bool CrossesFeatures(string from, string to) => (LayerOf(from), LayerOf(to)) is (Features, Features) && FolderOf(from) != FolderOf(to);
+    private static bool CrossesFeatures(string from, string to) =>
+        (LayerOf(from), LayerOf(to)) is (Features, Features) && FolderOf(from) != FolderOf(to);
 
     private static string LayerOf(string path) => path.Split('/')[0];
 

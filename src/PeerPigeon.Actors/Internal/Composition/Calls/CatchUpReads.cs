@@ -26,7 +26,8 @@ internal sealed class CatchUpReads(StorageCalls storage, MeshCalls calls, MeshVi
     }
 
     // Whether another member can be expected to answer. A peer that is offline, or whose hub is down, relies on its own copy.
-    private bool IsConnecting => view.Status is { IsActive: true } status && (status.ConnectedCount > 0 || !view.Overlay.IsHubLost || view.Overlay.ExpectsLanPeers);
+    private bool IsConnecting => view.Status is { IsActive: true } status
+        && (status.ConnectedCount > 0 || !view.Overlay.IsHubLost || view.Overlay.ExpectsLanPeers);
 
     private bool IsPending => storage.CatchUp == CatchUpState.Pending;
 

@@ -306,7 +306,8 @@ internal sealed class MessagingCalls
     {
         using CancellationTokenRegistration cancelled =
             cancellationToken.UnsafeRegister(static (result, token) => ((TaskCompletionSource<T>)result!).TrySetCanceled(token), result);
-        using CancellationTokenRegistration ended = _view.Ending.Ended.UnsafeRegister(static call => ((ICall)call!).Fail(MeshShutdown.HasEnded()), call);
+        using CancellationTokenRegistration ended =
+            _view.Ending.Ended.UnsafeRegister(static call => ((ICall)call!).Fail(MeshShutdown.HasEnded()), call);
         return await result.Task;
     }
 

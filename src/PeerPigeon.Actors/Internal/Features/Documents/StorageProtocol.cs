@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Akka.Actor;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

@@ -62,7 +62,8 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
 
     private MemberProfile? Describe(long version)
     {
-        ImmutableSortedDictionary<string, string> tags = network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Overlay.Status.Tags);
+        ImmutableSortedDictionary<string, string> tags =
+            network.IsFallback ? MemberProfile.NoTags : MemberProfile.NoTags.AddRange(view.Overlay.Status.Tags);
 
         // In a large network, only members with a profile are known to all others.
         bool mustBeKnown = !network.IsFallback

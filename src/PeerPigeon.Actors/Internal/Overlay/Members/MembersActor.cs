@@ -93,7 +93,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
             case Doubt m: OnUnresponsive(m.Peer); break;
             case LeftHub m when !_uplinks.IsServed: _lost.AddOffHub(m.Peer); break;
             case LeftHub: break;
-            case Expect m: _progress.Expected = m.Members; _mesh.ReceiverOf(UnicastKind.Session)?.Tell(new ProfileProtocol.Counted(_network, m)); break;
+            case Expect m: _progress.Expected = m.Members; Sessions?.Tell(new ProfileProtocol.Counted(_network, m)); break;
             case Need m: OnNeed(m.Selector); break;
             case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart: OnDepart(); break;
@@ -113,6 +113,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private IActorRef? Sessions => _mesh.ReceiverOf(UnicastKind.Session);
+
     private int TimeoutFactor => _queues.IsCongested ? CongestedFactor : _health.Factor(_neighbours.Count, _clock.Now);
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
@@ -123,7 +125,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Member, Self));
-        _mesh.ReceiverOf(UnicastKind.Session)?.Tell(new ProfileProtocol.NetworkStarted(_network, _mesh.IsFallbackNetwork, _router, Self, Context.Parent));
+        Sessions?.Tell(new ProfileProtocol.NetworkStarted(_network, _mesh.IsFallbackNetwork, _router, Self, Context.Parent));
         _progress.Review();
     }
 

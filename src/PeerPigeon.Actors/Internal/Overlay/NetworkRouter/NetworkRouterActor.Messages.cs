@@ -101,7 +101,8 @@ public static partial class NetworkRouterProtocol
     /// <param name="Content">The payload.</param>
     /// <param name="Options">The application's send options.</param>
     /// <param name="Bridge">The trail of a message that a bridge forwards. Such a message stays in this network, even during a fallback.</param>
-    public sealed record PublishBroadcast(string Subtype, RawJson Content, SendOptions Options, BridgeTrail? Bridge = null) : IPublication, IAwaitsReply
+    public sealed record PublishBroadcast(string Subtype, RawJson Content, SendOptions Options, BridgeTrail? Bridge = null)
+        : IPublication, IAwaitsReply
     {
         /// <inheritdoc />
         public DateTimeOffset? WaitsUntil { get; init; }

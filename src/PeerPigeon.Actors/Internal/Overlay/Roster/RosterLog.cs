@@ -1,6 +1,5 @@
 using Akka.Event;
 using PeerPigeon.Core;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 

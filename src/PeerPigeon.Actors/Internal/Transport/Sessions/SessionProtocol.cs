@@ -1,11 +1,8 @@
-using System.Collections.Immutable;
 using Akka.Event;
-using PeerPigeon.Protocol;
-using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The messages between the actor that runs the sessions and the actors of a network.</summary>
+/// <summary>The messages to the actor that runs the sessions.</summary>
 internal static class SessionProtocol
 {
     /// <summary>A tunnel of the session has something to send.</summary>

@@ -30,7 +30,7 @@ internal sealed class SessionTable(SessionTransport transport)
 
     private IEnumerable<Session> All => _byPeer.Values.SelectMany(sessions => sessions);
 
-    /// <summary>Registers a protocol that uses sessions of its own. The first message of this type passes a session from the acceptor to it.</summary>
+    /// <summary>Registers a protocol that uses sessions of its own. Its first message takes a session over from the acceptor.</summary>
     public void Register<TMessage>(Func<ServerSession, ISessionHandler> accept)
         where TMessage : SessionMessage => _protocols.Add(typeof(TMessage), accept);
 
