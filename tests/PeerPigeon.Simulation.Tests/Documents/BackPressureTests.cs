@@ -42,17 +42,25 @@ public sealed class BackPressureTests : DocumentBench
         World.Links.Options = new() { MinLatency = Second / 50, MaxLatency = Second / 50 };
         Store(peers[0], "first", 1);
         World.Advance(10 * Minute);
-        TimeSpan time = default;
+        Dictionary<SimulatedPeer, int> arrivals = [];
 
         long bytes = Meter(() =>
         {
             Store(peers[5], "second", "value");
-            time = TimeUntil(() => peers.All(peer => peer.Disk.VersionsOf("family:second").Count == 1), 2 * Second);
+            for (var milliseconds = 0; milliseconds <= peers.Length * 20; milliseconds++, World.Advance(Second / 1000))
+            {
+                foreach (SimulatedPeer peer in peers.Where(peer => peer.Disk.VersionsOf("family:second").Count == 1))
+                    arrivals.TryAdd(peer, milliseconds);
+            }
+
             World.Advance(5 * Second);
         });
 
-        // No path has more than 11 hops. A partner that sends a second copy is not rare, but flooding would cost two for every member.
-        Assert.InRange(time.TotalMilliseconds, 20, 11 * 20);
+        // Every member has it one trip after one of its neighbours, however long the path is. An announcement and a fetch would take three.
+        Assert.Equal(peers.Length, arrivals.Count);
+        Assert.All(peers.Except([peers[5]]), peer => Assert.Contains(NeighboursOf(peer), other => arrivals[peer] - arrivals[other] == 20));
+
+        // A partner that sends a second copy is not rare, but flooding would cost two for every member.
         Assert.InRange(bytes, 0, 14 * (peers[5].Disk.VersionsOf("family:second")[0].Encode().Utf8.Length + 600));
         Assert.Equal(0, peers[5].Mesh.Storage.PendingCount);
     }
