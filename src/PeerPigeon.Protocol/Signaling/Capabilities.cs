@@ -113,11 +113,11 @@ public static class Capabilities
     /// <summary>Its home is "global". Without this, a member of that network may be in fallback, whatever else it declares.</summary>
     internal const string Resident = "resident/1";
 
-    /// <summary>It reassembles a text frame that a sealed link carries in fragments.</summary>
-    internal const string Fragments = "fragments/1";
+    /// <summary>It reads fragments and packed frames on a sealed link, and unsealed offers of durable messages.</summary>
+    internal const string Binary = "binary/1";
 
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk, Queue, Fragments);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk, Queue, Binary);
 }

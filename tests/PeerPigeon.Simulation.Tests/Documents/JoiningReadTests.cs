@@ -66,7 +66,7 @@ public sealed class JoiningReadTests : BucketBench
         SimulatedPeer[] peers = Members(2);
         RestartOffline(peers[1]);
         for (var i = 0; i < 100; i++)
-            Store(peers[0], $"photo-{i}", new string('x', 30_000));
+            Store(peers[0], $"photo-{i}", new string('.', 30_000));      // letters would pass for base64url, which shrinks on a link
         World.Links.LimitBandwidth(peers[1].Id, 8_000, 8_000);
         peers[1].Join();
         World.Advance(20 * Second);

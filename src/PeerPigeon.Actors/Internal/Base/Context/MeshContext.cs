@@ -50,7 +50,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords,
         Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.Quiet,
-        Protocol.Capabilities.DocumentFeeds, Protocol.Capabilities.Fragments,
+        Protocol.Capabilities.DocumentFeeds, Protocol.Capabilities.Binary,
         .. Settings.Documents.Buckets.Keeps(BucketName.Default)
             ? [Protocol.Capabilities.Documents, Protocol.Capabilities.CausalDocuments]
             : ImmutableArray<string>.Empty,

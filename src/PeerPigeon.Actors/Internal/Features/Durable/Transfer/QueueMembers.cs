@@ -50,7 +50,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
     /// <summary>Whether a member reads unsealed offers, and its session would compress them.</summary>
-    public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Fragments) == true
+    public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Binary) == true
         && context.Mesh.CompressesOn((memory.Links.Find(peer) ?? memory.OnDemandLinks.GetValueOrDefault(peer))?.Link);
 
     public string? NameOf(PeerId peer) => context.Managed?.Access.NameOf(peer)
