@@ -140,6 +140,7 @@ public sealed class OptionsPatternTests
     [Theory]
     [InlineData("NetworKey", null, "NetworkKey")]
     [InlineData("Key", null, "NetworkKey")]
+    [InlineData("NetworkKeyFile", "team.key", "NetworkKey")]
     [InlineData("NetworkSecert", "swordfish", "NetworkSecret")]
     [InlineData("Invitaton", "cut off", "Invitation")]
     [InlineData("AllowGlobalFalback", "false", "AllowGlobalFallback")]
@@ -151,7 +152,6 @@ public sealed class OptionsPatternTests
         [
             services => services.AddPeerPigeon(mesh),
             services => services.AddPeerPigeon(Team).Configure<MeshOptions>(configuration.GetSection("Vault")),
-            services => services.AddSingleton(configuration).AddPeerPigeon(Team).AddOptions<MeshOptions>().BindConfiguration("Vault"),
             services => services.AddSingleton(configuration).AddPeerPigeon(options => mesh.Bind(options)),
         ];
 
@@ -162,6 +162,22 @@ public sealed class OptionsPatternTests
             Assert.EndsWith(
                 $":{typo} is not an option, so the mesh would start without it; write {option}, or remove it", error.Message, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData("NetworKey", null)]
+    [InlineData("Key", null)]
+    [InlineData("NetworkSecert", "swordfish")]
+    public async Task Misspelt_secret_in_a_section_that_is_bound_by_its_path_stops_the_host(string typo, string? value)
+    {
+        IConfiguration configuration = new ConfigurationBuilder()
+            .AddInMemoryCollection([new("Features:Invitations", "on"), new($"Vault:{typo}", value ?? Key)]).Build();
+        using IHost host = Build(services =>
+            services.AddSingleton(configuration).AddPeerPigeon(Team).AddOptions<MeshOptions>().BindConfiguration("Vault"));
+
+        ValidationException error = await Assert.ThrowsAsync<ValidationException>(() => host.StartAsync());
+
+        Assert.StartsWith($"Vault:{typo} is not an option", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
