@@ -36,6 +36,20 @@ public sealed class ServiceStreamTests : MessagingSpec
     });
 
     [Fact]
+    public void Timeout_of_a_caller_is_not_delayed_or_replaced_by_the_disposal()
+    {
+        double seconds = SecondsOf(() => World.Run(() => Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+        {
+            using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(5), World.Time);
+            await using ServiceStream stream = await _office.Mesh.OpenAsync(To.Name("shop"), "hold");
+            await stream.WriteAsync(new byte[150_000], timeout.Token);
+            await stream.ReadExactlyAsync(new byte[1], timeout.Token);
+        })));
+
+        Assert.InRange(seconds, 5, 6);
+    }
+
+    [Fact]
     public void First_bytes_travel_with_the_opening()
     {
         World.Links.Options = World.Links.Options with { MinLatency = TimeSpan.FromMilliseconds(100), MaxLatency = TimeSpan.FromMilliseconds(100) };

@@ -43,6 +43,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     private long _written;
     private bool _hasFinished, _hasPeerFinished, _isDisposed, _isSignalled, _isDetached, _isReleased;
     private bool _isAccepted, _isHandlerRunning, _isWriteUnfinished, _isCloseAwaited, _isFailureKnown;
+    private volatile bool _wasCancelled;
 
     public long Id => id;
 
@@ -89,7 +90,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     {
         while (true)
         {
-            cancel.ThrowIfCancellationRequested();
+            ThrowIfCancelled(cancel);
             Task changed;
             lock (_gate)
             {
@@ -112,7 +113,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     {
         while (true)
         {
-            cancel.ThrowIfCancellationRequested();
+            ThrowIfCancelled(cancel);
             Task changed;
             lock (_gate)
             {
@@ -205,7 +206,8 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
         }
     }
 
-    /// <summary>Closes the tunnel, and waits until the other member has the written bytes. A handler does not wait.</summary>
+    /// <summary>Closes the tunnel, and waits until the other member has the written bytes.</summary>
+    /// <remarks>A handler does not wait, nor does a caller that has cancelled its last read or write, because its timeout has passed.</remarks>
     /// <exception cref="IOException">They may not have arrived, and no read or write has reported that.</exception>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The signal has chosen the scheduler.")]
     public async ValueTask CloseAsync()
@@ -216,7 +218,7 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
             Task changed;
             lock (_gate)
             {
-                if (IsDelivered || _isFailureKnown || _isHandlerRunning)
+                if (IsDelivered || _isFailureKnown || _isHandlerRunning || _wasCancelled)
                     return;
                 if (_error is not null || _hasDroppedBytes)
                     throw Broken(_error ?? new(MeshErrors.StreamAborted, "the other end has not read all bytes"));
@@ -260,6 +262,13 @@ internal sealed partial class Tunnel(Session session, long id, string service, T
     {
         _isFailureKnown = true;
         return new($"the stream of '{service}' with {MemberLabel.Of(Peer, PeerName)} is broken: {cause.Message}", cause);
+    }
+
+    private void ThrowIfCancelled(CancellationToken cancel)
+    {
+        bool isCancelled = _wasCancelled = cancel.IsCancellationRequested;
+        if (isCancelled)
+            throw new OperationCanceledException(cancel);
     }
 
     private void ThrowIfUnusable()
