@@ -83,6 +83,24 @@ public sealed class JoiningReadTests : BucketBench
     }
 
     [Fact]
+    public void Linked_member_whose_answers_are_late_is_not_given_up_for_a_newcomer()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Array.ForEach(peers[1..], shop => RestartOffline(shop));
+        for (var i = 0; i < 100; i++)
+            Store(peers[0], $"photo-{i}", new string('.', 1_500));
+        World.Links.LimitBandwidth(peers[0].Id, 8_000, null);
+        Array.ForEach(peers[1..], shop => shop.Join());
+        World.Advance(10 * Second);
+        Assert.InRange(Names(peers[1]).Length, 1, 99);
+
+        World.Links.LimitBandwidth(peers[0].Id, 200, null);
+        World.Advance(25 * Second);
+
+        Assert.All(peers[1..], shop => Assert.Equal(CatchUpState.Pending, shop.Mesh.Storage.CatchUp));
+    }
+
+    [Fact]
     public void Waiting_read_can_be_cancelled_and_delays_no_write()
     {
         Members(1);
