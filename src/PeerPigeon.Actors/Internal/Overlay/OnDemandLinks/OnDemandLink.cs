@@ -37,6 +37,9 @@ internal sealed class OnDemandLink(MemberFact member, LinkUse use, IActorRef act
 
     public TimeSpan UsedAt { get; set; }
 
+    /// <summary>Whether a frame of an incoming transfer has arrived on it.</summary>
+    public bool HasReceived { get; set; }
+
     /// <summary>Streams that wait for it to open.</summary>
     public List<WaitingStream> Waiting { get; } = [];
 

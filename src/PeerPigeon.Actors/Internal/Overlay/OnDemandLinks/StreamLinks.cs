@@ -18,6 +18,8 @@ internal sealed class StreamLinks
 
     private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan FirstTransferTime = TimeSpan.FromSeconds(10);
+
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly OnDemandLinks _links;
@@ -150,9 +152,13 @@ internal sealed class StreamLinks
     {
         if (_links.Count(use, isOutgoing: use == LinkUse.OutgoingStreams) < Settings.Links)
             return true;
-        if (_links.All.Where(link => link.Use == use && link.IsOpen && _links.IsIdle(link)).MinBy(link => link.UsedAt) is not { } idle)
+        if (_links.All.Where(link => link.Use == use && CanEvict(link)).MinBy(link => link.UsedAt) is not { } idle)
             return false;
         _links.Close(idle, OnDemandLinks.Idle);
         return true;
     }
+
+    // An accepted link is idle until its first transfer arrives, and the senders that wait would evict one another's links.
+    private bool CanEvict(OnDemandLink link) => link.IsOpen && _links.IsIdle(link)
+        && (link.IsOutgoing || link.HasReceived || _links.Now - link.OpenedAt >= FirstTransferTime);
 }

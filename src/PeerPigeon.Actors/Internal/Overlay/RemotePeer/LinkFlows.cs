@@ -151,6 +151,9 @@ internal sealed class LinkFlows(LinkFlows.IWriter writer, LinkTurn turn, IActorC
 
     private bool TryServeFiles()
     {
+        // Files send nothing on a link that is being closed, and must not keep the other flows from emptying.
+        if (writer.IsLeaving)
+            return _round.Remove(_files);
         (_isServingFiles, _areFilesWaiting) = (true, false);
         bool wasServed = writer.TryServeFiles();
         _isServingFiles = false;
