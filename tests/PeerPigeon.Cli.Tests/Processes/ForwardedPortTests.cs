@@ -135,6 +135,7 @@ public sealed class ForwardedPortTests : IAsyncLifetime, IDisposable
         halfClosed.Shutdown(SocketShutdown.Send);
         Assert.Equal(0, await idle.ReceiveAsync(new byte[1]));
         Task upload = FloodAsync(full), download = FloodAsync(flooded);
+        // Real sockets give no signal when they are full, so this polls until the flood has stalled.
         for (long before = -1, sent; (sent = (long)(await PortsAsync(_office))[0]["bytesSent"]!) != before; before = sent)
             await Task.Delay(300);
 
