@@ -59,6 +59,21 @@ public sealed class LinkOutputTests
     }
 
     [Fact]
+    public void Waiting_file_does_not_hold_up_the_other_flows_of_a_closing_link()
+    {
+        Link.Room = 0;
+        Output.SendChunk("chunk"u8.ToArray(), new byte[3]);
+        Output.SendBulk(new byte[2000]);
+        Output.Leave();
+        Link.Room = int.MaxValue;
+
+        _bench.Clock.Advance(_bench.Mesh.Settings.Link.DrainInterval);
+
+        Assert.Single(Link.Texts, text => text.Length == 2000);
+        Assert.Single(_bench.Ends);
+    }
+
+    [Fact]
     public void Graceful_close_waits_for_queued_frames()
     {
         Link.Room = 0;

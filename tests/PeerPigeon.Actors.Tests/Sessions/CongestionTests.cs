@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors.Tests;
 public abstract class CongestionTests(ulong seed) : FleetSpec(shops: 15, "peerpigeon.messaging.links = 0", seed)
 {
     [Fact]
-    public void Routed_requests_on_a_slow_line_are_rarely_retransmitted_or_rerouted()
+    public void Routed_requests_on_a_slow_line_are_neither_retransmitted_nor_rerouted()
     {
         foreach (TestPeer shop in Shops)
             shop.Mesh.Handle<byte[], int>("size", (bytes, _) => Task.FromResult(bytes.Length));
@@ -21,13 +21,11 @@ public abstract class CongestionTests(ulong seed) : FleetSpec(shops: 15, "peerpi
 
         Assert.Equal(Shops.Length, answered);
         MeshCounters office = CountersOf(Office);
-        long rerouted = office.Routing.Of(RoutingEvent.HopRepeated) + office.Routing.Of(RoutingEvent.WayChanged) + Total(RoutingEvent.SearchSent);
+        Assert.Equal(0, office.Messaging[MessagingEvent.Retransmitted]);
+        Assert.Equal(0, office.Routing.Of(RoutingEvent.HopRepeated) + office.Routing.Of(RoutingEvent.WayChanged) + Total(RoutingEvent.SearchSent));
 
-        // Nearly every request waits far longer than its timeouts. A few timers do expire, because no peer can see the queue in which an
-        // acknowledgement waits.
-        Assert.InRange(office.Messaging[MessagingEvent.Retransmitted], 0, Shops.Length / 5);
-        Assert.InRange(rerouted, 0, Shops.Length / 2);
-        Assert.InRange(Retransmissions, 0, Shops.Length / 3);
+        // A shop cannot see the queue in which its acknowledgement waits.
+        Assert.InRange(Retransmissions, 0, Shops.Length / 5);
     }
 
     [Fact]
@@ -43,7 +41,7 @@ public abstract class CongestionTests(ulong seed) : FleetSpec(shops: 15, "peerpi
         long[] forwarded = [SendFor10Seconds(), SendFor10Seconds(), SendFor10Seconds()];
 
         // Without sharing, each of the 150 messages would search twice.
-        Assert.InRange(Total(RoutingEvent.SearchSent) - searches, 2, 10);
+        Assert.InRange(Total(RoutingEvent.SearchSent) - searches, 2, 5);
         Assert.InRange(forwarded[2], 0, forwarded[0] / 5);
 
         Pass(11);

@@ -100,6 +100,47 @@ public sealed class JoiningReadTests : BucketBench
         Assert.All(peers[1..], shop => Assert.Equal(CatchUpState.Pending, shop.Mesh.Storage.CatchUp));
     }
 
+    [Theory]
+    [InlineData(NodeType.Server, 2_000)]
+    [InlineData(NodeType.Server, 500)]
+    [InlineData(NodeType.Member, 2_000)]
+    public void Newcomers_do_not_count_as_compared_while_the_only_source_is_overloaded(NodeType type, int bytesPerSecond)
+    {
+        SimulatedPeer office = Add(type, "default");
+        SimulatedPeer[] shops = [.. Enumerable.Range(0, 12).Select(_ => Add("default"))];
+        World.Advance(Minute);
+        Array.ForEach(shops, shop => RestartOffline(shop));
+        for (var i = 0; i < 20; i++)
+            Store(office, $"photo-{i}", new string('.', 30_000));
+        Array.ForEach(shops, shop => World.Links.LimitBandwidth(shop.Id, null, 8_000));
+        Array.ForEach(shops, shop => shop.Join());
+        World.Advance(10 * Second);
+
+        World.Links.LimitBandwidth(office.Id, bytesPerSecond, null);
+        for (var i = 0; i < 12; i++)
+        {
+            World.Advance(10 * Second);
+            Assert.DoesNotContain(CatchUpState.Compared, shops.Select(shop => shop.Mesh.Storage.CatchUp));
+        }
+
+        World.Links.LimitBandwidth(office.Id, null, null);
+        World.Advance(10 * Minute);
+        Assert.All(shops, shop => Assert.Equal((CatchUpState.Compared, 20), (shop.Mesh.Storage.CatchUp, Names(shop).Length)));
+    }
+
+    [Fact]
+    public void Silent_member_delays_the_comparison_of_newcomers_for_ten_minutes()
+    {
+        SimulatedPeer[] peers = [Add("default"), Add("default"), Add("default")];
+        World.Links.LimitBandwidth(peers[0].Id, 1, 1);
+        World.Advance(2 * Minute);
+        Assert.All(peers[1..], peer => Assert.Equal(CatchUpState.TimedOut, peer.Mesh.Storage.CatchUp));
+
+        World.Advance(10 * Minute);
+
+        Assert.All(peers[1..], peer => Assert.Equal(CatchUpState.Compared, peer.Mesh.Storage.CatchUp));
+    }
+
     [Fact]
     public void Waiting_read_can_be_cancelled_and_delays_no_write()
     {

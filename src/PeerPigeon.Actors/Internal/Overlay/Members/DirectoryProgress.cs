@@ -33,8 +33,16 @@ internal sealed class DirectoryProgress(MemberList members, MemberLinks links, I
     /// <summary>Whether the members behind a new link are being fetched.</summary>
     public bool IsFetching { get; set => Set(ref field, value); }
 
-    /// <summary>The native peers that the hub counts in the network, including this one; null if it does not count or is away.</summary>
-    public int? Expected { get; set => Set(ref field, value); }
+    /// <inheritdoc cref="MemberList.Expected" />
+    public int? Expected
+    {
+        get => members.Expected;
+        set
+        {
+            members.Expected = value;
+            Review();
+        }
+    }
 
     /// <summary>Whether this peer is a leaf with an uplink, and so relies on it instead of counting.</summary>
     public bool IsServed { get; set => Set(ref field, value); }

@@ -32,8 +32,23 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
         }
     }
 
+    /// <summary>The native peers that the hub counts in the network, including this one; null if it does not count or is away.</summary>
+    public int? Expected
+    {
+        get;
+        set
+        {
+            bool before = HasUnlisted;
+            field = value;
+            if (HasUnlisted != before)
+                Invalidate();
+        }
+    }
+
     /// <summary>For a leaf with an uplink, the members that the list is complete for; otherwise null.</summary>
     public MemberInterests? Coverage { get; private set; }
+
+    private bool HasUnlisted => Coverage is null && !View.IsPartial && View.Count + 1 < Expected;
 
     /// <summary>Raised when the view has changed.</summary>
     public event Action? Changed;
@@ -137,5 +152,6 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     private MembersChanged Describe() => new(View.Members(), Estimate)
     {
         Network = network, Gone = [.. _gone], Directory = Directory, Coverage = Coverage, IsPartial = View.IsPartial, Time = time,
+        HasUnlisted = HasUnlisted,
     };
 }

@@ -68,6 +68,9 @@ public static partial class MembersProtocol
         /// <summary>Whether members without a profile may be missing because the view is full.</summary>
         internal bool IsPartial { get; init; }
 
+        /// <summary>Whether the hub counts members that a list with room for all of them lacks.</summary>
+        internal bool HasUnlisted { get; init; }
+
         /// <summary>The clock of the times in <see cref="Members"/>.</summary>
         internal MonotonicTime? Time { get; init; }
     }

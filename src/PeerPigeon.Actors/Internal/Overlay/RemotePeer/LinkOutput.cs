@@ -7,9 +7,9 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Schedules all outgoing frames of a link by priority: control frames, then messages and sparse flows, then busy flows.</summary>
 /// <remarks>
-/// A link is first in, first out, so it gets only a <see cref="SendWindow"/> at a time and the rest waits here, where it can be overtaken.
+/// A link gets only what its <see cref="LinkWindows"/> allow, and the rest waits here, where it can be overtaken.
 /// Routed frames and broadcasts take turns. Sessions, documents and files are <see cref="LinkFlows"/>. Files keep their own queues, and send when
-/// <see cref="Writable"/> is raised. Where the link allows it, bulk data gets the smaller <see cref="StreamWindow"/>.
+/// <see cref="Writable"/> is raised.
 /// </remarks>
 /// <param name="mesh">Provides the scheduler, the queue limits and the timeouts.</param>
 /// <param name="remote">Holds the link.</param>
@@ -25,23 +25,13 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     // A bulk datagram up to this size needs no turn, unless it follows a larger one.
     private const int SmallDatagramBytes = 1024;
 
-    // A link that takes longer to send its last frame is slow, even if it then runs dry.
-    private static readonly TimeSpan QuickDrain = TimeSpan.FromMilliseconds(50);
-
     private readonly SendQueue _controls = new(mesh.Settings.Link.QueueBytes);
     private readonly SendQueue _routed = new(mesh.Settings.Link.QueueBytes);
-    private readonly Queue<Message> _messages = [];      // never shed: the router holds further broadcasts back, and binary messages are refused
+    private readonly Queue<OutgoingFrame> _messages = [];      // never shed: the router holds further broadcasts back, and binary messages are refused
     private readonly BacklogFeed _backlog = new(remote.Id, router);
     private readonly FlowQueue _datagrams = new();
-    private SendWindow _window = new();
-    private StreamWindow _streamWindow = new();
     private long _messageBytes;
-    private long _unsent;
-    private DateTimeOffset _progressAt;
-    private TimeSpan _flowWrittenAt;
     private byte _fragmentedFrames;
-    private bool _isPolling;
-    private bool _awaitsLowWater;
     private bool _isFull;
     private bool _isBehind;
     private bool _isLeaving;
@@ -58,13 +48,15 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     /// <summary>Raised when a refused stream may try again.</summary>
     public event Action? Writable;
 
-    /// <summary>Bytes that the link has sent while more waited. It grows only as long as the neighbour acknowledges data.</summary>
-    public long Progress { get; private set; }
+    /// <inheritdoc cref="LinkWindows.Progress" />
+    public long Progress => Windows.Progress;
 
-    /// <summary>The largest chunk that a stream should send now, so that a message does not wait long behind it.</summary>
-    public int ChunkBytes => remote.Link is ILowWaterLink ? _streamWindow.ChunkBytes : _window.ChunkBytes;
+    /// <inheritdoc cref="LinkWindows.ChunkBytes" />
+    public int ChunkBytes => Windows.ChunkBytes;
 
     bool LinkFlows.IWriter.IsLeaving => _isLeaving;
+
+    private LinkWindows Windows => field ??= new(remote, clock, Drain);
 
     private LinkTurn Turn => field ??= new(mesh.Sending, clock, Ping, OnTurn);
 
@@ -108,7 +100,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         }
 
         if (classes.HasFlag(TrafficClasses.Bulk))
-            _window.OnBulk();
+            Windows.OnBulk();
         Flows.Add(flow.Queue, packet);
         DrainFlows(link);
     }
@@ -128,7 +120,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
         bool isSmall = _datagrams.IsEmpty && utf8.Length <= SmallDatagramBytes;
         if (!isSmall)
-            _window.OnBulk();
+            Windows.OnBulk();
         Flows.Add(_datagrams, new(utf8, isSmall ? TrafficClasses.Interactive : TrafficClasses.Bulk, Sender: null));
         DrainFlows(link);
     }
@@ -144,7 +136,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     /// <returns><see cref="SendOutcome.Full"/> if it would exceed the link's send limit, counting the queued data.</returns>
     public SendOutcome SendBinary(byte[] header, ReadOnlyMemory<byte> bytes)
     {
-        var message = new Message(header, bytes);
+        var message = new OutgoingFrame(header, bytes);
         return remote.Link is not { } link ? SendOutcome.Closed
             : _isFull || link.PendingBytes > link.SendLimit - _messageBytes - message.Cost ? SendOutcome.Full
             : SendMessage(link, message);
@@ -155,12 +147,12 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         if (remote.Link is not { } link)
             return SendOutcome.Closed;
-        var chunk = new Message(header, bytes);
+        var chunk = new OutgoingFrame(header, bytes);
         bool maySend = !HasFrames && Flows.IsTimeForFiles && HasRoomForChunk(link) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost;
         SendOutcome outcome = maySend && (_isLeaving || Turn.TryUse()) ? Write(link, chunk, isControl: false) : SendOutcome.Full;
         if (outcome == SendOutcome.Sent)
         {
-            OnFlowWritten(bytes.Length);
+            Windows.OnFlowWritten(bytes.Length);
             Turn.OnWritten(link, bytes.Length);
             Flows.OnChunkWritten(bytes.Length);
         }
@@ -174,7 +166,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     }
 
     /// <summary>A file starts, and will ask for <see cref="ChunkBytes"/>.</summary>
-    public void OnFileOpened() => _window.OnBulk();
+    public void OnFileOpened() => Windows.OnBulk();
 
     public void OnPong(LinkControl.Pong pong) => Turn.OnPong(pong);
 
@@ -242,7 +234,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         _messages.Clear();
         _backlog.Reset();
         Flows.Clear(flow => Release(flow.Remove()));
-        (_window, _streamWindow, _messageBytes, _unsent, _awaitsLowWater) = (new(), new(), 0, 0, false);
+        Windows.Reset();
+        _messageBytes = 0;
         StopPolling();
         SetCongestion(isFull: false, _isBehind);
     }
@@ -264,7 +257,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length = Math.Min(length, ChunkBytes));
         if (Write(link, new(null, frame), isControl: false, whole) == SendOutcome.Full)
             return 0;
-        OnFlowWritten(frame.Length);
+        Windows.OnFlowWritten(frame.Length);
         flow.Offset += length;
         if (flow.Offset == whole.Length)
         {
@@ -286,14 +279,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     // A sender may queue one packet on a slow link, and on a fast one enough to last until its actor runs again.
     private void Release(FlowQueue.Packet packet)
     {
-        int packetBytes = Math.Min(ChunkBytes, _window.ChunkBytes);
-        packet.Sender?.Remove(packet.Bytes.Length, packet.Classes, packetBytes, allowance: Math.Max(packetBytes, _window.Bytes - (2 * packetBytes)));
-    }
-
-    private void OnFlowWritten(int bytes)
-    {
-        _flowWrittenAt = clock.Monotonic;
-        _window.OnAccepted(bytes, _flowWrittenAt);
+        int packetBytes = Windows.PacketBytes;
+        packet.Sender?.Remove(packet.Bytes.Length, packet.Classes, packetBytes, allowance: Math.Max(packetBytes, Windows.Bytes - (2 * packetBytes)));
     }
 
     private void DrainFlows(ILink link)
@@ -311,8 +298,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private void OnTurn()
     {
-        _window.Restart();
-        _streamWindow.Restart();
+        Windows.Restart();
         StartPolling();
         Drain(remote.Link!);
     }
@@ -325,7 +311,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return null;
     }
 
-    private SendOutcome SendMessage(ILink link, Message message)
+    private SendOutcome SendMessage(ILink link, OutgoingFrame message)
     {
         if (_controls.IsEmpty && _messages.Count == 0 && HasRoom(link, BroadcastHeadroom))
         {
@@ -343,68 +329,23 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     }
 
     // While leaving, the window is ignored so that everything is written quickly.
-    private bool HasRoom(ILink link, long headroom) => Observe(link) <= _window.Bytes + headroom || _isLeaving;
+    private bool HasRoom(ILink link, long headroom) => Windows.HasRoom(link, headroom) || _isLeaving;
 
-    private bool HasRoomForChunk(ILink link)
+    private bool HasRoomForChunk(ILink link) => _isLeaving || Windows.HasRoomForBulk(link);
+
+    // The packet is given for a flow, and is more than the frame if that is a fragment.
+    private SendOutcome Write(ILink link, OutgoingFrame frame, bool isControl, ReadOnlyMemory<byte>? packet = null)
     {
-        if (link is not ILowWaterLink notifier || _isLeaving)
-            return Observe(link) <= _window.BulkBytes || _isLeaving;
-
-        if (_awaitsLowWater)
-            return false;
-
-        if (Observe(link) <= _streamWindow.Bytes)
-            return true;
-
-        _awaitsLowWater = true;
-        notifier.NotifyAtLowWater(_streamWindow.LowWater, () => clock.Next(() => OnLowWater(link)));
-        return false;
-    }
-
-    private void OnLowWater(ILink link)
-    {
-        if (remote.Link != link)
-            return;
-
-        _awaitsLowWater = false;
-        if (Observe(link) == 0)
-            _streamWindow.OnUnderrun();
-
-        _streamWindow.Update(Progress, clock.Now);
-        Drain(link);
-    }
-
-    private long Observe(ILink link)
-    {
-        long unsent = link.UnsentBytes;
-        if (unsent < _unsent && _isPolling)
-            (Progress, _progressAt) = (Progress + _unsent - unsent, clock.Now);
-        return _unsent = unsent;
-    }
-
-    // The packet is given for a flow, and is more than the message if that is a fragment.
-    private SendOutcome Write(ILink link, Message message, bool isControl, ReadOnlyMemory<byte>? packet = null)
-    {
-        ReadOnlySpan<byte> bytes = message.Bytes.Span;
-        SendOutcome outcome = message.Header is not { } header
-            ? link.TrySend(new(message.Bytes, SessionPacket.IsBinary(bytes) || FrameFragments.IsFragment(bytes) || PackedFrames.IsPacked(bytes)))
-            : link.PendingBytes > link.SendLimit - message.Cost ? SendOutcome.Full
-            : WritePair(link, header, message.Bytes);
+        SendOutcome outcome = frame.WriteTo(link, mesh.Counters, packet);
         if (outcome == SendOutcome.Sent)
         {
-            _unsent += message.Bytes.Length;      // the next Observe counts any decrease as sent
-            int fragmentHeader = packet is not null && FrameFragments.IsFragment(bytes) ? FrameFragments.HeaderBytes : 0;
-            if (fragmentHeader > 0)
-                mesh.Counters.Traffic.CountSent(TrafficPurpose.Upkeep, fragmentHeader);
-            mesh.Counters.Traffic.CountSent(
-                message.Header is null ? FramePurpose.OfSent((packet ?? message.Bytes).Span) : TrafficPurpose.Own,
-                message.Bytes.Length + (message.Header?.Length ?? 0) - fragmentHeader);
-            if (!isControl && message.Header is null && packet is null)
-                Flows.OnOtherWritten(message.Bytes.Length);
-            if (!isControl && message.Header is null)
-                Sent?.Invoke(message.Bytes.Length);
+            Windows.OnWritten(frame.Bytes.Length);
+            if (!isControl && frame.Header is null && packet is null)
+                Flows.OnOtherWritten(frame.Bytes.Length);
+            if (!isControl && frame.Header is null)
+                Sent?.Invoke(frame.Bytes.Length);
         }
-        else if (outcome == SendOutcome.Full && message.Header is null)
+        else if (outcome == SendOutcome.Full && frame.Header is null)
         {
             SetCongestion(isFull: true, _isBehind);
         }
@@ -412,25 +353,11 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return outcome;
     }
 
-    private static SendOutcome WritePair(ILink link, byte[] header, ReadOnlyMemory<byte> bytes)
-    {
-        SendOutcome outcome = link.TrySend(new(header, IsBinary: false));
-        if (outcome != SendOutcome.Sent)
-            return outcome;
-        if (link.TrySend(new(bytes, IsBinary: true)) == SendOutcome.Sent)
-            return outcome;
-        // A header without its frame would pair the next frame with the wrong header. The link reports its end later, when no queue is in use.
-        link.Close("send queue filled between a binary header and its frame");
-        return SendOutcome.Closed;
-    }
-
     private void StartPolling()
     {
-        if (_isPolling)
+        if (Windows.IsMeasuring)
             return;
-        (_isPolling, _progressAt) = (true, clock.Now);
-        _window.Begin(Progress, _progressAt);
-        _streamWindow.Begin(Progress, _progressAt);
+        Windows.Begin();
         clock.Every("drain", mesh.Settings.Link.DrainInterval, Poll);
     }
 
@@ -439,15 +366,12 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (remote.Link is not { } link)
             return;
         DateTimeOffset now = clock.Now;
-        bool ranDry = Observe(link) == 0;
-        if (HasFrames || !(Flows.IsBlocked || Turn.IsHeld))
-            _window.Update(Progress, ranDry, link.RoundTrip, now);
-        else if (Flows.IsBlocked)
-            _window.Update(Progress, ranDry && clock.Monotonic - _flowWrittenAt <= QuickDrain, link.RoundTrip, now);
+        if (!HasFrames && !Flows.IsBlocked && Turn.IsHeld)
+            Windows.Skip(link);
         else
-            OnIdlePoll(now);
+            Windows.Update(link, isOnlyFlows: !HasFrames && Flows.IsBlocked);
         TimeSpan limit = mesh.Settings.Link.StallTimeout;
-        if (now - _progressAt >= limit)
+        if (now - Windows.ProgressAt >= limit)
         {
             end(new($"the peer accepted no data for {limit.TotalSeconds} s (link.stall-timeout)"));
             return;
@@ -463,13 +387,6 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             StopPolling();
     }
 
-    // Only the turn is being watched. Nothing waits for the link, so its rate and its lack of progress mean nothing.
-    private void OnIdlePoll(DateTimeOffset now)
-    {
-        _progressAt = now;
-        _window.Begin(Progress, now);
-    }
-
     private void Drain(ILink link)
     {
         while (TryWriteFirst(link, _controls, isControl: true))
@@ -481,7 +398,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         {
         }
 
-        _backlog.OnDrained(_messageBytes, _window.Bytes);
+        _backlog.OnDrained(_messageBytes, Windows.Bytes);
         if (!HasFrames)
             SetCongestion(isFull: false, _isBehind);
         DrainFlows(link);
@@ -501,7 +418,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private bool TryWriteMessage(ILink link)
     {
-        if (!_messages.TryPeek(out Message message) || !HasRoom(link, BroadcastHeadroom)
+        if (!_messages.TryPeek(out OutgoingFrame message) || !HasRoom(link, BroadcastHeadroom)
             || Write(link, message, isControl: false) == SendOutcome.Full)
             return false;
         _messageBytes -= _messages.Dequeue().Cost;
@@ -516,9 +433,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private void StopPolling()
     {
-        if (_isPolling)
+        if (Windows.IsMeasuring)
             clock.Cancel("drain");
-        _isPolling = false;
+        Windows.End();
     }
 
     private void SetCongestion(bool isFull, bool isBehind)
@@ -528,13 +445,5 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if ((isFull || isBehind) == wasCongested)
             return;
         router.Tell(wasCongested ? new NetworkRouterProtocol.LinkClear(remote.Id) : new NetworkRouterProtocol.LinkCongested(remote.Id));
-    }
-
-    /// <summary>An outgoing text frame, or a binary frame with its header.</summary>
-    /// <param name="Header">The header of a binary frame, or null for a text frame.</param>
-    /// <param name="Bytes">The frame.</param>
-    private readonly record struct Message(byte[]? Header, ReadOnlyMemory<byte> Bytes)
-    {
-        public long Cost => LinkCost.Of(Bytes.Length) + (Header is null ? 0 : LinkCost.Of(Header.Length));
     }
 }

@@ -1,3 +1,4 @@
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -11,13 +12,19 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="catchUp">Holds the result.</param>
 /// <param name="custody">Knows the custodians.</param>
+/// <param name="partners">Knows whether a running comparison has found missing versions.</param>
 /// <param name="compareWith">Starts a comparison.</param>
-internal sealed class CatchUpSources(StorageContext context, DocumentTable table, CatchUp catchUp, Custody custody, Action<PeerId> compareWith)
+internal sealed class CatchUpSources(
+    StorageContext context, DocumentTable table, CatchUp catchUp, Custody custody, Partners partners, Action<PeerId> compareWith)
 {
     private const int MinCandidates = 3, MaxCandidates = 16;
 
+    // A member that sends nothing for this long counts as absent.
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(10), RetryInterval = TimeSpan.FromSeconds(20);
+
     private readonly Dictionary<PeerIdentity, Source> _sources = [];
     private PeerId[]? _referred;
+    private DateTimeOffset? _awaitedSince;
     private bool _isEstablished;
 
     private enum Source
@@ -62,9 +69,8 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
 
     public void OnUnreachable(PeerId member)
     {
-        if (catchUp.HasCompared || _sources.GetValueOrDefault(member) != Source.Asked)
-            return;
-        _sources[member] = Source.Unreachable;
+        if (!catchUp.HasCompared && _sources.GetValueOrDefault(member) == Source.Asked)
+            _sources[member] = Source.Unreachable;
         Review();
     }
 
@@ -96,13 +102,31 @@ internal sealed class CatchUpSources(StorageContext context, DocumentTable table
         PeerId[] needed = [.. candidates.Concat(custodians ?? [])];
         foreach (PeerId member in needed.Where(member => _sources.TryAdd(member, Source.Asked)))
             compareWith(member);
-        if ((hasComplete || (isListed && hasAny)) && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
+        if ((hasComplete || (isListed && hasAny && !AwaitsSilent(candidates))) && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
             && (custodians.Length == 0 || custodians.Any(custodian => _sources[custodian] != Source.Unreachable)))
         {
-            (_referred, _isEstablished) = (null, _isEstablished || hasComplete);
+            (_referred, _isEstablished, _awaitedSince) = (null, _isEstablished || hasComplete, null);
+            End();
             _sources.Clear();
             catchUp.OnCompared();
         }
+    }
+
+    /// <summary>Stops asking silent members.</summary>
+    public void End() => context.Clock.Cancel(this);
+
+    // The only member with data may be behind a line that the newcomers overload. It then seems silent, or its announcement has not even arrived.
+    private bool AwaitsSilent(PeerId[] candidates)
+    {
+        if (!Array.Exists(candidates, candidate => _sources[candidate] == Source.Unreachable) && !partners.IsBehind
+            && context.Transport.Network.Directory is not { HasUnlisted: true })
+            return false;
+        DateTimeOffset now = context.Clock.Now;
+        if (now - Times.Later(_awaitedSince ??= now, catchUp.ProgressAt) >= MaxSilence)
+            return false;
+        if (!context.Clock.IsRunning(this))
+            context.Clock.Once(this, RetryInterval, OnNewPath);
+        return true;
     }
 
     // Servers come first, then the members that have been running longest. An unusable source is replaced by the next one.

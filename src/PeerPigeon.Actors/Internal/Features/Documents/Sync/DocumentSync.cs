@@ -49,7 +49,8 @@ internal sealed class DocumentSync : ISyncHost
         OfferedEntries offered = new(table, withheld, _custody);
         _partners = new(new(context, table, offered, withheld, _intake, new(table.Entries), pending, Send), this);
         (_selection, _pendingChecks) = (new(context, _unreliable, _custody), new(pending, offered, _queries, clock));
-        (_surplus, _sources) = (new(context, table, _custody, _queries, _partners, release), new(context, table, catchUp, _custody, CompareWith));
+        _surplus = new(context, table, _custody, _queries, _partners, release);
+        _sources = new(context, table, catchUp, _custody, _partners, CompareWith);
         _v030 = new(context, table, withheld, pending, _custody, this);
         (Confirmations, Lookups) = (new(context, table, pending, _queries, _custody, CompareWith), new(context, table, _custody, this, CompareWith));
         V020Copies copies = new(mesh, table, writers, withheld.IsOffered, _v030.Flood, clock);
@@ -238,6 +239,7 @@ internal sealed class DocumentSync : ISyncHost
     public void End(MeshProtocol.Refused refused)
     {
         _partners.End();
+        _sources.End();
         CatchUp.End(refused);
         Confirmations.End(refused);
         Lookups.End(refused);

@@ -47,8 +47,6 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
             Demand(to, payload.Utf8.Length, isUrgent: false);
     }
 
-    public bool IsLinked(PeerId member) => LinkTo(member) is not null;
-
     /// <summary>Whether compressing is worthwhile on the path to a member.</summary>
     public bool CompressesFor(PeerId member) => context.Mesh.CompressesOn(LinkTo(member));
 

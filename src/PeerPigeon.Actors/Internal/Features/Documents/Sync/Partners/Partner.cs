@@ -41,9 +41,6 @@ internal sealed class Partner(PeerId id, int epoch)
 
     public DateTimeOffset HeardAt { get; set; }
 
-    /// <summary>Whether its last timeout was attributed to a busy line.</summary>
-    public bool IsExcused { get; set; }
-
     public IncomingChanges? Incoming { get; set; }
 
     public OutgoingChanges? Outgoing { get; set; }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>Changes flow in both directions while either end has an interest.</remarks>
 internal sealed class Partners : IPartnerHost
 {
-    private const int MaxPartners = 8192, FailuresUntilUnreachable = 2, FailuresUntilSilent = 3, FailuresWhileLinked = 6;
+    private const int MaxPartners = 8192, FailuresUntilUnreachable = 2, FailuresUntilSilent = 3;
 
     private static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(10);
 
@@ -156,11 +156,6 @@ internal sealed class Partners : IPartnerHost
 
     public void OnSilent(Partner partner, int failures)
     {
-        // Its answers are bulk data, which waits for its link's turn. Without it, this peer would count as caught up with those that have less.
-        bool wasExcused = partner.IsExcused;
-        partner.IsExcused = failures < FailuresWhileLinked && partner.Incoming?.IsBehind == true && _sync.Context.Transport.IsLinked(partner.Id);
-        if (partner.IsExcused)
-            return;
         if (failures >= FailuresUntilSilent && (partner.MutualInterest == PartnerInterest.None || !Memory.Keepers.ContainsKey(partner.Id)))
         {
             if (partner.TheirInterest != PartnerInterest.None)
@@ -168,9 +163,8 @@ internal sealed class Partners : IPartnerHost
             Remove(partner);
         }
 
-        if ((failures is FailuresUntilUnreachable or FailuresUntilSilent || (wasExcused && failures > FailuresUntilSilent))
-            && partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now)
-            _host.OnUnreachable(partner.Id, isLasting: failures >= FailuresUntilSilent);
+        if (failures is FailuresUntilUnreachable or FailuresUntilSilent && partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now)
+            _host.OnUnreachable(partner.Id, isLasting: failures == FailuresUntilSilent);
     }
 
     // A routed request can arrive after a later one on a link, and then its session has replaced the current one at the partner.
