@@ -30,7 +30,7 @@ public sealed class SendSchedulerTests
         _scheduler.OnSent(1, TimeSpan.FromSeconds(1));
 
         Assert.Equal(_links.Length, Sending.Length);
-        Assert.False(_scheduler.IsOver(TimeSpan.FromHours(1)));
+        Assert.False(_scheduler.IsOver(TimeSpan.FromHours(1), TimeSpan.FromHours(1)));
     }
 
     [Fact]
@@ -42,6 +42,30 @@ public sealed class SendSchedulerTests
         _scheduler.OnProbed(Prober, isClear: true);
 
         Assert.Equal([0, 1, 2], Sending);
+    }
+
+    [Fact]
+    public void Granted_turn_passes_to_the_next_link_until_a_probe_fails()
+    {
+        _scheduler.OnProbed(Prober, isClear: true);
+        _scheduler.Leave(_links[0]);
+        Assert.Equal([1, 2, 3], Sending);
+
+        _scheduler.OnProbed(Prober, isClear: false);
+        _scheduler.Leave(_links[1]);
+
+        Assert.Equal([2, 3], Sending);
+    }
+
+    [Fact]
+    public void Only_a_few_sessions_send_large_messages_without_a_turn()
+    {
+        Assert.Equal([true, true, false], _links[..3].Select(session => _scheduler.TryExempt(session, TimeSpan.Zero)));
+
+        _scheduler.EndExemption(_links[0]);
+
+        Assert.True(_scheduler.TryExempt(_links[2], TimeSpan.Zero));
+        Assert.True(_scheduler.TryExempt(_links[3], TimeSpan.FromSeconds(1)));
     }
 
     [Fact]

@@ -69,11 +69,31 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
         Assert.Equal(links.Count, links.DistinctBy(link => (link.Local, link.Remote)).Count());
     }
 
-    [Fact]
-    public void Fast_office_serves_many_slow_shops_at_once()
+    [Theory]
+    [InlineData(1, 100_000)]
+    [InlineData(100, 1_000)]
+    public void Publications_to_a_fleet_delay_requests_by_at_most_a_second(int count, int bytes)
+    {
+        using var chain = new Chain(shops: 40, seed: 1);
+        chain.Links.LimitBandwidth(chain.Office.Id, 4 * BytesPerSecond, null);
+        double idle = chain.Pay(40);
+
+        chain.Publish(count, bytes);
+
+        Assert.InRange(chain.Pay(40), 0, idle + 1);
+        chain.Wait(Seconds);
+        Assert.Equal(Enumerable.Repeat((long)count * bytes, chain.Shops.Length), chain.Received.Values);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(150)]
+    public void Fast_office_serves_many_slow_shops_at_once(int extraLatencyMs)
     {
         const int shopBytesPerSecond = 64_000 / 8;
         using var chain = new Chain(shops: 15, seed: 1);
+        (InMemoryNetworkOptions near, TimeSpan extra) = (chain.Links.Options, TimeSpan.FromMilliseconds(extraLatencyMs));
+        chain.Links.Options = near with { MinLatency = near.MinLatency + extra, MaxLatency = near.MaxLatency + extra };
         foreach (TestPeer shop in chain.Shops)
         {
             chain.Links.LimitBandwidth(shop.Id, null, shopBytesPerSecond);
@@ -161,6 +181,26 @@ public sealed class MixedLoadTests(ITestOutputHelper output)
                         onStream(await stream.ReadAtLeastAsync(buffer, 1));
                 });
             }
+        }
+
+        public void Publish(int count, int bytes)
+        {
+            foreach (TestPeer shop in Shops)
+            {
+                Action<int> onMessage = Counter("topic", shop);
+                Begin(async () =>
+                {
+                    await foreach (TopicMessage<byte[]> message in shop.Mesh.SubscribeAsync<byte[]>("prices"))
+                        onMessage(message.Value.Length);
+                });
+            }
+
+            Pass(30);
+            Begin(async () =>
+            {
+                for (var i = 0; i < count; i++)
+                    await Office.Mesh.PublishAsync("prices", Noise(bytes));
+            });
         }
 
         public void BeginFile(TestPeer from, TestPeer to)

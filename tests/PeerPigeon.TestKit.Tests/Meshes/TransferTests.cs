@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Security.Cryptography;
 using PeerPigeon.Actors;
 
@@ -171,6 +172,69 @@ public sealed class TransferTests : IDisposable
 
         Assert.InRange(_world.Time.GetUtcNow() - start, TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
         Assert.InRange(_streams[0].BytesReceived, 600_000, 900_000);
+    }
+
+    [Fact]
+    public void Many_senders_share_the_only_link_of_a_receiver_and_survive_its_outage()
+    {
+        TestPeer[] peers = Start(12);
+        TestPeer receiver = peers[0];
+        receiver.Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
+        _world.Links.LimitBandwidth(receiver.Id, Rate, Rate);
+        Task<SentStream>[] sending = [.. peers.Where(peer => AreApart(receiver, peer)).Take(4).Select(peer => Send(peer, receiver))];
+        _world.Advance(TimeSpan.FromSeconds(3));
+
+        using (_world.Links.Partition([receiver.Id]))
+            _world.Advance(TimeSpan.FromSeconds(90));
+
+        Assert.All(Finish(Task.WhenAll(sending)), sent => Assert.True(sent.IsConfirmed));
+        Assert.Equal(4, _streams.Count);
+    }
+
+    [Fact]
+    public void Sender_whose_source_hangs_does_not_block_the_links_of_the_receiver()
+    {
+        TestPeer[] peers = Start(10);
+        TestPeer receiver = peers[0];
+        TestPeer[] distant = [.. peers.Where(peer => AreApart(receiver, peer))];
+        receiver.Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
+        Task<SentStream> hung = Begin(() => distant[0].Mesh.SendStreamAsync(receiver.Id, new Pipe().Reader.AsStream(), Confirmed));
+        _world.WaitUntil(() => _streams.Count > 0);
+
+        Assert.True(Finish(Send(distant[1], receiver)).IsConfirmed);
+        Assert.False(hung.IsCompleted);
+    }
+
+    [Fact]
+    public void Files_for_one_receiver_wait_for_each_other_unless_they_are_cancelled()
+    {
+        TestPeer[] peers = Start(2);
+        peers[1].Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
+        using CancellationTokenSource cancel = new();
+
+        Finish(Begin(async () =>
+        {
+            Task<SentStream>[] before = [.. Enumerable.Range(0, 20).Select(_ => SendSmall(CancellationToken.None))];
+            Task<SentStream> cancelled = SendSmall(cancel.Token), last = SendSmall(CancellationToken.None);
+            cancel.Cancel();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+            return await Task.WhenAll([.. before, last]);
+        }));
+
+        Assert.Equal(21, _streams.Count(stream => stream.BytesReceived == 100_000));
+
+        Task<SentStream> SendSmall(CancellationToken stop) =>
+            peers[0].Mesh.SendStreamAsync(peers[1].Id, new MemoryStream(_content, 0, 100_000), Confirmed, cancellationToken: stop);
+    }
+
+    [Fact]
+    public void Source_that_ends_before_its_declared_size_fails_at_both_ends()
+    {
+        TestPeer[] peers = Start(2);
+        Task<SentStream> sending = Send(peers[0], peers[1], Confirmed with { TotalSize = _content.Length + 1 });
+
+        Assert.Equal(MeshErrors.StreamAborted, Assert.Throws<MeshException>(() => Finish(Receive())).Code);
+        Assert.Contains("6000000 of 6000001", Assert.Throws<MeshException>(() => Finish(sending)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

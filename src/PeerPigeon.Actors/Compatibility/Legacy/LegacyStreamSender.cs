@@ -41,6 +41,7 @@ internal sealed class LegacyStreamSender(
 
             while (_inFlight.Count > 0)
                 await AwaitOldestChunkAsync();
+            source.ThrowIfTruncated(_sent);
             if (options.Confirm)
                 await context.DelayAsync(start + RefusalTime - context.Now, cancellationToken);
             await ExpectAsync(taken.Peer.Ask<object>(new EndStream(taken.StreamId, index), Timeout.InfiniteTimeSpan, cancellationToken));

@@ -4,7 +4,8 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// Every busy link keeps a few packets in flight, whatever its congestion control measures, and dozens of links queue a slow line for seconds.
 /// Links therefore take <i>turns</i>, round-robin. The number of simultaneous turns follows the measured rate. A low rate can also mean that the
-/// receivers are slow, so one waiting link pings its peer, and a quick answer starts further turns. Other traffic never needs a turn.
+/// receivers are slow, so one waiting link pings its peer, and an answer that has met no queue <i>grants</i> further turns.
+/// Small messages never need a turn. Large ones, and backlogs of small ones, need it only when many sessions send them at once.
 /// </remarks>
 internal sealed class SendScheduler
 {
@@ -14,24 +15,75 @@ internal sealed class SendScheduler
     // At this rate, what a link needs to stay busy queues the line for about 200 ms.
     private const int BytesPerSecondAndTurn = 24_000;
 
-    private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(500), ExtraTurnTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(500), RecheckInterval = TimeSpan.FromSeconds(2);
 
     // Turns shrink so that every link sends within about this time, and no receiver gives up on its transfer.
     private static readonly TimeSpan RoundTime = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RateInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RateInterval = TimeSpan.FromSeconds(1), ExemptionTime = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly HashSet<Ticket> _sending = [];
     private readonly List<Ticket> _waiting = [];
+    private readonly Dictionary<object, TimeSpan> _exempt = [];      // sessions, and when each last sent
     private Ticket? _prober;
-    private TimeSpan _countedSince;
+    private TimeSpan _countedSince, _recheckedAt, _queueDelay;
+    private int _granted;
+    private bool _isRechecking;
     private long _countedBytes;
     private double _bytesPerSecond;
 
     /// <inheritdoc cref="LinkQueues" path="/summary" />
     public LinkQueues Queues { get; } = new();
 
-    private int Turns => Math.Max(MinTurns, (int)(_bytesPerSecond / BytesPerSecondAndTurn));
+    /// <summary>How long the last probe waited on the line.</summary>
+    public TimeSpan QueueDelay
+    {
+        get
+        {
+            lock (_gate)
+                return _queueDelay;
+        }
+
+        set
+        {
+            lock (_gate)
+                _queueDelay = value;
+        }
+    }
+
+    private int TurnsByRate => Math.Max(MinTurns, (int)(_bytesPerSecond / BytesPerSecondAndTurn));
+
+    private int NextGrant => _sending.Count + 1 + (_sending.Count / 4);
+
+    private int Turns => Math.Max(TurnsByRate, _granted);
+
+    /// <summary>Whether a session may send a full segment of interactive data without a turn. Only as many may as the rate allows turns.</summary>
+    public bool TryExempt(object session, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            if (!_exempt.ContainsKey(session))
+            {
+                foreach ((object other, TimeSpan sentAt) in _exempt)
+                {
+                    if (now - sentAt >= ExemptionTime)
+                        _exempt.Remove(other);
+                }
+
+                if (_exempt.Count >= TurnsByRate)
+                    return false;
+            }
+
+            _exempt[session] = now;
+            return true;
+        }
+    }
+
+    public void EndExemption(object session)
+    {
+        lock (_gate)
+            _exempt.Remove(session);
+    }
 
     /// <summary>Starts a turn, or queues the link for one. <see cref="Leave"/> must follow in both cases.</summary>
     /// <returns>Whether the turn has started.</returns>
@@ -43,7 +95,7 @@ internal sealed class SendScheduler
             if (_waiting.Count == 0 && _sending.Count < Turns)
                 return _sending.Add(ticket);
             _waiting.Add(ticket);
-            Admit(Turns);
+            Admit();
             return false;
         }
     }
@@ -56,8 +108,12 @@ internal sealed class SendScheduler
             if (!_sending.Remove(ticket))
                 _waiting.Remove(ticket);
             if (_prober == ticket)
-                _prober = null;
-            Admit(Turns);
+                (_prober, _isRechecking) = (null, false);
+            if (_isRechecking)
+                _granted = Math.Min(_granted, _sending.Count);
+            if (_sending.Count + _waiting.Count == 0)
+                (_granted, _queueDelay) = (0, TimeSpan.Zero);
+            Admit();
         }
     }
 
@@ -68,13 +124,18 @@ internal sealed class SendScheduler
     }
 
     /// <summary>Whether a turn of this age must end. That happens only while more links want to send than the rate allows.</summary>
-    public bool IsOver(TimeSpan age)
+    public bool IsOver(TimeSpan age, TimeSpan now)
     {
         lock (_gate)
         {
-            return _waiting.Count > 0
-                ? age >= TurnTime || age >= RoundTime * _sending.Count / _waiting.Count
-                : age >= ExtraTurnTime && _sending.Count > Turns;
+            if (_waiting.Count > (_isRechecking ? 1 : 0))
+                return age >= TurnTime || age >= RoundTime * _sending.Count / _waiting.Count;
+
+            // Only a waiting link can probe, so one link at a time gives up a granted turn and checks that the line is still clear.
+            if (age < RecheckInterval || _sending.Count <= TurnsByRate || now - _recheckedAt < RecheckInterval)
+                return false;
+            (_recheckedAt, _isRechecking) = (now, true);
+            return true;
         }
     }
 
@@ -97,11 +158,12 @@ internal sealed class SendScheduler
                 return;
 
             // The next link in the queue tries after a failure, because this one may only be far away or dead.
-            _prober = isClear ? null : _waiting[(_waiting.IndexOf(ticket) + 1) % _waiting.Count];
+            _prober = isClear || _waiting.Count == 0 ? null : _waiting[(_waiting.IndexOf(ticket) + 1) % _waiting.Count];
+            (_granted, _isRechecking) = (isClear ? NextGrant : _granted / 2, false);
             if (isClear)
-                Admit(_sending.Count + 1 + (_sending.Count / 4));
+                Admit();
             else
-                _prober!.Notify();
+                _prober?.Notify();
         }
     }
 
@@ -113,16 +175,18 @@ internal sealed class SendScheduler
         double rate = _countedBytes / elapsed.TotalSeconds;
         _bytesPerSecond = rate + ((_bytesPerSecond - rate) / Math.Pow(2, elapsed / RateInterval));
         (_countedSince, _countedBytes) = (now, 0);
-        Admit(Turns);
+
+        // A grant that is not used says nothing about the line later on.
+        _granted = Math.Min(_granted, NextGrant);
+        Admit();
     }
 
-    private void Admit(int turns)
+    private void Admit()
     {
-        while (_sending.Count < turns && _waiting is [var next, ..])
+        while (_sending.Count < Turns && _waiting is [var next, ..])
         {
             _waiting.RemoveAt(0);
             _sending.Add(next);
-            _prober = _prober == next ? null : _prober;
             next.Notify();
         }
 

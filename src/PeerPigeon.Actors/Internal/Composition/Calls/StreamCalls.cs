@@ -22,7 +22,18 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
                 IsRestartable = isRestartable, HasChecksum = options.Confirm,
             };
             RemotePeerProtocol.OpenStream open = Describe(options) with { Transfer = transfer };
-            RemotePeerProtocol.StreamTaken link = await OpenAsync(new(to, open), cancellationToken);
+
+            // Content of unknown size may never end, so nothing waits behind it.
+            using FileSlots.Slot? slot = options.TotalSize is null ? null : context.Slots.Enter(to);
+            MeshProtocol.SendStream command = new(to, open);
+            if (slot is { IsGranted: false })
+            {
+                command = command with { Network = CallNetworks.NetworkOf(command, view.Status) };
+                using MeshShutdown.CallScope wait = view.Ending.CreateScope(limits: null, cancellationToken);
+                await slot.WaitAsync(wait.Token);
+            }
+
+            RemotePeerProtocol.StreamTaken link = await OpenAsync(command, cancellationToken);
             var sent = new SentBytes(progress);
             if (link.Status is null)
             {
@@ -33,6 +44,8 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
             var sender = new TransferSender(
                 context, to, transfer, source, sent,
                 (network, again, stop) => OpenAsync(new(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
+            if (slot is not null)
+                sender.Flushed += slot.Dispose;
             _ = RunAsync(sender, link, sent.Limits, cancellationToken);
             return await sender.Result;
         }

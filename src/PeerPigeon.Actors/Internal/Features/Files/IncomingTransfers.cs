@@ -49,6 +49,9 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
             case LinkControl.TransferData data:
                 Add(transfer, data.Offset, received.Bytes!);
                 break;
+            case LinkControl.TransferEnd end when end.Size < transfer.Stream.TotalSize:
+                Refuse(transfer, $"it ended after {end.Size} of {transfer.Stream.TotalSize} bytes");
+                break;
             case LinkControl.TransferEnd end when transfer.TryAdvance(end.Size, 0):
                 transfer.Complete(end.Sha256, clock.Now);
                 break;

@@ -24,6 +24,8 @@ internal sealed class StreamContext(MeshContext mesh, IScheduler scheduler, ILog
     /// <summary>The limit of all streams together; null if there is none.</summary>
     public Throttle? Throttle { get; } = mesh.Settings.Stream.MaxRate > 0 ? new(mesh.Settings.Stream.MaxRate) : null;
 
+    public FileSlots Slots { get; } = new(mesh.Settings.Stream.Outgoing);
+
     public string NewId()
     {
         Span<byte> bytes = stackalloc byte[FrameId.ByteLength];

@@ -12,10 +12,11 @@ internal sealed class StreamSource
     private readonly StreamContext _context;
     private readonly Throttle[] _throttles;
     private readonly long _start;
+    private readonly long? _declaredSize;
 
     public StreamSource(Stream content, StreamOptions options, StreamContext context)
     {
-        (_content, _context) = (content, context);
+        (_content, _context, _declaredSize) = (content, context, options.TotalSize);
         _start = content.CanSeek ? content.Position : 0;
         Throttle?[] throttles = [context.Throttle, options.BytesPerSecond is { } rate ? new(rate) : null];
         _throttles = [.. throttles.OfType<Throttle>()];
@@ -41,6 +42,18 @@ internal sealed class StreamSource
             await _context.DelayAsync(_throttles.Max(throttle => throttle.Take(read, _context.Now)), stop);
         // The block is kept until the receiver has read it, and only its content counts against the window.
         return read < maxBytes / 2 ? block.AsSpan(0, read).ToArray() : block.AsMemory(0, read);
+    }
+
+    /// <summary>Checks the size of content that has ended. It may have grown meanwhile, as a log does.</summary>
+    /// <exception cref="MeshException">It is shorter than was declared.</exception>
+    public void ThrowIfTruncated(long size)
+    {
+        if (size < _declaredSize)
+        {
+            throw new MeshException(
+                MeshErrors.StreamAborted,
+                $"the source ended after {size} of {_declaredSize} bytes; send a copy if it can change, and set TotalSize only to an exact size");
+        }
     }
 
     /// <summary>Goes back to the beginning.</summary>

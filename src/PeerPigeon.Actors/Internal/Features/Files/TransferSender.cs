@@ -35,6 +35,9 @@ internal sealed class TransferSender(
     private bool _isExhausted;
     private bool _hasAnswered;
 
+    /// <summary>Raised when the transfer no longer counts against <c>stream.outgoing</c>.</summary>
+    public event Action? Flushed;
+
     /// <summary>Completes the caller's call.</summary>
     public Task<SentStream> Result => _result.Task;
 
@@ -107,7 +110,11 @@ internal sealed class TransferSender(
 
         var end = new LinkControl.TransferEnd(open.Id, _produced, open.HasChecksum ? Checksums.Of(hash) : null);
         if (!_status.IsOver)
+        {
+            source.ThrowIfTruncated(_produced);
             link.Peer.Tell(new TransferProtocol.Finish(end), ActorRefs.NoSender);
+        }
+
         while (!_status.IsOver)
             Apply(await link.Status!.ReadAsync(stop));
     }
@@ -171,6 +178,8 @@ internal sealed class TransferSender(
             _unread.Dequeue();
         if (status.Taken > 0 && status.Taken != _reported && !Result.IsCompleted)
             progress?.Report(new(_reported = status.Taken, open.Size));
+        if (status.IsFlushed)
+            Flushed?.Invoke();
         if (status is { IsFlushed: true, Failure: null } && !open.HasChecksum)
             _result.TrySetResult(new(open.Id, _produced));
     }

@@ -37,8 +37,8 @@ internal sealed class OnDemandLink(MemberFact member, LinkUse use, IActorRef act
 
     public TimeSpan UsedAt { get; set; }
 
-    /// <summary>Whether a frame of an incoming transfer has arrived on it.</summary>
-    public bool HasReceived { get; set; }
+    /// <summary>When a frame of an incoming transfer last arrived on it.</summary>
+    public TimeSpan? ReceivedAt { get; set; }
 
     /// <summary>Streams that wait for it to open.</summary>
     public List<WaitingStream> Waiting { get; } = [];

@@ -7,7 +7,8 @@ namespace PeerPigeon.Actors;
 /// <summary>Opens and accepts the on-demand links of streams, up to <c>stream.links</c> in each direction.</summary>
 /// <remarks>
 /// Streams go only from the peer that opened a link, so two peers that open one to each other need not agree on anything. A stream waits in a queue
-/// while either end is at its limit. The queue moves, because a transfer whose receiver stalls is aborted.
+/// while either end is at its limit, and then survives an outage for as long as a running one does. The queue moves, because a transfer whose
+/// receiver stalls is aborted, and a link whose sender has stalled is not counted.
 /// </remarks>
 internal sealed class StreamLinks
 {
@@ -18,7 +19,7 @@ internal sealed class StreamLinks
 
     private static readonly TimeSpan MinBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan FirstTransferTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstTransferTime = TimeSpan.FromSeconds(10), StallTime = TimeSpan.FromMinutes(1);
 
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
@@ -47,7 +48,7 @@ internal sealed class StreamLinks
         }
 
         // The receiver keeps an interrupted transfer only for a limited time.
-        _queue.Insert(open.Stream.IsResumed ? 0 : _queue.Count, new(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker));
+        _queue.Insert(open.Stream.IsResumed ? 0 : _queue.Count, new(link?.Member ?? _links.FindMember(open.To)!, open.Stream, asker, _links.Now));
         Advance();
         if (_queue.Count <= MaxQueued)
             return;
@@ -83,10 +84,20 @@ internal sealed class StreamLinks
 
     private void OnClosed(OnDemandLink link, string reason)
     {
-        if (reason.EndsWith(LimitReached, StringComparison.Ordinal) && reason != Full(0))
-            _queue.InsertRange(0, link.Waiting.ConvertAll(Postpone));
-        else
-            link.Waiting.ForEach(stream => stream.RefuseAsUnreachable(reason));
+        TimeSpan now = _links.Now;
+        bool isFull = reason.EndsWith(LimitReached, StringComparison.Ordinal);
+        List<WaitingStream> postponed = [];
+        foreach (WaitingStream stream in link.Waiting)
+        {
+            TimeSpan failingSince = stream.FailingSince ?? now;
+            bool hasWaited = stream.HasWaited && !stream.Stream.IsResumed;
+            if (isFull ? reason != Full(0) : hasWaited && now - failingSince < Settings.ResumeTimeout)
+                postponed.Add(Postpone(stream) with { FailingSince = isFull ? null : failingSince });
+            else
+                stream.RefuseAsUnreachable(reason);
+        }
+
+        _queue.InsertRange(0, postponed);
         link.Waiting.Clear();
         AdvanceSoon(link);
     }
@@ -95,7 +106,7 @@ internal sealed class StreamLinks
     {
         double seconds = Math.Min(Math.ScaleB(MinBackoff.TotalSeconds, stream.Refusals), MaxBackoff.TotalSeconds);
         TimeSpan delay = TimeSpan.FromSeconds(seconds * (1 - (_random.Value.NextDouble() / 2)));
-        return stream with { Refusals = stream.Refusals + 1, NotBefore = _links.Now + delay };
+        return stream with { HasWaited = true, Refusals = stream.Refusals + 1, NotBefore = _links.Now + delay };
     }
 
     // Deferred, because advancing closes idle links, and so raises the event that calls this.
@@ -128,7 +139,7 @@ internal sealed class StreamLinks
     private void Attach(WaitingStream stream, OnDemandLink link)
     {
         if (link.Waiting.Count < MaxWaiting)
-            link.Waiting.Add(stream);
+            link.Waiting.Add(stream with { HasWaited = stream.HasWaited || _links.Now > stream.QueuedAt });
         else
             stream.Asker.Tell(OutgoingStreams.Busy(Settings, link.Member.Id));
         if (link.IsOpen)
@@ -150,7 +161,8 @@ internal sealed class StreamLinks
     // An idle link makes way for a new one.
     private bool HasRoom(LinkUse use)
     {
-        if (_links.Count(use, isOutgoing: use == LinkUse.OutgoingStreams) < Settings.Links)
+        int count = _links.Count(use, isOutgoing: use == LinkUse.OutgoingStreams);
+        if (count < Settings.Links || count - _links.All.Count(link => link.Use == use && _links.Now - link.ReceivedAt >= StallTime) < Settings.Links)
             return true;
         if (_links.All.Where(link => link.Use == use && CanEvict(link)).MinBy(link => link.UsedAt) is not { } idle)
             return false;
@@ -160,5 +172,5 @@ internal sealed class StreamLinks
 
     // An accepted link is idle until its first transfer arrives, and the senders that wait would evict one another's links.
     private bool CanEvict(OnDemandLink link) => link.IsOpen && _links.IsIdle(link)
-        && (link.IsOutgoing || link.HasReceived || _links.Now - link.OpenedAt >= FirstTransferTime);
+        && (link.IsOutgoing || link.ReceivedAt is not null || _links.Now - link.OpenedAt >= FirstTransferTime);
 }

@@ -7,12 +7,19 @@ namespace PeerPigeon.Actors;
 /// <param name="Member">The receiver.</param>
 /// <param name="Stream">The command for the actor of the link.</param>
 /// <param name="Asker">Awaits the reply to that command.</param>
-internal sealed record WaitingStream(MemberFact Member, RemotePeerProtocol.OpenStream Stream, IActorRef Asker)
+/// <param name="QueuedAt">The monotonic time of the command.</param>
+internal sealed record WaitingStream(MemberFact Member, RemotePeerProtocol.OpenStream Stream, IActorRef Asker, TimeSpan QueuedAt)
 {
-    /// <summary>How often the receiver has refused a link because it was at its limit.</summary>
+    /// <summary>Whether it has had to wait for a free link at either end.</summary>
+    public bool HasWaited { get; init; }
+
+    /// <summary>Since when no link could be opened for another reason than the receiver's limit.</summary>
+    public TimeSpan? FailingSince { get; init; }
+
+    /// <summary>How often a link for it was refused or failed to open.</summary>
     public int Refusals { get; init; }
 
-    /// <summary>The monotonic time of the next offer after such a refusal.</summary>
+    /// <summary>The monotonic time of the next offer after that.</summary>
     public TimeSpan NotBefore { get; init; }
 
     public void Refuse(string code, string message) => Asker.Tell(new MeshProtocol.Refused(code, message));

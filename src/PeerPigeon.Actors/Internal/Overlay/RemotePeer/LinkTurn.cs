@@ -8,10 +8,16 @@ namespace PeerPigeon.Actors;
 internal sealed class LinkTurn
 {
     // Above the nonces of LinkProbes, and below those of RoundTripMeter.
-    private const long FirstNonce = 1L << 38;
+    private const long FirstNonce = 1L << 38, BaseNonces = 1L << 37;
 
-    // The whole round trip, because a link that opened on a busy line has never measured an empty one.
-    private static readonly TimeSpan ClearRoundTrip = TimeSpan.FromMilliseconds(250), ProbeInterval = TimeSpan.FromMilliseconds(500);
+    // A probe finds the line clear if its whole round trip is short, or if it is not much longer than the link's shortest.
+    private static readonly TimeSpan ClearRoundTrip = TimeSpan.FromMilliseconds(250), ClearQueueDelay = TimeSpan.FromMilliseconds(150);
+
+    // The round trip of a geostationary satellite. A longer one was measured on a busy line.
+    private static readonly TimeSpan MaxBaseRoundTrip = TimeSpan.FromMilliseconds(700);
+
+    // The path of a link can change while it has no bulk data.
+    private static readonly TimeSpan BaseLifetime = TimeSpan.FromMinutes(1);
 
     // A dead or stalled link must not keep the others waiting.
     private static readonly TimeSpan MaxDeliveryTime = TimeSpan.FromSeconds(4);
@@ -23,8 +29,8 @@ internal sealed class LinkTurn
     private readonly Action _onStarted;
     private State _state;
     private TimeSpan _startedAt, _writtenAt;
-    private TimeSpan? _probedAt;
-    private long _writtenUpTo, _nonce = FirstNonce;
+    private TimeSpan? _probedAt, _measuredAt, _baseRoundTrip;
+    private long _writtenUpTo, _nonce = FirstNonce, _baseNonce;
 
     /// <param name="scheduler">The scheduler of the mesh.</param>
     /// <param name="clock">The clock of the link's actor.</param>
@@ -47,11 +53,23 @@ internal sealed class LinkTurn
     /// <summary>Whether the link has a turn, and must therefore call <see cref="Update"/> regularly.</summary>
     public bool IsHeld => _state is State.Sending or State.Delivering;
 
+    private TimeSpan ProbeLimit => _baseRoundTrip + ClearQueueDelay is { } limit && limit > ClearRoundTrip ? limit : ClearRoundTrip;
+
     /// <summary>Whether the link may send bulk data now. Otherwise it is queued for a turn, or must first end its present one.</summary>
     public bool TryUse()
     {
-        if (_state == State.Idle)
-            (_state, _startedAt) = (_scheduler.Enter(_ticket, _clock.Monotonic) ? State.Sending : State.Waiting, _clock.Monotonic);
+        if (_state != State.Idle)
+            return _state == State.Sending;
+        TimeSpan now = _clock.Monotonic;
+        if (now - _startedAt > BaseLifetime)
+            _measuredAt = _baseRoundTrip = null;
+        (_state, _startedAt) = (_scheduler.Enter(_ticket, now) ? State.Sending : State.Waiting, now);
+        if (_state == State.Waiting && _measuredAt is null)
+        {
+            (_measuredAt, _baseNonce) = (now, _baseNonce + 1);
+            _ping(new(FirstNonce + BaseNonces + _baseNonce));
+        }
+
         return _state == State.Sending;
     }
 
@@ -67,7 +85,7 @@ internal sealed class LinkTurn
         if (!IsHeld)
             return;
         TimeSpan now = _clock.Monotonic;
-        if (_state == State.Sending && _scheduler.IsOver(now - _startedAt))
+        if (_state == State.Sending && _scheduler.IsOver(now - _startedAt, now))
             _state = State.Delivering;
         if ((_state == State.Delivering || !hasBulk) && (link.BytesOut - link.PendingBytes >= _writtenUpTo || now - _writtenAt >= MaxDeliveryTime))
             End();
@@ -75,7 +93,14 @@ internal sealed class LinkTurn
 
     public void OnPong(LinkControl.Pong pong)
     {
-        if (pong.Nonce == _nonce && _clock.Monotonic - _probedAt <= ClearRoundTrip)
+        TimeSpan now = _clock.Monotonic;
+        if (pong.Nonce == FirstNonce + BaseNonces + _baseNonce && _measuredAt is { } measuredAt)
+            _baseRoundTrip = TimeSpan.FromTicks(Math.Clamp((now - measuredAt - _scheduler.QueueDelay).Ticks, 0, MaxBaseRoundTrip.Ticks));
+        if (pong.Nonce != _nonce || now - _probedAt is not { } roundTrip)
+            return;
+        if (_baseRoundTrip is { } shortest)
+            (_baseRoundTrip, _scheduler.QueueDelay) = roundTrip < shortest ? (roundTrip, TimeSpan.Zero) : (shortest, roundTrip - shortest);
+        if (roundTrip <= ProbeLimit)
             Report(isClear: true);
     }
 
@@ -89,20 +114,22 @@ internal sealed class LinkTurn
 
     private void OnNotified()
     {
-        if (_state != State.Waiting)
+        if (_state == State.Idle)
             return;
         (bool hasTurn, bool mustProbe) = _scheduler.StateOf(_ticket);
-        if (hasTurn)
-        {
-            StopProbe();
-            (_state, _startedAt) = (State.Sending, _clock.Monotonic);
-            _onStarted();
-        }
-        else if (mustProbe && _probedAt is null)
+
+        // A probe stays valid when the link's turn starts, because it is ahead of the data. A distant link could not complete one otherwise.
+        if (mustProbe && _probedAt is null)
         {
             _probedAt = _clock.Monotonic;
-            _clock.Once(this, ProbeInterval, () => Report(isClear: false));
+            _clock.Once(this, ProbeLimit + ClearRoundTrip, () => Report(isClear: false));
             _ping(new(++_nonce));
+        }
+
+        if (hasTurn && _state == State.Waiting)
+        {
+            (_state, _startedAt) = (State.Sending, _clock.Monotonic);
+            _onStarted();
         }
     }
 

@@ -15,6 +15,7 @@ internal abstract class Session
     private bool _isTunnelTurn, _isBulkTurn;
     private TrafficClasses _room, _inSegment, _lastTaken;
     private bool _wantsAcknowledgement;
+    private bool _isExempt, _isDemoted;
 
     protected Session(SessionTable table, PeerId peer, long id, SessionPacketType dataType)
     {
@@ -186,6 +187,8 @@ internal abstract class Session
         (Cipher, IsClosed) = (null, true);
         Transport.Scheduler.Cancel(_alarm);
         Path.Release();
+        if (_isExempt)
+            Transport.Mesh.Sending.EndExemption(this);
         Table.Remove(this);
         Tunnels.OnSessionClosed();
         OnClosed();
@@ -207,6 +210,9 @@ internal abstract class Session
         bool maySend, owesAck = Channel.AckDeadline is not null;
         while (Channel.Poll(Transport.Buffers, now, maySend = BeginSegment(now)) is { } segment && Cipher is not null)
         {
+            if (segment.Number > 0)
+                DemoteBacklog();
+
             // Bulk data can wait for seconds, which the acknowledgement in it must not.
             if (owesAck && Path.IsLinked && segment.Number > 0 && _inSegment == TrafficClasses.Bulk)
                 Send(Channel.Acknowledge(now));
@@ -217,6 +223,19 @@ internal abstract class Session
         }
 
         return maySend;
+    }
+
+    // Interactive data that overflows its segment is a large message or a backlog. Sent to many members at once, it would queue the whole line.
+    private void DemoteBacklog()
+    {
+        bool isBacklog = Path.IsLinked && _inSegment == TrafficClasses.Interactive && Channel.IsInMessage && Channel.Sender.Timeouts == 0;
+        SendScheduler scheduler = Transport.Mesh.Sending;
+        if (_isExempt && !isBacklog)
+            scheduler.EndExemption(this);
+        _isExempt = isBacklog && scheduler.TryExempt(this, Now);
+        _isDemoted = isBacklog && !_isExempt;
+        if (_isDemoted)
+            _inSegment = TrafficClasses.Bulk;
     }
 
     private void Send(Segment segment)
@@ -241,8 +260,10 @@ internal abstract class Session
         _room = Path.CheckRoom();
         _inSegment = sender.HasUntransmitted ? TrafficClasses.Interactive : Channel.IsInMessage ? _lastTaken : TrafficClasses.None;
 
+        TrafficClasses needed = _isDemoted ? _inSegment | TrafficClasses.Bulk : _inSegment;
+
         // A link that takes nothing may be dead, so a timeout does not wait for room.
-        return (Path.IsLinked && (sender.Timeouts > 0 || sender.Deadline <= now)) || (_room != TrafficClasses.None && _room.HasFlag(_inSegment));
+        return (Path.IsLinked && (sender.Timeouts > 0 || sender.Deadline <= now)) || (_room != TrafficClasses.None && _room.HasFlag(needed));
     }
 
     // Interactive messages go first, except after a segment without bulk data, so that they cannot starve it.

@@ -125,8 +125,15 @@ internal sealed class CatchUpSources(
         if (now - Times.Later(_awaitedSince ??= now, catchUp.ProgressAt) >= MaxSilence)
             return false;
         if (!context.Clock.IsRunning(this))
-            context.Clock.Once(this, RetryInterval, OnNewPath);
+            context.Clock.Once(this, RetryInterval, Retry);
         return true;
+    }
+
+    private void Retry()
+    {
+        foreach (PeerId member in Array.FindAll(Candidates(), candidate => _sources.GetValueOrDefault(candidate) == Source.Unreachable))
+            compareWith(member);
+        Review();
     }
 
     // Servers come first, then the members that have been running longest. An unusable source is replaced by the next one.

@@ -163,8 +163,10 @@ internal sealed class Partners : IPartnerHost
             Remove(partner);
         }
 
-        if (failures is FailuresUntilUnreachable or FailuresUntilSilent && partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now)
-            _host.OnUnreachable(partner.Id, isLasting: failures == FailuresUntilSilent);
+        // A comparison that was given up has no other end, even if the partner still sends requests.
+        bool isSilent = partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now;
+        if (failures >= FailuresUntilUnreachable && (isSilent || partner.Incoming is null))
+            _host.OnUnreachable(partner.Id, isLasting: isSilent && failures == FailuresUntilSilent);
     }
 
     // A routed request can arrive after a later one on a link, and then its session has replaced the current one at the partner.
