@@ -81,6 +81,12 @@ public sealed record CallOptions
     }
 
     internal ImmutableSortedDictionary<string, string> SortedHeaders { get; private init; } = MessageHeaders.None;
+
+    /// <summary>For a durable message that has waited in a database's outbox, when it was saved there.</summary>
+    internal DateTimeOffset? CreatedAt { get; init; }
+
+    /// <summary>The network for which such a message was saved. Enqueueing fails in any other home network.</summary>
+    internal NetworkName? Network { get; init; }
 }
 
 /// <summary>Options for a subscription or a request handler.</summary>

@@ -38,6 +38,14 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// <remarks>It is null if the sender gave none, runs version 0.4.0 or earlier, or left no room for it within the limits of headers.</remarks>
     public string? DeduplicationKey { get; init; }
 
+    /// <summary>For a durable message, when it was first enqueued or saved in a database's outbox, on the sender's clock; otherwise null.</summary>
+    /// <remarks>A retry keeps it. It can be too late after the sender's clock was set back.</remarks>
+    public DateTimeOffset? CreatedAt
+    {
+        get => field ?? (MessageId is not null && DurableId.Parse(MessageId) is { } id ? DateTimeOffset.FromUnixTimeMilliseconds(id.Sequence) : null);
+        init;
+    }
+
     internal DeliveryHandle Handle { get; init; }
 
     /// <summary>Starts a span that continues the sender's trace, with its baggage. An actor needs this, as a mailbox carries no context.</summary>

@@ -57,7 +57,7 @@ public sealed partial class PeerPigeonMesh
     // A peer that is still joining may be about to learn of the addressee or the message, so such a call gets a second try.
     private async Task<T> AskQueuesAsync<T>(ICommand command, CancellationToken cancellationToken)
     {
-        MeshProtocol.UseStorage call = new(command) { Network = command is Enqueue ? OriginalNetworkName : null };
+        MeshProtocol.UseStorage call = new(command) { Network = command is Enqueue enqueue ? enqueue.Options.Network ?? OriginalNetworkName : null };
         try
         {
             return await _calls.PublishAsync<T>(call, cancellationToken);

@@ -21,6 +21,9 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
 
     public bool IsStrict { get; init; }
 
+    /// <summary>The sender's key. It is a reserved header, because version 0.4.0 would read a further field as part of the value.</summary>
+    public string? DeduplicationKey => MessageMetadata.KeyOf(Payload);
+
     /// <returns>Null if it is absent or malformed.</returns>
     public static MessageContent? Read(ReadOnlyMemory<byte> bytes)
     {
@@ -71,6 +74,7 @@ internal sealed record Outcome(QueueState State, int Attempts = 0, string Reason
     public static Outcome? Of(Delivery delivery, SessionMessage.Reply reply) => reply.Status switch
     {
         ReplyStatus.BadContent => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply), RejectionCause.Content),
+        _ when delivery.Decline is { IsDeadLetter: true } => new(QueueState.Dead, delivery.Attempt, ReasonOf(delivery, reply)),
         _ when delivery.Decline is { RetryAfter: null } => new(QueueState.Rejected, delivery.Attempt, ReasonOf(delivery, reply)),
         ReplyStatus.Ok when delivery.Decline is null => new(QueueState.Handled, delivery.Attempt),
         _ => null,

@@ -15,4 +15,8 @@ internal readonly record struct DeliveryHandle(Delivery? Delivery, Activity? Spa
 }
 
 /// <summary>The application did not complete a message: it asked for a retry after a delay or, without one, rejected it.</summary>
-internal sealed record Decline(string Reason, TimeSpan? RetryAfter);
+internal sealed record Decline(string Reason, TimeSpan? RetryAfter)
+{
+    /// <summary>Whether a rejected message becomes a dead letter, which its sender never evicts.</summary>
+    public bool IsDeadLetter { get; init; }
+}

@@ -66,6 +66,7 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
             Attempt = Attempt,
             Handle = MessageId is null && timeLeft is null ? default : new(this),
             DeduplicationKey = MessageMetadata.KeyOf(this),
+            CreatedAt = MessageId is null ? null : MessageMetadata.CreationOf(Payload),
             Headers = MessageMetadata.Strip(Payload.Headers),
             Missed = Missed,
             TimeLeft = timeLeft,

@@ -1,17 +1,18 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Globalization;
 using System.Text;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The baggage and the deduplication key of a message. They travel as reserved headers, which version 0.4.0 accepts, and are hidden from
-/// <see cref="TopicMessage{T}.Headers"/>.
+/// The baggage, deduplication key and creation time of a message. They travel as reserved headers, which version 0.4.0 accepts, and are hidden
+/// from <see cref="TopicMessage{T}.Headers"/>.
 /// </summary>
 internal static class MessageMetadata
 {
-    private const string BaggageHeader = "peerpigeon-baggage", KeyHeader = "peerpigeon-deduplication-key";
+    private const string BaggageHeader = "peerpigeon-baggage", KeyHeader = "peerpigeon-deduplication-key", CreatedHeader = "peerpigeon-created-at";
 
     // The sizes that W3C Baggage requires a platform to propagate.
     private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
@@ -24,7 +25,7 @@ internal static class MessageMetadata
     {
         ImmutableSortedDictionary<string, string> headers = Strip(options.SortedHeaders);
         if (isDurable)
-            headers = AddIfValid(headers, KeyHeader, options.DeduplicationKey);
+            headers = AddIfValid(AddIfValid(headers, KeyHeader, options.DeduplicationKey), CreatedHeader, Format(options.CreatedAt));
 
         // Baggage often identifies users or tenants, and anyone can subscribe in "global".
         bool mayReachStrangers = home.IsGlobal || (options.InGlobal && !isDurable);
@@ -33,9 +34,18 @@ internal static class MessageMetadata
 
     /// <summary>The application's own headers.</summary>
     public static ImmutableSortedDictionary<string, string> Strip(ImmutableSortedDictionary<string, string> headers) =>
-        headers.IsEmpty ? headers : headers.Remove(BaggageHeader).Remove(KeyHeader);
+        headers.IsEmpty ? headers : headers.Remove(BaggageHeader).Remove(KeyHeader).Remove(CreatedHeader);
 
-    public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : delivery.Payload.Headers.GetValueOrDefault(KeyHeader);
+    public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : KeyOf(delivery.Payload);
+
+    public static string? KeyOf(TopicPayload payload) => payload.Headers.GetValueOrDefault(KeyHeader);
+
+    /// <summary>The time at which an outbox saved the message; null if it has none, or the header is malformed.</summary>
+    public static DateTimeOffset? CreationOf(TopicPayload payload) =>
+        long.TryParse(payload.Headers.GetValueOrDefault(CreatedHeader), NumberStyles.None, CultureInfo.InvariantCulture, out long time)
+        && time <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+            : null;
 
     /// <summary>The encoded baggage of a message. That of a stranger is ignored, because this peer's own calls would pass it on.</summary>
     public static string? BaggageOf(Delivery delivery) =>
@@ -53,6 +63,9 @@ internal static class MessageMetadata
                 span.SetBaggage(Uri.UnescapeDataString(name), Uri.UnescapeDataString(value));
         }
     }
+
+    private static string? Format(DateTimeOffset? time) =>
+        time is { } at ? Math.Max(at.ToUnixTimeMilliseconds(), 0).ToString(CultureInfo.InvariantCulture) : null;
 
     private static string? FormatBaggage(Activity? span)
     {
