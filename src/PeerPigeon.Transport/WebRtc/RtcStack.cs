@@ -30,6 +30,7 @@ public sealed class RtcStack : IRtcStack
     public RtcStack(RtcStackOptions? options = null, TimeProvider? time = null)
     {
         options ??= new();
+        _time = time ?? TimeProvider.System;
         _options = new()
         {
             Bind = options.Bind,
@@ -42,8 +43,8 @@ public sealed class RtcStack : IRtcStack
             RelayOnly = options.RelayOnly,
             HasPacketRelay = true,
             PathSilent = () => _firstPathSilent?.Invoke(),
+            Group = new(_time),
         };
-        _time = time ?? TimeProvider.System;
         RtcEndpoint.EnsureSupported();
         try
         {
@@ -99,11 +100,13 @@ public sealed class RtcStack : IRtcStack
     {
         int index = _peers.Count;
         var isFirst = true;
+        RtcOptions options = index == 0 ? _options : _options with { Group = new(_time) };
         return new(pathSilent =>
         {
-            RtcEndpoint endpoint = !isFirst ? Open(port: 0, pathSilent)
+            RtcOptions own = options with { PathSilent = pathSilent };
+            RtcEndpoint endpoint = !isFirst ? Open(own, port: 0)
                 : index == 0 && Interlocked.Exchange(ref _first, null) is { } bound ? Adopt(bound, pathSilent)
-                : OpenFixed(local, index, pathSilent);
+                : OpenFixed(own, local, index);
             isFirst = false;
             return endpoint;
         });
@@ -115,28 +118,28 @@ public sealed class RtcStack : IRtcStack
         return first;
     }
 
-    private RtcEndpoint OpenFixed(PeerId local, int index, Action pathSilent)
+    private RtcEndpoint OpenFixed(RtcOptions options, PeerId local, int index)
     {
         int port = _options.Port + index;
         if (_options.Port == 0)
-            return Open(port: 0, pathSilent);
+            return Open(options, port: 0);
         string reason = $"the meshes of a process get at most {FixedPorts} consecutive ports, up to {IPEndPoint.MaxPort}";
         try
         {
             if (index < FixedPorts && port <= IPEndPoint.MaxPort)
-                return Open(port, pathSilent);
+                return Open(options, port);
         }
         catch (SocketException e)
         {
             reason = $"port {port} cannot be bound: {e.Message}";
         }
 
-        RtcEndpoint endpoint = Open(port: 0, pathSilent);
+        RtcEndpoint endpoint = Open(options, port: 0);
         endpoint.Warn(
             $"peer {local.ToShortString()} uses the random UDP port {endpoint.LocalEndPoint.Port}, because {reason}. Behind a firewall its links may "
             + $"need a relay; keep one port free for each mesh, from {_options.Port} on (peerpigeon.webrtc.port, --udp)");
         return endpoint;
     }
 
-    private RtcEndpoint Open(int port, Action pathSilent) => new(_options with { Port = port, PathSilent = pathSilent }, _time);
+    private RtcEndpoint Open(RtcOptions options, int port) => new(options with { Port = port }, _time);
 }

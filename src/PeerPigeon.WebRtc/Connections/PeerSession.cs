@@ -52,6 +52,9 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>The ICE agent.</summary>
     public IceAgent Ice { get; }
 
+    /// <inheritdoc cref="SctpOptions.Load" />
+    public LineLoad? Load { get; init; }
+
     /// <inheritdoc cref="PathMonitor.Fault" />
     public PathFault? PathFault => _monitor.Fault;
 
@@ -301,7 +304,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
     private void StartSctp(long now)
     {
-        _channels = new(_options, _remote!, _random, _observer, connected: OnConnected, ended: reason => Abort(WithPathFault(reason)));
+        _channels = new(_options, _remote!, Load, _random, _observer, connected: OnConnected, ended: reason => Abort(WithPathFault(reason)));
         _channels.Association.ProbeSink = _options.MonitorsPaths ? _monitor : null;
         _now = now;
         _channels.Start(now);

@@ -11,12 +11,19 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
     private const int BusyDatagrams = 16;
     private const long Period = 25_000_000;
 
+    // The hub forwards a frame only when it is complete. On a slow line, a batch would arrive and be acknowledged at once, which looks like
+    // a queue and leaves the line idle. So batches are used only for what exceeds 1 Mbit/s.
+    private const int UnbatchedBytes = 32 * 1024;
+    private const long UnbatchedPeriod = 250_000;
+
     private readonly RtcEngine _engine;
     private readonly ConnectionDriver _connection;
     private readonly IRelayChannel _channel;
     private long _queuedBytes;
     private long _periodEnds;
     private long _datagrams;
+    private long _unbatchedUntil;
+    private int _unbatchedLeft;
 
     public RelayPath(RtcEngine engine, ConnectionDriver connection, IPacketRelay relay, IceSession session)
     {
@@ -33,7 +40,18 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
         return (BinaryPrimitives.ReadUInt128BigEndian(hash) & ~UInt128.One) | (isFirst ? UInt128.Zero : UInt128.One);
     }
 
-    public void Send(ReadOnlySpan<byte> datagrams, int segment) => _channel.Send(datagrams, segment);
+    public void Send(long now, ReadOnlySpan<byte> datagrams, int segment)
+    {
+        if (now >= _unbatchedUntil)
+            (_unbatchedUntil, _unbatchedLeft) = (now + UnbatchedPeriod, UnbatchedBytes);
+        for (; _unbatchedLeft > 0 && datagrams.Length > segment; datagrams = datagrams[segment..])
+        {
+            _channel.Send(datagrams[..segment], segment);
+            _unbatchedLeft -= segment;
+        }
+
+        _channel.Send(datagrams, segment);
+    }
 
     /// <summary>One side searches for another path.</summary>
     public void Prepare() => _channel.Prepare(isUrgent: true);

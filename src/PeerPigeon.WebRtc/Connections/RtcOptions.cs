@@ -36,6 +36,9 @@ public sealed record RtcOptions
     /// <summary>Whether roaming connections have an <see cref="IPacketRelay"/>, so that <see cref="RelayOnly"/> needs no TURN server.</summary>
     internal bool HasPacketRelay { get; init; }
 
+    /// <summary>The other endpoints of the same peer; null if there are none.</summary>
+    internal EndpointGroup? Group { get; init; }
+
     /// <summary>Called on the endpoint's thread when a path went silent: other connections of this machine may be dead too.</summary>
     internal Action? PathSilent { get; init; }
 

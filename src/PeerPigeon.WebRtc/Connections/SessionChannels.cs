@@ -22,17 +22,19 @@ internal sealed class SessionChannels : IDataChannelObserver
 
     /// <param name="options">Timeouts and limits.</param>
     /// <param name="remote">See <see cref="Remote"/>.</param>
+    /// <param name="load">See <see cref="SctpOptions.Load" />.</param>
     /// <param name="random">For SCTP.</param>
     /// <param name="observer">Receives channel events and messages.</param>
     /// <param name="connected">Called when the association is established.</param>
     /// <param name="ended">Called with the reason when the association is over.</param>
     public SessionChannels(
-        RtcOptions options, RemoteParameters remote, RandomFill random, IPeerSessionObserver observer, Action connected, Action<string> ended)
+        RtcOptions options, RemoteParameters remote, LineLoad? load, RandomFill random, IPeerSessionObserver observer, Action connected,
+        Action<string> ended)
     {
         (Remote, _observer, _connected, _ended) = (remote, observer, connected, ended);
         SctpOptions sctp = SctpOptionsOf(options) with
         {
-            RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits, SendsHeartbeats = !remote.HasKeepAlive,
+            RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits, SendsHeartbeats = !remote.HasKeepAlive, Load = load,
         };
         if (remote.IsRoaming)
             sctp = sctp with { SilenceLimit = Math.Max(sctp.SilenceLimit, RoamingSilenceMicros), MaxRetransmissions = RoamingRetransmissions };

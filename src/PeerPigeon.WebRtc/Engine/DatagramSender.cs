@@ -54,7 +54,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
             if (batch.Path.Relay == 0)
                 socket.Send(batch.Path.Remote, datagrams, batch.Segment);
             else if (batch.Path.IsPacketRelay)
-                connection.Relay!.Send(datagrams, batch.Segment);
+                connection.Relay!.Send(now, datagrams, batch.Segment);
             for (var at = 0; batch.Path.Relay > 0 && at < datagrams.Length; at += batch.Segment)
                 servers.Send(now, batch.Path, datagrams.Slice(at, Math.Min(batch.Segment, datagrams.Length - at)));
         }

@@ -29,7 +29,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     private readonly ConnectionTable _connections = new();
     private readonly TimerQueue<ConnectionDriver> _timers = new();
     private readonly TimeProvider _time;
-    private readonly long _began;
+    private readonly EndpointGroup _group;
     private readonly RtcCounters _counters;
     private readonly IDatagramSocket _socket;
     private readonly Inbox _inbox;
@@ -51,7 +51,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     public RtcEngine(RtcOptions options, TimeProvider time, RandomFill random, RtcCounters counters)
     {
         (Options, Random, _time, _counters) = (options, random, time, counters);
-        _began = time.GetTimestamp();
+        _group = options.Group ?? new(time);
         Warnings = new(options.Trouble, counters);
         _socket = options.WrapSocket(DatagramSockets.Bind(new(options.Bind, options.Port), options.Sockets));
         try
@@ -148,7 +148,10 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
             new(new() { AllowLoopback = _hosts.AllowLoopback }, local, isControlling, Random),
             expected => _dtls.NewRecordLayer(expected),
             Random,
-            connection);
+            connection)
+        {
+            Load = _group.Load,
+        };
     }
 
     /// <summary>Registers the username fragment by which the remote peer's checks address a connection.</summary>
@@ -259,7 +262,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         }
     }
 
-    private long Now() => _time.GetElapsedTime(_began).Ticks / TimeSpan.TicksPerMicrosecond;
+    private long Now() => _time.GetElapsedTime(_group.Began).Ticks / TimeSpan.TicksPerMicrosecond;
 
     private void Run()
     {

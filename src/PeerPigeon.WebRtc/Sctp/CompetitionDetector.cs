@@ -16,6 +16,10 @@ internal sealed class CompetitionDetector(int packetBytes)
 
     private const long ProbeInterval = 10_000_000;
 
+    // The queue may grow to this many times the round trip without our packets, so that a small share can grow.
+    private const double Gain = 2;
+
+    private double _foreignQueue;
     private int _rounds;
     private int _cycles;
     private long _cycleBegan;
@@ -27,11 +31,20 @@ internal sealed class CompetitionDetector(int packetBytes)
     /// <summary>The largest window at a backoff since the queue was last nearly empty.</summary>
     public double YieldedFrom { get; private set; }
 
-    public void EndRound(QueueMonitor queue)
+    /// <summary>The largest window behind a long queue. As in BBR, it is in proportion to the round trip without our packets.</summary>
+    /// <remarks>
+    /// A pause of either host looks like a competitor too. Loss would limit the window only when the buffer is full, and never on a path over TCP.
+    /// </remarks>
+    public double MaxWindow(QueueMonitor queue) =>
+        queue.BestRate * (queue.BaseDelay + Math.Max(QueueMonitor.LongQueue, Gain * (queue.BaseDelay + _foreignQueue)));
+
+    public void EndRound(QueueMonitor queue, bool isAfterPause)
     {
+        // Only a probe or a pause shows all of the other flows' queue. Other rounds give a lower bound.
+        _foreignQueue = Math.Max(IsCompeting && !isAfterPause ? _foreignQueue : 0, queue.Foreign);
         if (queue.IsNearlyEmpty)
             (YieldedFrom, _cycles) = (0, 0);
-        if (!queue.IsAboveLimit)
+        if (!queue.IsAboveLimit || queue.WithoutSiblings <= QueueMonitor.Limit)
             _rounds = 0;
     }
 
@@ -62,6 +75,7 @@ internal sealed class CompetitionDetector(int packetBytes)
         if (!IsCompeting || now < _probeAt)
             return false;
         ScheduleProbe(now);
+        _foreignQueue = 0;
         return true;
     }
 

@@ -6,8 +6,8 @@ namespace PeerPigeon.WebRtc;
 /// <list type="number">
 /// <item>Congestion loss (<see cref="LossClassifier"/>) after slow start: × 0.7, then growth along the curve of <see cref="Cubic"/>.</item>
 /// <item>Loss above <see cref="SctpOptions.LossTolerance"/>: less by the share that was lost, at least × 0.7.</item>
-/// <item>A queue above its limit (<see cref="QueueMonitor"/>): less by the share that is queued, at least × 0.3. This rule is off in
-/// competitive mode (<see cref="CompetitionDetector"/>).</item>
+/// <item>A queue above its limit (<see cref="QueueMonitor"/>), which is lower while other associations fill a slow line: less by the share
+/// that is queued, at least × 0.3. This rule is off in competitive mode (<see cref="CompetitionDetector"/>).</item>
 /// <item>Slow start doubles the window until the delay rises.</item>
 /// <item>A queue above <see cref="QueueTarget"/>: less by the share that is queued, at least × 0.5. Also off in competitive mode.</item>
 /// <item>Without recent congestion or a competitor: a sixteenth more, or one packet more once the queue is near its target.</item>
@@ -15,7 +15,8 @@ namespace PeerPigeon.WebRtc;
 /// </summary>
 /// <remarks>
 /// Radio links and crowded sockets lose packets without congestion; halving the window for that, as RFC 9260 does, leaves 0.7 MB/s at
-/// 1 % and 20 ms. The window never exceeds <see cref="SctpOptions.CongestionCap"/>.
+/// 1 % and 20 ms. The window never exceeds <see cref="SctpOptions.CongestionCap"/>, nor behind a long queue
+/// <see cref="CompetitionDetector.MaxWindow"/>. The queue of the peer's other associations is not a competitor (<see cref="LineLoad"/>).
 /// </remarks>
 internal sealed class CongestionWindow
 {
@@ -34,6 +35,7 @@ internal sealed class CongestionWindow
     private const double Unlimited = double.MaxValue;
 
     private readonly SctpOptions _options;
+    private readonly LineLoad.Share _load;
     private readonly int _floor;
     private readonly int _drainFloor;
     private readonly int _initial;
@@ -64,16 +66,16 @@ internal sealed class CongestionWindow
     private bool _isFirstRound;
     private bool _isConserving;
 
-    public CongestionWindow(SctpOptions options)
+    public CongestionWindow(SctpOptions options, LineLoad.Share load)
     {
-        _options = options;
+        (_options, _load) = (options, load);
         _floor = Math.Min(4 * options.MaxPacketBytes, options.CongestionCap);
         _initial = Math.Min(options.InitialWindowPackets * options.MaxPacketBytes, options.CongestionCap);
 
         // Two packets, since the last packet may exceed the window.
         _drainFloor = Math.Min(3 * options.MaxPacketBytes / 2, options.CongestionCap);
         _window = _initial;
-        _queue = new(2 * options.MaxPacketBytes);
+        _queue = new(2 * options.MaxPacketBytes, load);
         _target = new(_queue);
         _losses = new(options);
         _competition = new(options.MaxPacketBytes);
@@ -133,19 +135,23 @@ internal sealed class CongestionWindow
         {
             _roundEnd = nextPacket;
             EndRound(now);
+            _queue.BeginRound(inFlight - bytes);
         }
 
+        LimitQueue(now);
         if (!IsSlowStart && _competition.TakeProbe(now))
             BeginProbe(now, nextPacket, ProbeGain * _queue.UnqueuedShare, ProbeTime);
         else if (!IsSlowStart && _target.TakeProbe(now) && used && !_competition.IsCompeting && !IsProbing)
             BeginProbe(now, nextPacket, ShortProbeGain * _target.NeededShare, LeastDelay);
     }
 
-    public void OnTimeout()
+    public void OnTimeout(int inFlight)
     {
-        _threshold = Math.Max((IsProbing ? _threshold : _window) / 2, _floor);
+        // A lone message that meets a sudden queue times out too. That says nothing about the window, so slow start goes on.
+        if (!IsSlowStart || inFlight > _options.MaxPacketBytes)
+            _threshold = Math.Max((IsProbing ? _threshold : _window) / 2, _floor);
         (_window, _ceiling, _probeUntil) = (_floor, int.MaxValue, 0);
-        _cubic.Restart(_competition.IsCompeting || _cubic.IsRecent ? _threshold : 0);
+        _cubic.Restart(!IsSlowStart && (_competition.IsCompeting || _cubic.IsRecent) ? _threshold : 0);
         _losses.OnReduced();
     }
 
@@ -154,6 +160,10 @@ internal sealed class CongestionWindow
     {
         (_roundBegan, _roundBytes, _isFirstRound) = (now, 0, true);
         _queue.RestartRound();
+
+        // The initial window alone would occupy a line of 256 kbit/s for 400 ms, on each link that starts.
+        if (IsSlowStart && _window <= 2 * _initial && _load.HadLongQueue(now))
+            _window = Math.Min(_window, _floor);
         if (timeouts == 0)
             return;
         _threshold = Math.Max(_threshold, _window);
@@ -164,18 +174,33 @@ internal sealed class CongestionWindow
             _threshold = Unlimited;
     }
 
+    // Applies to each acknowledgement, because behind a long queue a mesh may end the link's turn before the round is over.
+    private void LimitQueue(long now)
+    {
+        // The measured rate lags behind slow start, which may therefore go on beside a competitor until the round trip has doubled.
+        bool isGaining = IsSlowStart && _queue.Latest < Math.Max(QueueMonitor.LongQueue, LeastDelay + (2 * _slowStartQueue));
+        if (_competition.IsCompeting ? isGaining : _queue.Latest < QueueMonitor.LongQueue || _queue.Foreign > QueueMonitor.Limit)
+            return;
+        _window = Math.Min(_window, Math.Max(_floor, _competition.MaxWindow(_queue)));
+        if (_competition.IsCompeting)
+            return;
+        _load.OnLongQueue(now);
+        if (!IsSlowStart && !IsProbing)
+            _threshold = Math.Min(_threshold, _window);
+    }
+
     private void EndRound(long now)
     {
         long duration = Math.Max(1, now - _roundBegan);
         bool isMeasured = _queue.EndRound(now, _roundBytes / (double)duration);
-        _competition.EndRound(_queue);
+        _competition.EndRound(_queue, isAfterPause: _isFirstRound && isMeasured);
         if (isMeasured && !IsProbing)
             _target.EndRound();
 
         _growth = 0;
 
         // The first packet after a pause can only have waited behind the packets of another flow.
-        if (_isFirstRound && isMeasured && !_competition.IsCompeting && _queue.Standing > 1.5 * QueueMonitor.Limit)
+        if (_isFirstRound && isMeasured && !_competition.IsCompeting && _queue.WasOccupied)
             Compete(now);
         else if (IsProbing)
             ContinueProbe(now, duration);
@@ -183,6 +208,8 @@ internal sealed class CongestionWindow
             Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, _queue.IsBusyBelowLimit);
         else if (_losses.IsExcessive && !IsJoiningFullBuffer)
             Reduce(Math.Max(Cubic.Beta, 1 - _losses.Rate), isSmallBufferFull: false);
+        else if (_queue.IsFilledBySiblings && !_competition.IsCompeting)
+            Drain(Math.Max(0.3, DrainGain * _queue.UnqueuedShare));
         else if (_queue.IsAboveLimit && !_competition.IsCompeting)
             BackOff(now);
         else if (IsSlowStart)
@@ -243,7 +270,7 @@ internal sealed class CongestionWindow
 
     private void CheckSlowStart()
     {
-        if (_competition.IsCompeting && _queue.Standing < QueueMonitor.Limit / 4)
+        if (_competition.IsCompeting && _queue.WithoutSiblings < QueueMonitor.Limit / 4)
             _competition.End();
 
         // What the competitor has added to the queue while this flow sent little must not end slow start.

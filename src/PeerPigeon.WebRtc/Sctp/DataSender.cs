@@ -65,7 +65,11 @@ internal sealed class DataSender
             _path.AddRttSample(now, result.RoundTrip);
         _losses.Detect(now, result.Bytes);
         if (result.Bytes > 0)
+        {
+            _path.Load.OnDelivered(now, result.Bytes);
             _path.Congestion.OnAcked(now, result.Bytes, inFlight, _losses.LatestArrived, _sent.Packet);
+        }
+
         if (result.Bytes > 0 || result.Advanced)
             _timer.OnProgress(now, isAmbiguous: result is { Bytes: > 0, RoundTrip: 0 });
         else if (_sent.PeerWindow < _options.MaxPacketBytes)
@@ -115,10 +119,11 @@ internal sealed class DataSender
     /// <returns>Whether there is any in the packet.</returns>
     public bool WriteData(long now, ref PacketWriter writer)
     {
-        if (!_writer.Write(now, _timer.TakeProbe(), ref writer))
-            return false;
-        _timer.Arm(now);
-        return true;
+        bool hasWritten = _writer.Write(now, _timer.TakeProbe(), ref writer);
+        _path.Load.SetInFlight(_sent.BytesInFlight);
+        if (hasWritten)
+            _timer.Arm(now);
+        return hasWritten;
     }
 
     /// <summary>Releases unused memory.</summary>
@@ -133,6 +138,7 @@ internal sealed class DataSender
     {
         _timer.Stop();
         _losses.Stop();
+        _path.Load.SetInFlight(0);
         _sent.Clear(_queue.Current);
         _queue.Clear();
         _buffer.Clear();

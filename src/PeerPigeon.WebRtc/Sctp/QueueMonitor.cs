@@ -2,10 +2,14 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>Estimates the queue at the bottleneck from round-trip times. Times are microseconds.</summary>
 /// <param name="minWindow">Bytes that stay in flight however far the window is reduced.</param>
-internal sealed class QueueMonitor(int minWindow)
+/// <param name="load">Shows what the peer's other associations add to the queue.</param>
+internal sealed class QueueMonitor(int minWindow, LineLoad.Share load)
 {
     /// <summary>The longest queueing delay that a flow accepts unless it competes with one that fills the buffer.</summary>
     public const long Limit = 40_000;
+
+    /// <summary>A queueing delay that only a slow line or a deep buffer shows.</summary>
+    public const long LongQueue = 200_000;
 
     private const long Noise = 1_000;
     private const long LeastVisible = 5_000;
@@ -20,6 +24,8 @@ internal sealed class QueueMonitor(int minWindow)
     private long _roundLeast = long.MaxValue;
     private long _roundPeak;
     private long _roundJump;
+    private long _ownBytesAhead;
+    private long _otherDelay;
     private int _doubledSamples;
     private double _rate;
     private long _peak;
@@ -31,6 +37,16 @@ internal sealed class QueueMonitor(int minWindow)
 
     /// <summary>The queueing delay that lasted for the whole last round. Bursts and late acknowledgements do not raise it.</summary>
     public long Standing { get; private set; }
+
+    /// <summary>The part of <see cref="Standing"/> that the packets of this peer do not explain.</summary>
+    public double Foreign { get; private set; }
+
+    /// <summary>The part of <see cref="Standing"/> that the peer's other associations do not explain.</summary>
+    public double WithoutSiblings { get; private set; }
+
+    /// <summary>The highest recent delivery rate, in bytes per microsecond.</summary>
+    /// <remarks>On a slow line a round has so few packets that a token bucket passes all of them at once, so its rate cannot be trusted.</remarks>
+    public double BestRate => load.IsRateMeasured && minWindow / load.PeakRate > Limit ? Math.Min(_bestRate, load.PeakRate) : _bestRate;
 
     /// <summary>The mean of each round's largest rise between two samples. A flow that is clocked by acknowledgements causes no such jumps.</summary>
     public double Jitter { get; private set; }
@@ -47,7 +63,16 @@ internal sealed class QueueMonitor(int minWindow)
     /// <summary>Whether the standing queue shows that the line is full.</summary>
     public bool IsVisible => Standing > Math.Clamp(BaseDelay / 4, LeastVisible, Limit / 2);
 
+    /// <summary>The queueing delay of the latest packet.</summary>
+    public long Latest => _previous - BaseDelay;
+
     public bool IsAboveLimit => Standing > Limit && IsControllable;
+
+    /// <summary>Whether a packet that was sent after a pause has waited behind another flow, and not merely for a slow line.</summary>
+    public bool WasOccupied => WithoutSiblings > Math.Max(1.5 * Limit, load.IsRateMeasured ? load.DelayOf(2L * minWindow) : 0);
+
+    /// <summary>Whether the peer's other associations keep a slow line busy, so that this one needs only its smallest window.</summary>
+    public bool IsFilledBySiblings => Standing > Limit && _otherDelay > BaseDelay && load.DelayOf(2L * minWindow) > Limit && !WasOccupied;
 
     /// <summary>Whether the queue is longer than what a window of whole packets needs to keep the line busy.</summary>
     public bool IsControllable => Standing > 2 * MinWindowDelay;
@@ -58,13 +83,13 @@ internal sealed class QueueMonitor(int minWindow)
     /// <summary>The time that four packets take at this flow's current rate.</summary>
     public double FewPacketsDelay => 2 * minWindow / _rate;
 
-    public bool IsNearlyEmpty => Standing < (Limit / 4) + (1.5 * MinWindowDelay);
+    public bool IsNearlyEmpty => WithoutSiblings < (Limit / 4) + (1.5 * MinWindowDelay);
 
     /// <summary>The share of the window that was on the wire in the last round, and not in the queue.</summary>
     public double UnqueuedShare => Math.Max(1, BaseDelay) / (double)Math.Max(1, BaseDelay + Standing);
 
     // On a very slow line even the smallest window queues for longer than the limit, and that is no sign of another flow.
-    private double MinWindowDelay => minWindow / _bestRate;
+    private double MinWindowDelay => minWindow / BestRate;
 
     public void OnRoundTrip(long rtt)
     {
@@ -81,7 +106,14 @@ internal sealed class QueueMonitor(int minWindow)
     }
 
     /// <summary>Discards the samples of the current round, which are from before a pause.</summary>
-    public void RestartRound() => _roundLeast = long.MaxValue;
+    public void RestartRound()
+    {
+        _roundLeast = long.MaxValue;
+        BeginRound(inFlight: 0);
+    }
+
+    /// <summary>Notes what is ahead of the packet whose acknowledgement will end the round.</summary>
+    public void BeginRound(int inFlight) => (_ownBytesAhead, _otherDelay) = (inFlight, load.OtherDelay);
 
     /// <summary>Ends a round in which <paramref name="rate"/> bytes per microsecond were delivered.</summary>
     /// <returns>False if the round had no sample, because only retransmissions arrived.</returns>
@@ -99,6 +131,8 @@ internal sealed class QueueMonitor(int minWindow)
         }
 
         (Standing, _peak) = (_roundLeast - BaseDelay, _roundPeak);
+        WithoutSiblings = Standing - _otherDelay;
+        Foreign = WithoutSiblings - Math.Max(0, (_ownBytesAhead / BestRate) - BaseDelay);
         Jitter += (Math.Clamp(_roundJump - MinWindowDelay, 0, Limit) - Jitter) / 16;
         (_roundLeast, _roundPeak, _roundJump) = (long.MaxValue, 0, 0);
         return true;

@@ -9,6 +9,9 @@ internal sealed class RetransmissionTimer(
     // After a loss, a fast path delivers new data, and so a sample, well within this time.
     private const long SampleTime = 500_000;
 
+    // Associations with dead peers keep their bytes in flight, although those occupy no line.
+    private const long MaxOtherDelay = 1_000_000;
+
     private bool _hasProbed;
     private bool _isProbePending;
     private int _timeouts;
@@ -37,7 +40,9 @@ internal sealed class RetransmissionTimer(
         long wait = probe
             ? Math.Max(options.ProbeMin, (2 * path.RoundTrip.Smoothed) + (sent.PacketsInFlight <= 1 ? PeerAckDelay : 0))
             : Math.Min(options.DataRtoMax, path.RoundTrip.Timeout << Math.Min(10, _backoff));
-        Deadline = now + wait;
+
+        // The round trip may have been measured before the other associations filled the line.
+        Deadline = now + Math.Max(wait, Math.Min(options.DataRtoMax, wait + Math.Min(MaxOtherDelay, path.Load.OtherDelay)));
     }
 
     /// <summary>Handles the expired timer.</summary>
@@ -64,8 +69,8 @@ internal sealed class RetransmissionTimer(
         // The second timeout in a row no longer relies on gap blocks.
         if (_timeouts > 1)
             sent.ForgetGapAcks();
+        path.Congestion.OnTimeout(sent.BytesInFlight);
         sent.MarkAllLost();
-        path.Congestion.OnTimeout();
         Arm(now);
         return true;
     }

@@ -38,7 +38,7 @@ internal sealed class SctpAssociation
         PacketLimit = options.MaxPacketBytes;
         _control = new(options);
         _context = new(options, _control, OnEnded);
-        var path = new SctpPath(options, Statistics);
+        var path = new SctpPath(options, Statistics, new(options.Load ?? new()));
         _handshake = new(options, random, _context, _control, path);
         _shutdown = new(options, _context, _control);
         _liveness = new(options, random, _context, path);

@@ -129,6 +129,9 @@ internal sealed record SctpOptions
     /// <summary>The INITs of both sides, if they were exchanged out of band. The association then starts without a handshake.</summary>
     public (SctpPeer Local, SctpPeer Remote)? ExchangedInits { get; init; }
 
+    /// <summary>Is shared by the associations of one peer. Null for an association that has no others.</summary>
+    public LineLoad? Load { get; init; }
+
     /// <summary>TSNs beyond the first gap that are kept. Default 32,768: further ones are dropped and counted.</summary>
     public int OutOfOrderTsns { get; init; } = 32_768;
 

@@ -1,14 +1,16 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The round-trip estimate and the congestion window of the current network path.</summary>
-internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics)
+internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics, LineLoad.Share load)
 {
+    public LineLoad.Share Load => load;
+
     public RttEstimator RoundTrip { get; private set; } = new(options);
 
-    public CongestionWindow Congestion { get; private set; } = new(options);
+    public CongestionWindow Congestion { get; private set; } = new(options, load);
 
     /// <summary>Forgets all measurements, which do not hold for another network path.</summary>
-    public void Reset() => (RoundTrip, Congestion) = (new(options), new(options));
+    public void Reset() => (RoundTrip, Congestion) = (new(options), new(options, load));
 
     /// <summary>Records a round-trip sample of <paramref name="rtt"/> microseconds.</summary>
     public void AddRttSample(long now, long rtt)

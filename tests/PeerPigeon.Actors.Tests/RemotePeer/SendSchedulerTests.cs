@@ -69,6 +69,18 @@ public sealed class SendSchedulerTests
     }
 
     [Fact]
+    public void One_quick_ping_after_a_queued_one_starts_no_turn()
+    {
+        _scheduler.OnQueueSeen();
+
+        _scheduler.OnProbed(Prober, isClear: true);
+        Assert.Equal([0, 1], Sending);
+
+        _scheduler.OnProbed(Prober, isClear: true);
+        Assert.Equal([0, 1, 2], Sending);
+    }
+
+    [Fact]
     public void Closed_link_passes_the_probe_on()
     {
         _scheduler.Leave(Prober);

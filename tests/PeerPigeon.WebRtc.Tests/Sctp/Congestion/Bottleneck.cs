@@ -27,6 +27,9 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
     /// <summary>The longest random delay on the return path. It keeps flows from locking into phase, and does not reorder.</summary>
     public long Jitter { get; init; } = 500;
 
+    /// <summary>The size of a token bucket: after a pause, this many bytes pass without delay.</summary>
+    public int BurstBytes { get; init; }
+
     /// <summary>The bytes that have passed the buffer, with headers and duplicates.</summary>
     public long BytesCarried { get; private set; }
 
@@ -35,6 +38,9 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
 
     /// <summary>The median time in the buffer during the last measurement, in milliseconds.</summary>
     public double MedianQueueMs => _queueDelays.Order().ElementAt(_queueDelays.Count / 2) / 1_000.0;
+
+    /// <summary>The 95th percentile of the time in the buffer during the last measurement, in milliseconds.</summary>
+    public double HighQueueMs => _queueDelays.Order().ElementAt(_queueDelays.Count * 95 / 100) / 1_000.0;
 
     /// <summary>The longest time in the buffer during the last measurement, in milliseconds.</summary>
     public double LongestQueueMs => _queueDelays.Max() / 1_000.0;
@@ -60,8 +66,8 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
         }
 
         BytesCarried += bytes;
-        _busyUntil = Now + QueueDelay + (long)(bytes * 8 / mbit);
-        arrival = _busyUntil + (RoundTrip / 2);
+        _busyUntil = Math.Max(_busyUntil, Now - (long)(BurstBytes * 8 / mbit)) + (long)(bytes * 8 / mbit);
+        arrival = Now + QueueDelay + (RoundTrip / 2);
         return true;
     }
 

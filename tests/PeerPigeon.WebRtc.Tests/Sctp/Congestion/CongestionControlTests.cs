@@ -131,13 +131,20 @@ public sealed class CongestionControlTests
     [Fact]
     public void Slow_start_ends_before_it_builds_a_long_queue()
     {
-        var line = new Bottleneck(12, 10, 20, 500);
+        // A packet takes 1 ms on this line.
+        const int RttMs = 20, PacketMs = 1;
+        var line = new Bottleneck(12, 10, RttMs, 500);
         SctpFlow flow = Connect(line);
         flow.Start();
 
         Assert.InRange(line.Measure(1, flow)[0], 0.85, 1);
-        Assert.InRange(line.LongestQueueMs, 0, 80);
-        Assert.InRange(line.MedianQueueMs, 0, 10);
+
+        // Slow start ends when the round trip has doubled. The packet that shows this left with two round trips of data in flight. When it is
+        // acknowledged, that has doubled to four, of which three are queued. Four acknowledgements confirm it, and each adds two packets.
+        Assert.InRange(line.LongestQueueMs, 0, (3 * (RttMs + PacketMs)) + (4 * 2 * PacketMs));
+
+        // The target is a fifth of the round trip, and doubles once because one backoff cannot drain that queue. A packet is also on the wire.
+        Assert.InRange(line.MedianQueueMs, 0, (2 * RttMs / 5) + PacketMs);
     }
 
     [Theory]

@@ -5,6 +5,7 @@ internal sealed class SctpFlow : IFlow
 {
     // IP, UDP and DTLS.
     private const int Overhead = 65;
+    private const int TrickleBytes = 2_048;
 
     private static readonly byte[] Message = new byte[16_384];
 
@@ -12,25 +13,36 @@ internal sealed class SctpFlow : IFlow
     private readonly SctpEnd _sender;
     private readonly SctpEnd _receiver;
     private long _timerAt = long.MaxValue;
+    private long _trickled;
     private bool _isSending;
+    private bool _isTrickling;
 
     public SctpFlow(Bottleneck line, SctpOptions? options = null)
     {
         options = (options ?? new()) with { SendLimit = 4 * 1024 * 1024 };
         _line = line;
         _sender = new(options, line.Random.Fill);
-        _receiver = new(options, line.Random.Fill) { KeepsMessages = false };
+        _receiver = new(options with { Load = null }, line.Random.Fill) { KeepsMessages = false };
         _sender.Association.Connect(line.Now);
         Pump();
     }
 
     public long Delivered => _receiver.ReceivedBytes;
 
+    public bool IsDrained => _sender.Association.BufferedBytes == 0;
+
     public SctpStatistics Statistics => _sender.Association.Statistics;
 
     public void Start()
     {
         _isSending = true;
+        Pump();
+    }
+
+    /// <summary>Starts or ends a turn, in which the association gets only a few packets ahead of what it has sent, as in a mesh.</summary>
+    public void SetTurn(bool hasTurn)
+    {
+        _isTrickling = hasTurn;
         Pump();
     }
 
@@ -47,7 +59,7 @@ internal sealed class SctpFlow : IFlow
         {
         }
 
-        while (_sender.Association.Poll(_line.Now, _sender.Buffer) is > 0 and var length)
+        while (PollSender() is > 0 and var length)
         {
             if (_line.TryForward(length + Overhead, out long arrival))
                 Deliver(arrival, _receiver, _sender.Buffer[..length]);
@@ -64,6 +76,13 @@ internal sealed class SctpFlow : IFlow
             return;
         _timerAt = deadline;
         _line.At(deadline, () => OnTimer(deadline));
+    }
+
+    private int PollSender()
+    {
+        for (; _isTrickling && _trickled - Statistics.BytesSent < 2 * TrickleBytes; _trickled += TrickleBytes)
+            _sender.Association.TrySend(_line.Now, 1, 53, Message.AsMemory(0, TrickleBytes));
+        return _sender.Association.Poll(_line.Now, _sender.Buffer);
     }
 
     private void Deliver(long at, SctpEnd to, byte[] packet) => _line.At(at, () =>

@@ -15,6 +15,9 @@ internal sealed class SendScheduler
     // At this rate, what a link needs to stay busy queues the line for about 200 ms.
     private const int BytesPerSecondAndTurn = 24_000;
 
+    // The queue of a full line empties briefly whenever a turn ends. Each ping that has met a queue therefore outvotes one that has not.
+    private const int MaxQueueVotes = 3;
+
     private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(500), RecheckInterval = TimeSpan.FromSeconds(2);
 
     // Turns shrink so that every link sends within about this time, and no receiver gives up on its transfer.
@@ -27,7 +30,7 @@ internal sealed class SendScheduler
     private readonly Dictionary<object, TimeSpan> _exempt = [];      // sessions, and when each last sent
     private Ticket? _prober;
     private TimeSpan _countedSince, _recheckedAt, _queueDelay;
-    private int _granted;
+    private int _granted, _queueVotes;
     private bool _isRechecking;
     private long _countedBytes;
     private double _bytesPerSecond;
@@ -112,7 +115,7 @@ internal sealed class SendScheduler
             if (_isRechecking)
                 _granted = Math.Min(_granted, _sending.Count);
             if (_sending.Count + _waiting.Count == 0)
-                (_granted, _queueDelay) = (0, TimeSpan.Zero);
+                (_granted, _queueVotes, _queueDelay) = (0, 0, TimeSpan.Zero);
             Admit();
         }
     }
@@ -149,6 +152,13 @@ internal sealed class SendScheduler
         }
     }
 
+    /// <summary>A probe took clearly longer than its link's shortest round trip.</summary>
+    public void OnQueueSeen()
+    {
+        lock (_gate)
+            _queueVotes = Math.Min(_queueVotes + 1, MaxQueueVotes);
+    }
+
     /// <summary>Takes the result of a probe: whether the line has at most a short queue.</summary>
     public void OnProbed(Ticket ticket, bool isClear)
     {
@@ -156,6 +166,8 @@ internal sealed class SendScheduler
         {
             if (_prober != ticket)
                 return;
+            if (isClear && _queueVotes > 0)
+                (_queueVotes, isClear) = (_queueVotes - 1, false);
 
             // The next link in the queue tries after a failure, because this one may only be far away or dead.
             _prober = isClear || _waiting.Count == 0 ? null : _waiting[(_waiting.IndexOf(ticket) + 1) % _waiting.Count];

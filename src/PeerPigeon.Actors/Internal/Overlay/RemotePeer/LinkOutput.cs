@@ -168,7 +168,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     /// <summary>A file starts, and will ask for <see cref="ChunkBytes"/>.</summary>
     public void OnFileOpened() => Windows.OnBulk();
 
-    public void OnPong(LinkControl.Pong pong) => Turn.OnPong(pong);
+    public void OnPong(LinkControl.Pong pong) => Turn.OnPong(pong, remote.Link);
 
     public void OnLinkOpened(bool isOnDemand) => mesh.Sending.Queues.Add(remote.Link!, isOnDemand, clock);
 

@@ -13,6 +13,9 @@ internal sealed class LinkTurn
     // A probe finds the line clear if its whole round trip is short, or if it is not much longer than the link's shortest.
     private static readonly TimeSpan ClearRoundTrip = TimeSpan.FromMilliseconds(250), ClearQueueDelay = TimeSpan.FromMilliseconds(150);
 
+    // Two WebRTC links keep the queue of a slow line below those limits, so it would pass for clear. ICE has measured their shortest round trip.
+    private static readonly TimeSpan ClearWebRtcQueueDelay = TimeSpan.FromMilliseconds(50);
+
     // The round trip of a geostationary satellite. A longer one was measured on a busy line.
     private static readonly TimeSpan MaxBaseRoundTrip = TimeSpan.FromMilliseconds(700);
 
@@ -91,7 +94,7 @@ internal sealed class LinkTurn
             End();
     }
 
-    public void OnPong(LinkControl.Pong pong)
+    public void OnPong(LinkControl.Pong pong, ILink? link)
     {
         TimeSpan now = _clock.Monotonic;
         if (pong.Nonce == FirstNonce + BaseNonces + _baseNonce && _measuredAt is { } measuredAt)
@@ -100,7 +103,9 @@ internal sealed class LinkTurn
             return;
         if (_baseRoundTrip is { } shortest)
             (_baseRoundTrip, _scheduler.QueueDelay) = roundTrip < shortest ? (roundTrip, TimeSpan.Zero) : (shortest, roundTrip - shortest);
-        if (roundTrip <= ProbeLimit)
+        if (link is IRoamingLink roaming && roundTrip > link.RoundTrip - roaming.QueueDelay + ClearWebRtcQueueDelay)
+            _scheduler.OnQueueSeen();
+        else if (roundTrip <= ProbeLimit)
             Report(isClear: true);
     }
 
