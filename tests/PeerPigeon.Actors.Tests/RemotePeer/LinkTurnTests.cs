@@ -20,7 +20,7 @@ public sealed class LinkTurnTests
         List<LinkControl.Ping> pings = [];
         var turn = new LinkTurn(scheduler, clock, pings.Add, onStarted: () => { });
         SendScheduler.Ticket[] others = [new(() => { }), new(() => { }), new(() => { })];
-        Array.ForEach(others, other => scheduler.Enter(other, clock.Monotonic));
+        Array.ForEach(others, other => scheduler.Enter(other, TimeSpan.Zero));
         turn.TryUse();
         scheduler.Leave(others[2]);
 
