@@ -181,6 +181,10 @@ internal sealed class CongestionWindow
         bool isGaining = IsSlowStart && _queue.Latest < Math.Max(QueueMonitor.LongQueue, LeastDelay + (2 * _slowStartQueue));
         if (_competition.IsCompeting ? isGaining : _queue.Latest < QueueMonitor.LongQueue || _queue.Foreign > QueueMonitor.Limit)
             return;
+
+        // A link that is alone has no turns, so a small window can wait for the end of the round.
+        if (!_competition.IsCompeting && _load.OtherDelay == 0 && _window <= 2 * _initial)
+            return;
         _window = Math.Min(_window, Math.Max(_floor, _competition.MaxWindow(_queue)));
         if (_competition.IsCompeting)
             return;
