@@ -30,7 +30,7 @@ public sealed class SendSchedulerTests
         _scheduler.OnSent(1, TimeSpan.FromSeconds(1));
 
         Assert.Equal(_links.Length, Sending.Length);
-        Assert.False(_scheduler.IsOver(TimeSpan.FromHours(1), TimeSpan.FromHours(1)));
+        Assert.False(_scheduler.IsOver(_links[0], TimeSpan.FromHours(1), TimeSpan.FromHours(1)));
     }
 
     [Fact]

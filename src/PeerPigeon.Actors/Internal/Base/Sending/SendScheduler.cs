@@ -28,10 +28,9 @@ internal sealed class SendScheduler
     private readonly HashSet<Ticket> _sending = [];
     private readonly List<Ticket> _waiting = [];
     private readonly Dictionary<object, TimeSpan> _exempt = [];      // sessions, and when each last sent
-    private Ticket? _prober;
+    private Ticket? _prober, _rechecker;
     private TimeSpan _countedSince, _recheckedAt, _queueDelay;
     private int _granted, _queueVotes;
-    private bool _isRechecking;
     private long _countedBytes;
     private double _bytesPerSecond;
 
@@ -96,7 +95,11 @@ internal sealed class SendScheduler
         {
             Measure(now);
             if (_waiting.Count == 0 && _sending.Count < Turns)
+            {
+                _rechecker = _rechecker == ticket ? null : _rechecker;
                 return _sending.Add(ticket);
+            }
+
             _waiting.Add(ticket);
             Admit();
             return false;
@@ -111,8 +114,8 @@ internal sealed class SendScheduler
             if (!_sending.Remove(ticket))
                 _waiting.Remove(ticket);
             if (_prober == ticket)
-                (_prober, _isRechecking) = (null, false);
-            if (_isRechecking)
+                _prober = null;
+            if (_rechecker == ticket)
                 _granted = Math.Min(_granted, _sending.Count);
             if (_sending.Count + _waiting.Count == 0)
                 (_granted, _queueVotes, _queueDelay) = (0, 0, TimeSpan.Zero);
@@ -127,17 +130,18 @@ internal sealed class SendScheduler
     }
 
     /// <summary>Whether a turn of this age must end. That happens only while more links want to send than the rate allows.</summary>
-    public bool IsOver(TimeSpan age, TimeSpan now)
+    public bool IsOver(Ticket ticket, TimeSpan age, TimeSpan now)
     {
         lock (_gate)
         {
-            if (_waiting.Count > (_isRechecking ? 1 : 0))
+            if (_waiting.Exists(other => other != _rechecker))
                 return age >= TurnTime || age >= RoundTime * _sending.Count / _waiting.Count;
 
             // Only a waiting link can probe, so one link at a time gives up a granted turn and checks that the line is still clear.
-            if (age < RecheckInterval || _sending.Count <= TurnsByRate || now - _recheckedAt < RecheckInterval)
+            bool isRechecking = _waiting.Count > 0 || (_rechecker is not null && _sending.Contains(_rechecker));
+            if (isRechecking || age < RecheckInterval || _sending.Count <= TurnsByRate || now - _recheckedAt < RecheckInterval)
                 return false;
-            (_recheckedAt, _isRechecking) = (now, true);
+            (_recheckedAt, _rechecker) = (now, ticket);
             return true;
         }
     }
@@ -171,7 +175,7 @@ internal sealed class SendScheduler
 
             // The next link in the queue tries after a failure, because this one may only be far away or dead.
             _prober = isClear || _waiting.Count == 0 ? null : _waiting[(_waiting.IndexOf(ticket) + 1) % _waiting.Count];
-            (_granted, _isRechecking) = (isClear ? NextGrant : _granted / 2, false);
+            (_granted, _rechecker) = (isClear ? NextGrant : _granted / 2, null);
             if (isClear)
                 Admit();
             else

@@ -88,7 +88,7 @@ internal sealed class LinkTurn
         if (!IsHeld)
             return;
         TimeSpan now = _clock.Monotonic;
-        if (_state == State.Sending && _scheduler.IsOver(now - _startedAt, now))
+        if (_state == State.Sending && _scheduler.IsOver(_ticket, now - _startedAt, now))
             _state = State.Delivering;
         if ((_state == State.Delivering || !hasBulk) && (link.BytesOut - link.PendingBytes >= _writtenUpTo || now - _writtenAt >= MaxDeliveryTime))
             End();
