@@ -10,7 +10,17 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
 
     public async Task<JObject> EnqueueAsync(CommandFields fields, CancellationToken stop) => MeshJson.Of(await mesh.EnqueueAsync(
         QueueFields.Addressee(fields), fields.Text("topic"), fields.Value("content"),
-        TimeSpan.FromSeconds(fields.Number("expiresInSeconds", 1, QueueFields.MaxExpirySeconds)), QueueFields.EnqueueOptions(fields), stop));
+        QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
+
+    public async Task<JObject> EnqueueAllAsync(CommandFields fields, CancellationToken stop)
+    {
+        EnqueuedMessage sent = await mesh.EnqueueAllAsync(
+            QueueFields.Addressee(fields), fields.Text("topic"), fields.Value("content"),
+            QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop);
+        JObject result = MeshJson.Of(sent);
+        result["addressees"] = new JArray(sent.Addressees.Select(id => id.ToString()));
+        return result;
+    }
 
     public async Task<JObject> UsageAsync(CancellationToken stop) => MeshJson.Of(await mesh.Queue.GetUsageAsync(stop));
 
@@ -37,7 +47,19 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
             await mesh.WaitForReceiptAsync(messageId, waiting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return MeshJson.Of(await mesh.Queue.GetAsync(messageId, stop));
+        QueuedMessage message = await mesh.Queue.GetAsync(messageId, stop);
+        JObject result = MeshJson.Of(message);
+        try
+        {
+            if (message.HasContent)
+                MeshJson.Add(result, await mesh.Queue.GetContentAsync(messageId, stop));
+        }
+        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.BadContent)
+        {
+            result["hasContent"] = false;      // it has been handled meanwhile, or is damaged
+        }
+
+        return result;
     }
 
     public async Task<JObject> CancelAsync(CommandFields fields, CancellationToken stop)
@@ -48,16 +70,18 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
 
     public async Task<JObject> RetryAsync(CommandFields fields, CancellationToken stop)
     {
-        string id = fields.Text("messageId");
+        (string? id, FailedQuery query) = QueueFields.RetriedMessages(fields);
+        if (id is null)
+            return new() { ["retried"] = await mesh.Queue.RetryAllAsync(query, QueueFields.Lifetime(fields), stop) };
         await mesh.Queue.RetryAsync(id, stop);
         return Changed(id, QueueState.Waiting);
     }
 
     public async Task<JObject> PurgeAsync(CommandFields fields, CancellationToken stop)
     {
-        (string? id, To? to) = QueueFields.DeadLetters(fields);
+        (string? id, FailedQuery query) = QueueFields.FailedMessages(fields, defaultState: "dead");
         if (id is null)
-            return new() { ["purged"] = await mesh.Queue.PurgeAllAsync(to, stop) };
+            return new() { ["purged"] = await mesh.Queue.PurgeFailedAsync(query, stop) };
         await mesh.Queue.PurgeAsync(id, stop);
         return new() { ["purged"] = 1 };
     }

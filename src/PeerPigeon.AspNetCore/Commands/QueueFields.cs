@@ -7,9 +7,29 @@ internal static class QueueFields
 {
     public const int MaxExpirySeconds = 365 * 86_400, MaxWorkTimeoutMs = 86_400_000, MaxWaitSeconds = 60, DefaultLimit = 1000, MaxLimit = 10_000;
 
+    /// <summary>The <c>state</c> that selects dead, rejected and expired messages.</summary>
+    public const string Failed = "failed";
+
+    public static IReadOnlyList<string> FailedStates { get; } = ["dead", "rejected", "expired", Failed];
+
     /// <summary><c>to</c> or <c>tag</c>. Without both, any worker is meant, so a field that may be a misspelt addressee is refused.</summary>
     public static To Addressee(CommandFields fields) => MessagingFields.Selection(
-        fields, "topic", "content", "expiresInSeconds", "headers", "dedupKey", "maxAttempts", "strictOrder", "workTimeoutMs", "acceptChangedId");
+        fields, "topic", "content", "expiresInSeconds", "noExpiry", "headers", "dedupKey", "maxAttempts", "strictOrder", "workTimeoutMs",
+        "acceptChangedId");
+
+    /// <summary><c>expiresInSeconds</c> or <c>noExpiry</c>; null without both.</summary>
+    public static TimeSpan? Lifetime(CommandFields fields) =>
+        (fields.OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds), fields.OptionalFlag("noExpiry")) switch
+        {
+            (null, false) => null,
+            ({ } seconds, false) => TimeSpan.FromSeconds(seconds),
+            (null, true) => Timeout.InfiniteTimeSpan,
+            _ => throw Bad("give only one of 'expiresInSeconds' and 'noExpiry'"),
+        };
+
+    /// <summary>As <see cref="Lifetime"/>, but one of the two is required.</summary>
+    public static TimeSpan RequiredLifetime(CommandFields fields) =>
+        Lifetime(fields) ?? TimeSpan.FromSeconds(fields.Number("expiresInSeconds", 1, MaxExpirySeconds));
 
     /// <summary><c>headers</c>, <c>dedupKey</c>, <c>maxAttempts</c>, <c>strictOrder</c>, <c>workTimeoutMs</c>, <c>acceptChangedId</c>.</summary>
     public static CallOptions EnqueueOptions(CommandFields fields) => MessagingFields.SendOptions(fields) with
@@ -28,26 +48,40 @@ internal static class QueueFields
         ? throw Bad($"the deduplication key has {key.Length} characters; use 1 to {CallOptions.MaxKeyLength}, or omit it")
         : key;
 
-    /// <summary>One of <c>to</c>, <c>tag</c> and <c>anyWorker</c>, and <c>state</c>, <c>after</c> and <c>limit</c>.</summary>
+    /// <summary>One of <c>to</c>, <c>tag</c> and <c>anyWorker</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
-        To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "state", "after", "limit"])),
+        To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "state", "parentId", "after", "limit"])),
         State = fields.OptionalText("state") is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
             : null,
+        ParentId = fields.OptionalText("parentId"),
         After = fields.OptionalText("after"),
         Limit = (int)(fields.OptionalNumber("limit", 1, MaxLimit) ?? DefaultLimit),
     };
 
-    /// <summary>Selects dead letters: one by its id, those of an addressee or, only with <c>all</c>, all of them.</summary>
-    public static (string? MessageId, To? To) DeadLetters(CommandFields fields)
+    /// <summary>Selects failed messages: one by its id, those of an addressee or, only with <c>all</c>, all of them.</summary>
+    /// <param name="fields">The command. <c>state</c> and <c>topic</c> narrow a selection.</param>
+    /// <param name="defaultState">One of <see cref="FailedStates"/>.</param>
+    /// <param name="known">The other fields of the command.</param>
+    public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState, params string[] known)
     {
-        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "role", "anyWorker", "all"]));
-        string? id = fields.OptionalText("messageId");
-        return (id, to, fields.OptionalFlag("all")) is (not null, null, false) or (null, not null, false) or (null, null, true)
-            ? (id, to)
-            : throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker' and 'all'");
+        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "role", "anyWorker", "all", "state", "topic", .. known]));
+        (string? id, string state) = (fields.OptionalText("messageId"), fields.OptionalText("state") ?? defaultState);
+        if ((id, to, fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
+            throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker' and 'all'");
+        if (id is not null && Array.Find(["state", "topic", .. known], fields.Has) is { } extra)
+            throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
+        return FailedStates.Contains(state)
+            ? (id, new() { To = to, State = QueueStateNames.Find(state), Topic = fields.OptionalText("topic") })
+            : throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", FailedStates)}");
     }
+
+    /// <summary>The selection of a retry. With only an id, unknown fields are ignored, as released versions did.</summary>
+    public static (string? MessageId, FailedQuery Query) RetriedMessages(CommandFields fields) =>
+        fields.Has("messageId") && !Array.Exists(["all", "expiresInSeconds", "noExpiry"], fields.Has)
+            ? (fields.Text("messageId"), new())
+            : FailedMessages(fields, Failed, "expiresInSeconds", "noExpiry");
 
     private static To? Filter(CommandFields fields) =>
         (fields.OptionalText("to"), fields.OptionalText("tag"), fields.OptionalText("role"), fields.OptionalFlag("anyWorker")) switch

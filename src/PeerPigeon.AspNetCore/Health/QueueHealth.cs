@@ -18,6 +18,7 @@ internal sealed record QueueHealth(string? Warning, IReadOnlyList<(string Name, 
                 ("waiting", usage.Outgoing.Sum(depth => depth.Waiting)),
                 ("oldestAgeMs", (long?)usage.Outgoing.Max(depth => depth.OldestAge)?.TotalMilliseconds),
                 ("dead", usage.Outgoing.Sum(depth => depth.Dead)),
+                ("failed", usage.Outgoing.Sum(depth => depth.Failed)),
                 ("incoming", usage.Incoming.Sum(depth => depth.Waiting)),
                 ("custody", usage.Custody.Sum(depth => depth.Waiting)),
             ]);

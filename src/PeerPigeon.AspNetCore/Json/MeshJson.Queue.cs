@@ -11,7 +11,7 @@ internal static partial class MeshJson
     {
         ["messageId"] = sent.MessageId,
         ["to"] = sent.To.SameBytes(default(PeerId)) ? null : sent.To.ToString(),
-        ["expiresAt"] = sent.ExpiresAt.ToUnixTimeMilliseconds(),
+        ["expiresAt"] = ExpiryOf(sent.ExpiresAt),
         ["duplicate"] = sent.IsDuplicate,
     };
 
@@ -28,9 +28,27 @@ internal static partial class MeshJson
         ["bytes"] = message.Bytes,
         ["copies"] = message.Copies,
         ["enqueuedAt"] = message.EnqueuedAt.ToUnixTimeMilliseconds(),
-        ["expiresAt"] = message.ExpiresAt.ToUnixTimeMilliseconds(),
+        ["expiresAt"] = ExpiryOf(message.ExpiresAt),
         ["finishedAt"] = message.FinishedAt?.ToUnixTimeMilliseconds(),
+        ["hasContent"] = message.HasContent,
+        ["parentId"] = message.ParentId,
+        ["parts"] = message.Parts is { } parts ? new JObject(parts.Select(part => new JProperty(part.Key.ToText(), part.Value))) : null,
     };
+
+    /// <summary>Adds the content to the description of a message. A value that is not JSON is given as bytes.</summary>
+    public static void Add(JObject message, QueuedContent content)
+    {
+        message["headers"] = new JObject(content.Headers.Select(header => new JProperty(header.Key, header.Value)));
+        message["dedupKey"] = content.DeduplicationKey;
+        try
+        {
+            message["content"] = content.ValueAs<JToken?>();
+        }
+        catch (MeshException)
+        {
+            message["contentBase64"] = Convert.ToBase64String(content.Payload.Span);
+        }
+    }
 
     public static JObject Of(QueueUsage usage) => new()
     {
@@ -39,6 +57,8 @@ internal static partial class MeshJson
         ["custody"] = new JArray(usage.Custody.Select(Of)),
         ["maxBytes"] = usage.MaxBytes,
     };
+
+    private static long? ExpiryOf(DateTimeOffset time) => time == DateTimeOffset.MaxValue ? null : time.ToUnixTimeMilliseconds();
 
     private static JObject Of(QueueDepth depth) => new()
     {
@@ -57,6 +77,8 @@ internal static partial class MeshJson
         json["rejected"] = depth.Rejected;
         json["expired"] = depth.Expired;
         json["cancelled"] = depth.Cancelled;
+        json["failed"] = depth.Failed;
+        json["evicted"] = depth.Evicted;
         return json;
     }
 }

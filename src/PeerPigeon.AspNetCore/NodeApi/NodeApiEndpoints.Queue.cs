@@ -15,6 +15,15 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(202, typeof(EnqueuedBody), Json)],
             Problems = [400, 404, 409, 413, 503, 507],
         },
+        new(
+            "POST", "/api/enqueue/all", "Send a durable message to every member of a selection",
+            Command(_commands.Queue.EnqueueAllAsync, StatusCodes.Status202Accepted))
+        {
+            Description = "It goes to every other member, or to all with `tag` or `role`, including those that are absent. One id stands for all.",
+            Body = typeof(EnqueueRequest),
+            Responses = [(202, typeof(EnqueuedBody), Json)],
+            Problems = [400, 404, 409, 413, 503, 507],
+        },
         new("GET", "/api/queue", "Count the durable messages of each addressee", async http =>
             await OkAsync(http, await _commands.Queue.UsageAsync(http.RequestAborted)))
         {
@@ -24,7 +33,7 @@ internal sealed partial class NodeApiEndpoints
         new("GET", "/api/queue/messages", "List the durable messages that this peer has enqueued", async http =>
             await OkAsync(http, await _commands.Queue.ListAsync(QueryOf(http), http.RequestAborted)))
         {
-            Description = "Waiting messages, dead letters and recently finished messages, oldest first. Unknown parameters give 400.",
+            Description = "Waiting messages, failed messages and recently finished messages, oldest first. Unknown parameters give 400.",
             Query =
             [
                 ("to", "string", "Only the messages to this name or id."),
@@ -32,13 +41,14 @@ internal sealed partial class NodeApiEndpoints
                 ("role", "string", "Only the work that was enqueued for this role."),
                 ("anyWorker", "boolean", "Only the work that was enqueued without `to` and `tag`."),
                 ("state", "string", $"Only the messages in this state: {string.Join(", ", QueueStateNames.All)}."),
+                ("parentId", "string", "Only the messages to the single addressees of this message to several."),
                 ("after", "string", "The `next` of the previous page."),
                 ("limit", "integer", $"Messages per page, 1 to {QueueFields.MaxLimit}. Default: {QueueFields.DefaultLimit}."),
             ],
             Responses = [(200, typeof(QueuePageBody), Json)],
             Problems = [400, 404, 409],
         },
-        new("GET", "/api/queue/messages/{messageId}", "Get the state of a durable message", async http => await OkAsync(
+        new("GET", "/api/queue/messages/{messageId}", "Get the state and the content of a durable message", async http => await OkAsync(
             http, await _commands.Queue.GetAsync((string)http.Request.RouteValues["messageId"]!, QueryOf(http), http.RequestAborted)))
         {
             Description = "A message that has failed also gives 200. Check its `state`.",
@@ -53,16 +63,16 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(QueueStateBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/retry", "Enqueue a dead letter again", Command(_commands.Queue.RetryAsync))
+        new("POST", "/api/queue/retry", "Enqueue failed messages again", Command(_commands.Queue.RetryAsync))
         {
-            Description = "It keeps its id, and its attempts and lifetime start again. 409 conflict: it is not a dead letter.",
-            Body = typeof(QueuedRequest),
-            Responses = [(200, typeof(QueueStateBody), Json)],
+            Description = "They keep their ids and their order, and their attempts and lifetime start again. 409 conflict: it has not failed.",
+            Body = typeof(RetryRequest),
+            Responses = [(200, typeof(RetriedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
-        new("POST", "/api/queue/purge", "Delete dead letters", Command(_commands.Queue.PurgeAsync))
+        new("POST", "/api/queue/purge", "Delete failed messages", Command(_commands.Queue.PurgeAsync))
         {
-            Description = "409 conflict: the message with this id is not a dead letter.",
+            Description = "409 conflict: the message with this id has not failed.",
             Body = typeof(PurgeRequest),
             Responses = [(200, typeof(PurgedBody), Json)],
             Problems = [400, 404, 409, 507],

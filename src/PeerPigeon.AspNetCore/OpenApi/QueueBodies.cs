@@ -9,11 +9,12 @@ namespace PeerPigeon.AspNetCore;
 internal sealed record EnqueueRequest(
     [property: Description("Tokens separated by dots.")] string Topic,
     [property: Description("Any JSON value.")] JsonNode? Content,
-    [property: Description("How long it may wait, from 1 second to 365 days.")] int ExpiresInSeconds,
+    [property: Description("How long it may wait, from 1 second to 365 days. Required without `noExpiry`.")] int? ExpiresInSeconds = null,
+    [property: Description("Whether it may wait without limit.")] bool NoExpiry = false,
     [property: Description("The name or id of a member that this peer has seen.")] string? To = null,
     [property: Description("Makes it work for one of the members with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Makes it work for one of the members with this role, in a managed network.")] string? Role = null,
-    [property: Description("A repeated call with this key, addressee and topic returns the earlier message, until 24 hours after that has finished.")]
+    [property: Description("A repeated call with this key, addressee and topic returns the earlier message, or revives it if rejected or expired.")]
     string? DedupKey = null,
     [property: Description("How often it may fail before it becomes a dead letter. By default it is retried until it expires.")]
     int? MaxAttempts = null,
@@ -27,8 +28,9 @@ internal sealed record EnqueueRequest(
 internal sealed record EnqueuedBody(
     [property: Description("Its id, which the addressee also sees.")] string MessageId,
     [property: Description("The addressee's id; null for work.")] string? To,
-    [property: Description("When it expires, ms since the Unix epoch.")] long ExpiresAt,
-    [property: Description("Whether this is an earlier message with the same `dedupKey`, so nothing was enqueued.")] bool Duplicate);
+    [property: Description("When it expires, ms since the Unix epoch; null if it does not.")] long? ExpiresAt,
+    [property: Description("Whether this is an earlier message with the same `dedupKey`, so nothing was enqueued.")] bool Duplicate,
+    [property: Description("Only from /api/enqueue/all: the ids of its addressees.")] string[]? Addressees = null);
 
 [Description("A durable message of this peer. Its times are ms since the Unix epoch.")]
 internal sealed record QueuedBody(
@@ -43,8 +45,15 @@ internal sealed record QueuedBody(
     [property: Description("Its size, as quotas count it.")] int Bytes,
     [property: Description("While it waits, how many other members have confirmed a copy since this peer started.")] int Copies,
     [property: Description("When it was enqueued.")] long EnqueuedAt,
-    [property: Description("When it expires.")] long ExpiresAt,
-    [property: Description("When this peer learned its outcome; null while it waits.")] long? FinishedAt);
+    [property: Description("When it expires; null if it does not.")] long? ExpiresAt,
+    [property: Description("When this peer learned its outcome; null while it waits.")] long? FinishedAt,
+    [property: Description("Whether its content is kept, so that it can be read and, if it has failed, retried.")] bool HasContent,
+    [property: Description("If it was sent to several addressees, the id of the whole message.")] string? ParentId,
+    [property: Description("For such a whole message, the number of addressees in each state.")] Dictionary<string, int>? Parts,
+    [property: Description("Its value. Only for a single message, and while it is kept.")] JsonNode? Content = null,
+    [property: Description("In place of `content`, if the value is not JSON.")] string? ContentBase64 = null,
+    [property: Description("Its headers, along with its value.")] Dictionary<string, string>? Headers = null,
+    [property: Description("Its deduplication key, along with its value.")] string? DedupKey = null);
 
 [Description("A page of durable messages.")]
 internal sealed record QueuePageBody(
@@ -77,7 +86,9 @@ internal sealed record AddresseeBody(
     [property: Description("Handled messages.")] long Handled,
     [property: Description("Rejected messages.")] long Rejected,
     [property: Description("Expired messages.")] long Expired,
-    [property: Description("Cancelled messages.")] long Cancelled);
+    [property: Description("Cancelled messages.")] long Cancelled,
+    [property: Description("The dead, rejected and expired messages that are kept now.")] int Failed,
+    [property: Description("Rejected and expired messages whose content was erased to make room.")] long Evicted);
 
 [Description("Selects one durable message.")]
 internal sealed record QueuedRequest([property: Description("Its id.")] string MessageId);
@@ -87,24 +98,46 @@ internal sealed record QueueStateBody(
     [property: Description("Its id.")] string MessageId,
     [property: Description("waiting, handled, rejected, expired, cancelled or dead.")] string State);
 
-[Description("Selects dead letters. Give exactly one field.")]
+[Description("Selects failed messages. Give exactly one of the first six fields.")]
 internal sealed record PurgeRequest(
-    [property: Description("The id of one dead letter.")] string? MessageId = null,
+    [property: Description("The id of one message.")] string? MessageId = null,
     [property: Description("Those to this name or id.")] string? To = null,
     [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Those of the work for this role.")] string? Role = null,
     [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
-    [property: Description("All of them.")] bool All = false);
+    [property: Description("All of them.")] bool All = false,
+    [property: Description("Narrows a selection: dead, rejected, expired, or failed for all three.")] string State = "dead",
+    [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null);
 
 [Description("The result of a purge.")]
-internal sealed record PurgedBody([property: Description("How many dead letters were deleted.")] int Purged);
+internal sealed record PurgedBody([property: Description("How many messages were deleted.")] int Purged);
+
+[Description("Selects failed messages. Give exactly one of the first six fields. The others apply only without `messageId`.")]
+internal sealed record RetryRequest(
+    [property: Description("The id of one message.")] string? MessageId = null,
+    [property: Description("Those to this name or id.")] string? To = null,
+    [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
+    [property: Description("Those of the work for this role.")] string? Role = null,
+    [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
+    [property: Description("All of them.")] bool All = false,
+    [property: Description("dead, rejected, expired, or failed for all three.")] string State = "failed",
+    [property: Description("A topic or pattern.")] string? Topic = null,
+    [property: Description("Their new lifetime. By default, each gets its former one.")] int? ExpiresInSeconds = null,
+    [property: Description("Whether they may now wait without limit.")] bool NoExpiry = false);
+
+[Description("The result of a retry.")]
+internal sealed record RetriedBody(
+    [property: Description("With `messageId`: that id.")] string? MessageId = null,
+    [property: Description("With `messageId`: waiting.")] string? State = null,
+    [property: Description("With a selection: how many messages were retried.")] int? Retried = null);
 
 [Description("The state of the durable messages that this peer stores.")]
 internal sealed record QueueHealthBody(
-    [property: Description("ok, or warning if a quota is nearly reached or there are dead letters.")] string Status,
+    [property: Description("ok, or warning if a quota is nearly reached or messages have failed.")] string Status,
     [property: Description("The reason for the warning.")] string? Detail,
     [property: Description("This peer's own waiting messages.")] long Waiting,
     [property: Description("How long the oldest of them has waited; null if none is waiting.")] long? OldestAgeMs,
     [property: Description("Dead letters.")] long Dead,
+    [property: Description("Dead, rejected and expired messages that are kept.")] long Failed,
     [property: Description("Messages that wait for this peer's handlers.")] long Incoming,
     [property: Description("Messages that this peer keeps for other members.")] long Custody);

@@ -26,12 +26,14 @@ internal sealed class DurableCommands : IDisposable
     }
 
     /// <summary>The command names, in the order in which help lists them.</summary>
-    public static IReadOnlyList<string> Names { get; } = ["enqueue", "queue", "queueGet", "queueUsage", "queueCancel", "queueRetry", "queuePurge"];
+    public static IReadOnlyList<string> Names { get; } =
+        ["enqueue", "enqueueAll", "queue", "queueGet", "queueUsage", "queueCancel", "queueRetry", "queuePurge"];
 
     /// <summary>Runs one of <see cref="Names"/>.</summary>
     public async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
     {
         "enqueue" => Watch(await _queue.EnqueueAsync(fields, stop)),
+        "enqueueAll" => Watch(await _queue.EnqueueAllAsync(fields, stop)),
         "queue" => await _queue.ListAsync(fields, stop),
         "queueGet" => await _queue.GetAsync(fields.Text("messageId"), fields, stop),
         "queueUsage" => await _queue.UsageAsync(stop),
@@ -49,8 +51,7 @@ internal sealed class DurableCommands : IDisposable
 
     private JObject Watch(JObject result)
     {
-        var id = (string)result["messageId"]!;
-        if (_watched.TryAdd(id, value: true))
+        if ((string?)result["messageId"] is { } id && _watched.TryAdd(id, value: true))
             _ = CatchUpAsync(id);
         return result;
     }

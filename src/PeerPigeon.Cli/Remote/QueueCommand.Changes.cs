@@ -16,9 +16,23 @@ internal static partial class QueueCommand
 
     private static readonly Argument<string[]> Ids = new("ID") { Description = "The ids of the messages", Arity = ArgumentArity.OneOrMore };
 
-    private static readonly Argument<string[]> DeadIds = new("ID") { Description = "The ids of the dead letters", Arity = ArgumentArity.ZeroOrMore };
+    private static readonly Argument<string[]> FailedIds = new("ID") { Description = "The ids of failed messages", Arity = ArgumentArity.ZeroOrMore };
 
-    private static readonly Option<bool> All = new("--all") { Description = "All dead letters" };
+    private static readonly Option<bool> All = new("--all") { Description = "Those of all addressees" };
+
+    private static readonly Option<string?> RetriedState = FailedStateOption(QueueFields.Failed), PurgedState = FailedStateOption("dead");
+
+    private static readonly Option<string?> OfTopic = new("--topic") { Description = "Only those of this topic or pattern", HelpName = "TOPIC" };
+
+    private static readonly Option<bool> ToAll = new("--to-all")
+    {
+        Description = "Send it to every member, or to every one with --tag or --role, including those that are absent",
+    };
+
+    private static readonly Option<bool> NoExpiry = new("--no-expiry") { Description = "Let it wait without limit" };
+
+    private static readonly Option<int?> NewExpiresIn = CliOptions.Number(
+        "--expires-in", 1, QueueFields.MaxExpirySeconds, "seconds", "Seconds that the messages of a selection may wait [default: as before]");
 
     private static readonly Option<int?> ExpiresIn = CliOptions.Number(
         "--expires-in", 1, QueueFields.MaxExpirySeconds, "seconds", $"Seconds that the message may wait [default: {DefaultExpirySeconds}, one day]");
@@ -50,46 +64,54 @@ internal static partial class QueueCommand
         NodeVerb.Sub(
             "queue", "add", "Send a durable message to a member or a work queue, and print its id.", env, AddAsync, [Topic, ValueInput.Text],
             [
-                Member, Tag, Role, AnyWorker, ExpiresIn, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, AcceptChangedId, Wait, HeaderOption.Option,
-                ValueInput.File, ValueInput.AsText,
+                Member, Tag, Role, AnyWorker, ToAll, ExpiresIn, NoExpiry, DedupKey, MaxAttempts, StrictOrder, WorkTimeout, AcceptChangedId, Wait,
+                HeaderOption.Option, ValueInput.File, ValueInput.AsText,
             ],
             [
                 "pigeon queue add reboot '{}' --to edge-1 --expires-in 3600",
                 "pigeon queue add jobs.print --file job.json --tag role=printer --dedup-key job-7 --max-attempts 5",
+                "pigeon queue add recall 4711 --to-all --tag role=shop --no-expiry",
             ],
-            ["One enqueued line: messageId, to (null for work), expiresAt, duplicate. With --wait, a message-listed line follows."]),
+            [
+                "One enqueued line: messageId, to (null for work), expiresAt, duplicate, and with --to-all addressees.",
+                "With --wait, a message-listed line follows.",
+            ]),
         NodeVerb.Sub(
             "queue", "cancel", "Cancel waiting messages. The exit code is 1 if one had already finished in another way.", env,
-            (node, parsed, _) => ChangeAsync("cancel", QueueState.Cancelled, node, parsed, env), [Ids], [], ["pigeon queue cancel ID"],
-            ["One message-changed line for each: messageId, state."]),
+            (node, parsed, _) => ChangeAsync("cancel", QueueState.Cancelled, parsed.GetValue(Ids)!, node, parsed, env), [Ids], [],
+            ["pigeon queue cancel ID"], ["One message-changed line for each: messageId, state."]),
         NodeVerb.Sub(
-            "queue", "retry", "Enqueue dead letters again.", env,
-            (node, parsed, _) => ChangeAsync("retry", QueueState.Waiting, node, parsed, env), [Ids], [], ["pigeon queue retry ID"],
-            ["One message-changed line for each: messageId, state."]),
+            "queue", "retry", "Enqueue dead, rejected or expired messages again, in order: by id, those of one addressee, or all.", env, RetryAsync,
+            [FailedIds], [Member, Tag, Role, AnyWorker, All, RetriedState, OfTopic, NewExpiresIn, NoExpiry],
+            ["pigeon queue retry ID", "pigeon queue retry --all --topic sales --expires-in 604800"],
+            ["One message-changed line for each id: messageId, state. For a selection, one retried line: count."]),
         NodeVerb.Sub(
-            "queue", "purge", "Delete dead letters: by id, those of one addressee, or all.", env, PurgeAsync, [DeadIds],
-            [Member, Tag, Role, AnyWorker, All],
-            ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all"], ["One purged line: count."]),
+            "queue", "purge", "Delete failed messages: by id, those of one addressee, or all.", env, PurgeAsync, [FailedIds],
+            [Member, Tag, Role, AnyWorker, All, PurgedState, OfTopic],
+            ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all --state expired"], ["One purged line: count."]),
     ];
 
     private static async Task AddAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         const string Name = "queue add";
         JObject request = ReadAddressee(Name, parsed);
-        if (request.Count == 0)
-            throw Usage.Error(Name, "no addressee given; use --to NAME, --tag KEY=VALUE or --any-worker");
+        bool isForAll = parsed.GetValue(ToAll);
+        if (request.Count == 0 && !isForAll)
+            throw Usage.Error(Name, "no addressee given; use --to NAME, --tag KEY=VALUE, --any-worker or --to-all");
+        if (isForAll && parsed.GetValue(AnyWorker))
+            throw Usage.Error(Name, "give only one of --to-all and --any-worker");
         request.Remove("anyWorker");
         request["topic"] = NodeVerb.Validate(Name, () => Payloads.CheckTopic(parsed.GetValue(Topic)!, allowsWildcards: false));
         request["dedupKey"] = NodeVerb.Validate(Name, () => QueueFields.CheckKey(parsed.GetValue(DedupKey)));
         request["headers"] = HeaderOption.Read(Name, parsed);
-        request["expiresInSeconds"] = parsed.GetValue(ExpiresIn) ?? DefaultExpirySeconds;
+        request.Merge(ReadLifetime(Name, parsed, ExpiresIn) ?? new() { ["expiresInSeconds"] = DefaultExpirySeconds });
         request["maxAttempts"] = parsed.GetValue(MaxAttempts);
         request["strictOrder"] = parsed.GetValue(StrictOrder);
         request["workTimeoutMs"] = parsed.GetValue(WorkTimeout) * 1000;
         request["acceptChangedId"] = parsed.GetValue(AcceptChangedId);
         request["content"] = await ValueInput.ReadAsync(Name, parsed, env, node.Stopping);
 
-        JObject sent = await node.PostAsync("api/enqueue", request, ("messageId", JTokenType.String));
+        JObject sent = await node.PostAsync(isForAll ? "api/enqueue/all" : "api/enqueue", request, ("messageId", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("enqueued", sent);
@@ -108,10 +130,10 @@ internal static partial class QueueCommand
         }
     }
 
-    private static async Task ChangeAsync(string change, QueueState wanted, NodeClient node, ParseResult parsed, CliEnvironment env)
+    private static async Task ChangeAsync(string change, QueueState wanted, string[] ids, NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         var finished = 0;
-        foreach (string id in parsed.GetValue(Ids)!)
+        foreach (string id in ids)
         {
             JObject message = await node.PostAsync($"api/queue/{change}", new JObject { ["messageId"] = id }, ("state", JTokenType.String));
             finished += Is(message, wanted) ? 0 : 1;
@@ -125,21 +147,63 @@ internal static partial class QueueCommand
             throw new CliException(ExitCodes.Failed, $"pigeon queue {change}: {Counted.Of(finished, "message")} had already finished");
     }
 
+    private static async Task RetryAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        const string Name = "queue retry";
+        (string[] ids, JObject selection) = ReadFailed(Name, parsed, RetriedState, ReadLifetime(Name, parsed, NewExpiresIn));
+        if (ids.Length > 0)
+        {
+            await ChangeAsync("retry", QueueState.Waiting, ids, node, parsed, env);
+            return;
+        }
+
+        long count = Count(await node.PostAsync("api/queue/retry", selection, ("retried", JTokenType.Integer)), "retried");
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("retried", ("count", count));
+        else
+            env.Out.WriteLine($"{Counted.Of(count, "message")} retried");
+    }
+
     private static async Task PurgeAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        string[] ids = parsed.GetValue(DeadIds) ?? [];
-        JObject selection = ReadAddressee("queue purge", parsed);
-        if (parsed.GetValue(All))
-            selection["all"] = true;
-        if (selection.Count != (ids.Length == 0 ? 1 : 0))
-            throw Usage.Error("queue purge", "give either ids, or one of --to, --tag, --any-worker and --all");
-
+        (string[] ids, JObject selection) = ReadFailed("queue purge", parsed, PurgedState, lifetime: null);
         long count = 0;
         foreach (JObject request in ids.Select(id => new JObject { ["messageId"] = id }).DefaultIfEmpty(selection))
             count += Count(await node.PostAsync("api/queue/purge", request, ("purged", JTokenType.Integer)), "purged");
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("purged", ("count", count));
         else
-            env.Out.WriteLine($"{Counted.Of(count, "dead letter")} purged");
+            env.Out.WriteLine($"{Counted.Of(count, parsed.GetValue(PurgedState) is null or "dead" ? "dead letter" : "message")} purged");
     }
+
+    private static (string[] Ids, JObject Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime)
+    {
+        string[] ids = parsed.GetValue(FailedIds) ?? [];
+        JObject selection = ReadAddressee(verb, parsed);
+        if (parsed.GetValue(All))
+            selection["all"] = true;
+        if (selection.Count != (ids.Length == 0 ? 1 : 0))
+            throw Usage.Error(verb, "give either ids, or one of --to, --tag, --any-worker and --all");
+        if (parsed.GetValue(stateOption) is { } state)
+            selection["state"] = state;
+        if (parsed.GetValue(OfTopic) is { } topic)
+            selection["topic"] = NodeVerb.Validate(verb, () => Payloads.CheckTopic(topic, allowsWildcards: true));
+        selection.Merge(lifetime ?? []);
+        return ids.Length == 0 || selection.Count == 0 ? (ids, selection) : throw Usage.Error(verb, "ids take no other options; use --to or --all");
+    }
+
+    private static JObject? ReadLifetime(string verb, ParseResult parsed, Option<int?> expiresIn) =>
+        (parsed.GetValue(expiresIn), parsed.GetValue(NoExpiry)) switch
+        {
+            (null, false) => null,
+            ({ } seconds, false) => new() { ["expiresInSeconds"] = seconds },
+            (null, true) => new() { ["noExpiry"] = true },
+            _ => throw Usage.Error(verb, "give only one of --expires-in and --no-expiry"),
+        };
+
+    private static Option<string?> FailedStateOption(string defaultState) => new Option<string?>("--state")
+    {
+        Description = $"Only those that are dead, rejected or expired, or failed for all three [default: {defaultState}]",
+        HelpName = "STATE",
+    }.AcceptOnlyFromAmong([.. QueueFields.FailedStates]);
 }

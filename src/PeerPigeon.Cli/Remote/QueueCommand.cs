@@ -12,7 +12,8 @@ namespace PeerPigeon.Cli.Remote;
 internal static partial class QueueCommand
 {
     private const string MessageFields =
-        "messageId, to, addressee, topic, state, attempts, reason, worker, bytes, copies, and enqueuedAt, expiresAt and finishedAt (ms since 1970).";
+        "messageId, to, addressee, topic, state, attempts, reason, worker, bytes, copies, hasContent, parentId, parts, "
+        + "and enqueuedAt, expiresAt and finishedAt (ms since 1970).";
 
     private static readonly Argument<string> Id = new("ID") { Description = "The id of the message, as pigeon queue add or list shows it" };
 
@@ -24,6 +25,11 @@ internal static partial class QueueCommand
     private static readonly Option<bool> AnyWorker = new("--any-worker") { Description = "The work queue of all members that handle the topic" };
 
     private static readonly Option<string?> State = StateOption();
+
+    private static readonly Option<string?> Parent = new("--parent")
+    {
+        Description = "Only the messages to the single addressees of this message to all", HelpName = "ID",
+    };
 
     private static readonly Option<int?> Limit = CliOptions.Number(
         "--limit", 1, int.MaxValue, "messages", "Maximum number of messages to list [default: all]");
@@ -39,12 +45,13 @@ internal static partial class QueueCommand
             NodeUrl.Option,
             NodeUrl.Json,
             NodeVerb.Sub(
-                "queue", "list", "List waiting messages, dead letters and recently finished messages, oldest first.", env, ListAsync, [],
-                [Member, Tag, Role, AnyWorker, State, Limit], ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json"],
+                "queue", "list", "List waiting messages, failed messages and recently finished messages, oldest first.", env, ListAsync, [],
+                [Member, Tag, Role, AnyWorker, State, Parent, Limit], ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json"],
                 ["One message-listed line for each:", MessageFields]),
             NodeVerb.Sub(
-                "queue", "show", "Show one message, or wait for its outcome.", env, ShowAsync, [Id], [Wait],
-                ["pigeon queue show ID", "pigeon queue show ID --wait 60"], ["One message-listed line:", MessageFields]),
+                "queue", "show", "Show one message with its content, or wait for its outcome.", env, ShowAsync, [Id], [Wait],
+                ["pigeon queue show ID", "pigeon queue show ID --wait 60"],
+                ["One message-listed line:", MessageFields, "While the content is kept, also content, headers and dedupKey."]),
         };
         foreach (Verb change in ChangeVerbs(env))
             verb.Subcommands.Add(change);
@@ -70,7 +77,7 @@ internal static partial class QueueCommand
             return;
         }
 
-        WritePart("outgoing", "addressee", "dead", "handled", "rejected", "expired", "cancelled");
+        WritePart("outgoing", "addressee", "dead", "handled", "rejected", "expired", "cancelled", "failed");
         WritePart("incoming", "sender");
         WritePart("custody", "addressee");
 
@@ -95,6 +102,8 @@ internal static partial class QueueCommand
         JObject filter = ReadAddressee("queue list", parsed);
         if (parsed.GetValue(State) is { } state)
             filter["state"] = state;
+        if (parsed.GetValue(Parent) is { } parent)
+            filter["parentId"] = parent;
         string query = string.Concat(
             filter.Properties().Select(field => $"&{field.Name}={Uri.EscapeDataString(NodeJson.Raw(field.Value) ?? "true")}"));
         int left = parsed.GetValue(Limit) ?? int.MaxValue;
@@ -138,6 +147,12 @@ internal static partial class QueueCommand
         while (left > 0 && Is(message, QueueState.Waiting));
 
         WriteMessages([message], parsed, env);
+        foreach (string field in parsed.GetValue(NodeUrl.Json) ? [] : (string[])["parts", "dedupKey", "headers", "content", "contentBase64"])
+        {
+            if (message[field] is { Type: not JTokenType.Null } value && (field != "headers" || value.HasValues))
+                env.Out.WriteLine($"{field}: {NodeJson.Text(JsonText.Of(value))}");
+        }
+
         if (parsed.GetValue(Wait) is not null && !Is(message, QueueState.Handled))
             throw new CliException(ExitCodes.Failed, $"pigeon {verb}: the message was not handled; its state is {NodeJson.Text(message["state"])}");
     }

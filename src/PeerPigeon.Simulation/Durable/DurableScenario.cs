@@ -236,7 +236,7 @@ internal sealed class DurableScenario
 
     private void CheckBaseline()
     {
-        Array.ForEach(_fleet.All, member => member.Call(mesh => mesh.Queue.PurgeAllAsync()));
+        Array.ForEach(_fleet.All, member => member.Call(mesh => mesh.Queue.PurgeFailedAsync()));
         CheckTraffic();
         foreach (QueueMember member in _fleet.All)
         {

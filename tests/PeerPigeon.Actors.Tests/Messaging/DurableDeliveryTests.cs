@@ -106,7 +106,7 @@ public sealed class DurableDeliveryTests : DurableSpec
     }
 
     [Fact]
-    public void Expiry_releases_a_stuck_handler_and_frees_the_payload()
+    public void Expiry_releases_a_stuck_handler_and_leaves_the_payload_only_at_the_sender()
     {
         Serve(Edge, "stuck", seconds: 10_000);
         Serve(Edge);
@@ -114,7 +114,7 @@ public sealed class DurableDeliveryTests : DurableSpec
         Assert.InRange(SecondsOf(() => Fails(MeshErrors.Expired, () => AwaitReceipt(stuck))), 19, 21);
         AwaitReceipt(next);
         Pass(5);
-        Assert.Equal(0, World.Peers.Sum(Bodies));
+        Assert.Equal([1, 0, 0], World.Peers.Select(Bodies));
     }
 
     [Fact]

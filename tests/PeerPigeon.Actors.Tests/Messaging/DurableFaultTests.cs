@@ -135,7 +135,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     }
 
     [Fact]
-    public void Only_waiting_messages_count_towards_the_quota_and_all_storage_is_freed()
+    public void Expired_messages_make_way_in_the_quota_and_a_purge_frees_all_storage()
     {
         Edge.Crash();
         for (var i = 0; i < 100; i++)
@@ -147,6 +147,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Pass(5);
         Assert.Equal((0, 0, 100), UsageOf(Office).Outgoing.Select(depth => (depth.Waiting, depth.Bytes, depth.Expired)).Single());
         Assert.Equal(0, Carrier.State!.Disk.QueueRows);
+        Assert.Equal(100 - UsageOf(Office).Outgoing[0].Evicted, World.Run(() => Office.Mesh.Queue.PurgeFailedAsync()));
         Office.ClockOffset = TimeSpan.FromDays(7.1);
         Restart(Office);
         Pass(5);

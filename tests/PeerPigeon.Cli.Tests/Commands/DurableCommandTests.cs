@@ -70,6 +70,22 @@ public sealed class DurableCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Expired_message_to_all_keeps_its_content_until_it_is_handled()
+    {
+        JToken sent = await _office.RunAsync("enqueueAll", new { topic = "jobs", content = new { n = 1 }, expiresInSeconds = 1 });
+        var messageId = (string)sent["messageId"]!;
+        Assert.Equal($"{_peers.Second.PeerId}", (string?)Assert.Single(sent["addressees"]!));
+        Assert.Equal(messageId, await ReceiptAsync(MeshErrors.Expired));
+        Assert.Equal(1, (int)(await _office.RunAsync("queueGet", new { messageId }))["content"]!["n"]!);
+
+        Assert.Equal(1, (int)(await _office.RunAsync("queueRetry", new { all = true, noExpiry = true }))["retried"]!);
+        await using IAsyncDisposable handler = _peers.Second.Handle<JToken, bool>("jobs", (_, _) => Task.FromResult(true));
+
+        JToken handled = await _office.RunAsync("queueGet", new { messageId, wait = 60 });
+        Assert.Equal(("handled", null), ((string?)handled["state"], handled["content"]));
+    }
+
+    [Fact]
     public async Task Duplicate_of_a_finished_message_gets_its_receipt()
     {
         EnqueuedMessage earlier = await _peers.First.EnqueueAsync(To.Any, "jobs", 1, TimeSpan.FromHours(1), new() { DeduplicationKey = "k" });

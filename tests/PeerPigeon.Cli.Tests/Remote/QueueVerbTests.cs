@@ -34,13 +34,37 @@ public sealed class QueueVerbTests : IAsyncLifetime
         Assert.True(Printable.Is(row), row);
         string[] summary = await RunAsync(0);
         Assert.Equal(["outgoing:", "addressee", "edge", "incoming:", "custody:"], summary.Select(line => line.Split(' ')[0]));
-        Assert.Matches("^edge +0 .* - +1 +1 +0 +0 +0$", summary[2]);
+        Assert.Matches("^edge +0 .* - +1 +1 +0 +0 +0 +1$", summary[2]);
 
         Assert.Equal([$"{id} dead"], await RunAsync(1, "cancel", id));
         Assert.Equal([$"{id} waiting"], await RunAsync(0, "retry", id));
         Assert.Equal("dead", (string?)Screen.Parse(Assert.Single(await RunAsync(1, "show", id, "--wait", "60", "--json")))["state"]);
         Assert.Equal(["1 dead letter purged"], await RunAsync(0, "purge", id));
         Assert.Equal(["no messages"], await RunAsync(0, "list", "--state", "dead"));
+    }
+
+    [Fact]
+    public async Task Rejected_message_to_all_shows_its_content_and_is_retried_in_bulk()
+    {
+        var isFixed = false;
+        await using IAsyncDisposable handler = _peers.Second.Handle<string, bool>("recall", (_, message, _) =>
+        {
+            if (!Volatile.Read(ref isFixed))
+                message.Reject("unknown article");
+            return Task.FromResult(true);
+        });
+        string id = (await RunAsync(1, "add", "recall", "\"47\\u001b11\"", "--to-all", "--no-expiry", "--dedup-key", "r-1", "--wait", "60"))[0];
+
+        string[] shown = await RunAsync(0, "show", id);
+        Assert.All(shown, line => Assert.True(Printable.Is(line), line));
+        Assert.Contains(shown, line => line.StartsWith("content: \"47", StringComparison.Ordinal));
+        var part = Screen.Parse(Assert.Single(await RunAsync(0, "list", "--parent", id, "--json")));
+        Assert.Equal(("edge", "rejected", null), ((string?)part["addressee"], (string?)part["state"], (long?)part["expiresAt"]));
+        Assert.Equal(["0 dead letters purged"], await RunAsync(0, "purge", "--all"));
+
+        Volatile.Write(ref isFixed, true);
+        Assert.Equal(["1 message retried"], await RunAsync(0, "retry", "--all", "--topic", "recall", "--expires-in", "600"));
+        Assert.Equal(1, (int)Screen.Parse(Assert.Single(await RunAsync(0, "show", id, "--wait", "60", "--json")))["parts"]!["handled"]!);
     }
 
     [Fact]
@@ -62,7 +86,8 @@ public sealed class QueueVerbTests : IAsyncLifetime
     public async Task Unclear_selection_is_a_usage_error()
     {
         foreach (string line in (string[])["purge", "purge 1 --all", "purge --to edge --all", "add jobs 1", "add jobs 1 --to edge --any-worker",
-            "add jobs 1 --tag role", "list --state gone", "lst", "cancel"])
+            "add jobs 1 --tag role", "list --state gone", "lst", "cancel", "retry", "retry 1 --no-expiry", "retry --all --state waiting",
+            "add jobs 1 --to-all --any-worker", "add jobs 1 --to edge --no-expiry --expires-in 5"])
         {
             Assert.Empty(await RunAsync(2, line.Split(' ')));
             Assert.StartsWith("pigeon queue", _error, StringComparison.Ordinal);

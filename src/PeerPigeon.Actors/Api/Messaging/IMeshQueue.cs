@@ -5,13 +5,17 @@ namespace PeerPigeon.Actors;
 /// <summary>Inspects and manages the durable messages that this peer has enqueued (docs/durable-messages.md). It also works offline.</summary>
 public interface IMeshQueue
 {
-    /// <summary>Lists waiting messages, dead letters and recently finished messages, oldest first.</summary>
+    /// <summary>Lists waiting messages, failed messages and recently finished messages, oldest first.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: <see cref="QueueQuery.After"/> is not a message id.</exception>
     Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Describes one message that <see cref="ListAsync"/> would list.</summary>
+    /// <summary>Describes one message that <see cref="ListAsync"/> would list, or one that was sent to several addressees.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>.</exception>
     Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken = default);
+
+    /// <summary>Reads the value and the headers of a message that is waiting or has failed.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.BadContent"/>: it is damaged.</exception>
+    Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default) => throw NotSupported();
 
     /// <summary>Counts the messages of each addressee, and those that this peer stores for other senders.</summary>
     Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default);
@@ -24,16 +28,25 @@ public interface IMeshQueue
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>.</exception>
     Task<QueueState> CancelAsync(string messageId, CancellationToken cancellationToken = default);
 
-    /// <summary>Enqueues a dead letter again, behind the waiting messages. It keeps its id, and its attempts and lifetime start again.</summary>
-    /// <remarks>If its addressee has been removed from a managed network, it goes to the member that has the name now.</remarks>
+    /// <summary>Enqueues a dead, rejected or expired message again, behind the waiting ones. Its attempts and lifetime start again.</summary>
+    /// <remarks>It keeps its id. If its addressee has been removed from a managed network, it goes to the member that has the name now.</remarks>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it is not a dead letter; <see cref="MeshErrors.StoreFull"/>;
+    /// <see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it has not failed, or was evicted; <see cref="MeshErrors.StoreFull"/>;
     /// <see cref="MeshErrors.UnknownPeer"/>; <see cref="MeshErrors.Forbidden"/>.
     /// </exception>
     Task RetryAsync(string messageId, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes one dead letter.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it is not a dead letter.</exception>
+    /// <summary>Retries failed messages in the order in which they were first enqueued.</summary>
+    /// <param name="query">Selects them. The default is all.</param>
+    /// <param name="expiresIn">Their new lifetime, or <see cref="Timeout.InfiniteTimeSpan"/>. By default, each gets its former one.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>How many were retried.</returns>
+    /// <exception cref="MeshException">Some could not be retried, for a reason of <see cref="RetryAsync"/>. The others were.</exception>
+    Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default) =>
+        throw NotSupported();
+
+    /// <summary>Deletes one dead, rejected or expired message.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>; <see cref="MeshErrors.Conflict"/>: it has not failed.</exception>
     Task PurgeAsync(string messageId, CancellationToken cancellationToken = default);
 
     /// <summary>Deletes the dead letters of one addressee, or all of them.</summary>
@@ -41,6 +54,14 @@ public interface IMeshQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>How many were deleted.</returns>
     Task<int> PurgeAllAsync(To? to = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Deletes dead, rejected and expired messages.</summary>
+    /// <param name="query">Selects them. The default is all.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>How many were deleted.</returns>
+    Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) => throw NotSupported();
+
+    private static NotSupportedException NotSupported() => new("this implementation of IMeshQueue does not keep failed messages");
 }
 
 /// <summary>The state of a durable message, as its sender knows it.</summary>
@@ -77,6 +98,9 @@ public sealed record QueueQuery
     /// <summary>The state. The default, null, selects all.</summary>
     public QueueState? State { get; init; }
 
+    /// <summary>Selects the messages to the single addressees of <see cref="IPeerPigeonMesh.EnqueueAllAsync"/>, by the id that it returned.</summary>
+    public string? ParentId { get; init; }
+
     /// <summary>The id of the last message of the previous page.</summary>
     public string? After { get; init; }
 
@@ -110,13 +134,25 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
     /// <summary>Its size, as quotas count it.</summary>
     public int Bytes { get; init; }
 
+    /// <summary>Whether its content is kept, so that it can be read and, if it has failed, retried.</summary>
+    public bool HasContent { get; init; }
+
+    /// <summary>If it was sent to several addressees, the id of the whole message, which they all see; otherwise null.</summary>
+    public string? ParentId { get; init; }
+
+    /// <summary>
+    /// For such a whole message, the number of addressees in each state; otherwise null. Its own state is the first that any of them has, of
+    /// waiting, dead, rejected, expired, cancelled and handled.
+    /// </summary>
+    public IReadOnlyDictionary<QueueState, int>? Parts { get; init; }
+
     /// <summary>For a waiting message, how many other members have confirmed a copy since this peer started.</summary>
     public int Copies { get; init; }
 
     /// <summary>When it was enqueued.</summary>
     public DateTimeOffset EnqueuedAt { get; init; }
 
-    /// <summary>When it expires.</summary>
+    /// <summary>When it expires; <see cref="DateTimeOffset.MaxValue"/> if it does not.</summary>
     public DateTimeOffset ExpiresAt { get; init; }
 
     /// <summary>When the sender learned the outcome; null while it is waiting.</summary>
@@ -150,6 +186,12 @@ public sealed record QueueDepth(string Member, PeerId? Id)
 
     /// <summary>The number of dead letters that are kept now.</summary>
     public int Dead { get; init; }
+
+    /// <summary>The number of dead, rejected and expired messages that are kept now, and can be retried.</summary>
+    public int Failed { get; init; }
+
+    /// <summary>The number of rejected and expired messages whose content was erased, because the quota needed the room.</summary>
+    public long Evicted { get; init; }
 
     /// <summary>The number of handled messages.</summary>
     public long Handled { get; init; }

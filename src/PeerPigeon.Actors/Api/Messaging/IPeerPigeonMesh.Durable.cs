@@ -14,11 +14,12 @@ public partial interface IPeerPigeonMesh
     /// </remarks>
     /// <param name="to">
     /// The name or id of a member that this peer has seen before. With a tag or <see cref="To.Any"/>, the message is work: this peer assigns it to
-    /// one matching handler or member of a subscription group, in no particular order.
+    /// one matching handler or member of a subscription group, in no particular order. <see cref="To.All"/> means
+    /// <see cref="EnqueueAllAsync"/>.
     /// </param>
     /// <param name="topic">Tokens separated by dots.</param>
     /// <param name="value">The value, of at most 1 MiB when serialized.</param>
-    /// <param name="expiresIn">How long the message may wait, up to 365 days.</param>
+    /// <param name="expiresIn">How long the message may wait, up to 365 days, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <param name="options">Headers, deduplication key, attempt limit and order. The options for requests do not apply.</param>
     /// <param name="cancellationToken">Cancels the wait. <see cref="IMeshQueue.CancelAsync"/> recalls a message.</param>
     /// <exception cref="MeshException">
@@ -29,7 +30,25 @@ public partial interface IPeerPigeonMesh
         To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         throw NoMessaging();
 
+    /// <summary>Sends a durable message to every other member of a selection, including those that are absent.</summary>
+    /// <remarks>
+    /// It is enqueued for all of them or for none, and its value is stored once. The returned id shows, awaits, cancels and retries it for all.
+    /// The addressees are those in the roster of a managed network, or else those that this peer has seen with a state directory. Tags are those
+    /// that it saw last. Members that may not subscribe to the topic, and those that join later, get nothing.
+    /// </remarks>
+    /// <param name="to"><see cref="To.All"/>, a role or a tag.</param>
+    /// <param name="topic">Tokens separated by dots.</param>
+    /// <param name="value">The value, of at most 1 MiB when serialized.</param>
+    /// <param name="expiresIn">How long the message may wait, up to 365 days, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="options">Headers, deduplication key, attempt limit and order.</param>
+    /// <param name="cancellationToken">Cancels the wait. <see cref="IMeshQueue.CancelAsync"/> recalls a message.</param>
+    /// <exception cref="MeshException">As <see cref="EnqueueAsync"/>. <see cref="MeshErrors.UnknownPeer"/>: no member matches.</exception>
+    Task<EnqueuedMessage> EnqueueAllAsync<T>(
+        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NoMessaging();
+
     /// <summary>Waits until the addressee has handled a durable message of this peer. It also works after a restart.</summary>
+    /// <remarks>With several addressees, it waits for the outcome at each, and fails unless all have handled the message.</remarks>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.Expired"/>: no receipt came in time; <see cref="MeshErrors.Rejected"/>, <see cref="MeshErrors.BadContent"/> or
     /// <see cref="MeshErrors.NoState"/>: the addressee rejected it; <see cref="MeshErrors.Cancelled"/>; <see cref="MeshErrors.Dead"/>;
@@ -41,10 +60,13 @@ public partial interface IPeerPigeonMesh
 
 /// <summary>A durable message that is on the sender's disk.</summary>
 /// <param name="MessageId">Identifies it in <see cref="IPeerPigeonMesh.WaitForReceiptAsync"/> and <see cref="TopicMessage{T}.MessageId"/>.</param>
-/// <param name="To">The id of the addressee. For a work queue, it is the default id, which is all zeros.</param>
-/// <param name="ExpiresAt">When it expires, on the sender's clock.</param>
+/// <param name="To">The id of the addressee. For a work queue or several addressees, it is the default id, which is all zeros.</param>
+/// <param name="ExpiresAt">When it expires, on the sender's clock; <see cref="DateTimeOffset.MaxValue"/> if it does not.</param>
 public sealed record EnqueuedMessage(string MessageId, PeerId To, DateTimeOffset ExpiresAt)
 {
     /// <summary>Whether this is an earlier message with the same <see cref="CallOptions.DeduplicationKey"/>, so nothing was enqueued.</summary>
     public bool IsDuplicate { get; init; }
+
+    /// <summary>The addressees of <see cref="IPeerPigeonMesh.EnqueueAllAsync"/>; otherwise empty.</summary>
+    public IReadOnlyList<PeerId> Addressees { get; init; } = [];
 }

@@ -12,8 +12,10 @@ public readonly record struct To
     /// <summary>Any member: a request goes to one that handles its topic.</summary>
     public static To Any => default;
 
-    /// <summary>Every member. It is the same selection as <see cref="Any"/>; the method decides whether one or all are used.</summary>
-    public static To All => default;
+    /// <summary>Every member. A durable message goes to each of them. Other calls treat it like <see cref="Any"/>.</summary>
+    public static To All => new() { IsAll = true };
+
+    internal bool IsAll { get; private init; }
 
     internal string? MemberName { get; private init; }
 
@@ -71,6 +73,9 @@ public readonly record struct To
 
     /// <inheritdoc cref="Labels.NormalizeName" />
     internal static string? NormalizeName(string? name) => name is null ? null : Labels.NormalizeName(name);
+
+    /// <summary>The work queue with the same members, which is <see cref="Any"/> unless it has a tag or a role.</summary>
+    internal To AsWorkQueue() => new() { RequiredTag = RequiredTag, RequiredRole = RequiredRole };
 
     /// <summary>The members that a leaf has to learn in order to make this selection.</summary>
     /// <param name="topic">The topic that they handle, or null. It is ignored for one member, whose missing handler must be reported.</param>

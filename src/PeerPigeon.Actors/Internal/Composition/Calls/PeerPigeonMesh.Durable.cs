@@ -5,36 +5,20 @@ namespace PeerPigeon.Actors;
 
 public sealed partial class PeerPigeonMesh
 {
-    IMeshQueue IPeerPigeonMesh.Queue => field ??= new QueueCalls(_calls);
+    IMeshQueue IPeerPigeonMesh.Queue => field ??= new QueueCalls(_calls, _view);
 
     internal QueueView QueueView => _view.Queue;
 
     /// <summary>The id that the state directory remembers for a name.</summary>
     internal async Task<PeerId?> FindPinnedIdAsync(string name) => (await AskQueuesAsync<PinnedId>(new GetPinnedId(name), CancellationToken.None)).Id;
 
-    async Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAsync<T>(
-        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken)
-    {
-        if (expiresIn <= TimeSpan.Zero || expiresIn > DurableId.MaxLifetime)
-            throw new ArgumentOutOfRangeException(nameof(expiresIn), expiresIn, "expiresIn must be positive and at most 365 days");
-        cancellationToken.ThrowIfCancellationRequested();
-        options ??= CallOptions.Default;
-        var operation = SendOperation.Enqueue(topic, _view);
-        try
-        {
-            TopicPayload payload = _messaging.Payload(topic, value, options, isDurable: true);
-            return await AskQueuesAsync<EnqueuedMessage>(new Enqueue(to, payload, expiresIn, options), cancellationToken);
-        }
-        catch (Exception error)
-        {
-            operation.Fail(error);
-            throw;
-        }
-        finally
-        {
-            operation.End();
-        }
-    }
+    Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAsync<T>(
+        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken) =>
+        EnqueueAsync(to, to.IsAll, topic, value, expiresIn, options ?? CallOptions.Default, cancellationToken);
+
+    Task<EnqueuedMessage> IPeerPigeonMesh.EnqueueAllAsync<T>(
+        To to, string topic, T value, TimeSpan expiresIn, CallOptions? options, CancellationToken cancellationToken) =>
+        EnqueueAsync(to, isForAll: true, topic, value, expiresIn, options ?? CallOptions.Default, cancellationToken);
 
     async Task IPeerPigeonMesh.WaitForReceiptAsync(string messageId, CancellationToken cancellationToken)
     {
@@ -54,10 +38,51 @@ public sealed partial class PeerPigeonMesh
         }
     }
 
-    // A peer that is still joining may be about to learn of the addressee or the message, so such a call gets a second try.
-    private async Task<T> AskQueuesAsync<T>(ICommand command, CancellationToken cancellationToken)
+    private async Task<EnqueuedMessage> EnqueueAsync<T>(
+        To to, bool isForAll, string topic, T value, TimeSpan expiresIn, CallOptions options, CancellationToken cancellationToken)
     {
-        MeshProtocol.UseStorage call = new(command) { Network = command is Enqueue enqueue ? enqueue.Options.Network ?? OriginalNetworkName : null };
+        long lifetime = DurableId.LifetimeOf(expiresIn);
+        cancellationToken.ThrowIfCancellationRequested();
+        var operation = SendOperation.Enqueue(topic, _view);
+        try
+        {
+            Enqueue command = new(to, _messaging.Payload(topic, value, options, isDurable: true), lifetime, options) { IsForAll = isForAll };
+            NetworkName home = options.Network ?? OriginalNetworkName;
+            if (isForAll)
+                await LearnSelectionAsync(to, cancellationToken);
+            return await AskQueuesAsync<EnqueuedMessage>(command, cancellationToken, home);
+        }
+        catch (Exception error)
+        {
+            operation.Fail(error);
+            throw;
+        }
+        finally
+        {
+            operation.End();
+        }
+    }
+
+    // A leaf knows only the members that it has asked for, and a peer that is joining only those that have arrived.
+    private async Task LearnSelectionAsync(To members, CancellationToken cancellationToken)
+    {
+        MeshStatus status = _view.Status;
+        if (!Volatile.Read(ref _isActive) || status.IsInFallbackMode || (status.NodeType != NodeType.Leaf && Storage.CatchUp != CatchUpState.Pending))
+            return;
+        try
+        {
+            await _messaging.WaitUntilKnownAsync(members, cancellationToken);
+        }
+        catch (MeshException)
+        {
+            // The message goes to the members that are known, and the result lists them.
+        }
+    }
+
+    // A peer that is still joining may be about to learn of the addressee or the message, so such a call gets a second try.
+    private async Task<T> AskQueuesAsync<T>(ICommand command, CancellationToken cancellationToken, NetworkName? begunIn = null)
+    {
+        MeshProtocol.UseStorage call = new(command) { Network = begunIn };
         try
         {
             return await _calls.PublishAsync<T>(call, cancellationToken);

@@ -1,15 +1,19 @@
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Implements <see cref="IMeshQueue"/> with calls to the storage actor.</summary>
-internal sealed class QueueCalls(MeshCalls calls) : IMeshQueue
+internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
 {
     public async Task<IReadOnlyList<QueuedMessage>> ListAsync(QueueQuery? query = null, CancellationToken cancellationToken = default) =>
         await AskAsync<QueuedMessage[]>(new ListQueue(query ?? new()), cancellationToken);
 
     public Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken = default) =>
         AskAsync<QueuedMessage>(new GetMessage(Required(messageId)), cancellationToken);
+
+    public async Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default) =>
+        new(await AskAsync<TopicPayload>(new GetContent(Required(messageId)), cancellationToken), view.Serializer);
 
     public Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default) =>
         AskAsync<QueueUsage>(new GetQueueUsage(), cancellationToken);
@@ -18,13 +22,22 @@ internal sealed class QueueCalls(MeshCalls calls) : IMeshQueue
         AskAsync<QueueState>(new CancelMessage(Required(messageId)), cancellationToken);
 
     public Task RetryAsync(string messageId, CancellationToken cancellationToken = default) =>
-        AskAsync<Done>(new RetryMessage(Required(messageId)), cancellationToken);
+        AskAsync<Total>(new RetryMessages(Required(messageId), new(), Lifetime: null), cancellationToken);
+
+    public async Task<int> RetryAllAsync(FailedQuery? query = null, TimeSpan? expiresIn = null, CancellationToken cancellationToken = default)
+    {
+        RetryMessages command = new(MessageId: null, query ?? new(), expiresIn is { } lifetime ? DurableId.LifetimeOf(lifetime) : null);
+        return (int)(await AskAsync<Total>(command, cancellationToken)).Value;
+    }
 
     public Task PurgeAsync(string messageId, CancellationToken cancellationToken = default) =>
-        AskAsync<Total>(new PurgeMessages(Required(messageId), To: null), cancellationToken);
+        AskAsync<Total>(new PurgeMessages(Required(messageId), new()), cancellationToken);
 
-    public async Task<int> PurgeAllAsync(To? to = null, CancellationToken cancellationToken = default) =>
-        (int)(await AskAsync<Total>(new PurgeMessages(MessageId: null, to), cancellationToken)).Value;
+    public Task<int> PurgeAllAsync(To? to = null, CancellationToken cancellationToken = default) =>
+        PurgeFailedAsync(new() { To = to, State = QueueState.Dead }, cancellationToken);
+
+    public async Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) =>
+        (int)(await AskAsync<Total>(new PurgeMessages(MessageId: null, query ?? new()), cancellationToken)).Value;
 
     private static string Required(string messageId) => messageId ?? throw new ArgumentNullException(nameof(messageId));
 

@@ -29,6 +29,12 @@ internal static class QueueMeters
         meter.CreateObservableUpDownCounter(
             "peerpigeon.queue.dead_letters", () => Measure(ByAddressee(), depths => depths.Sum(depth => (long)depth.Dead)), "{message}",
             "Dead letters kept");
+        meter.CreateObservableUpDownCounter(
+            "peerpigeon.queue.failed", () => Measure(ByAddressee(), depths => depths.Sum(depth => (long)depth.Failed)), "{message}",
+            "Dead, rejected and expired messages that are kept to be retried");
+        meter.CreateObservableCounter(
+            "peerpigeon.queue.evicted", () => Measure(ByAddressee(), depths => depths.Sum(depth => depth.Evicted)), "{message}",
+            "Rejected and expired messages whose content was erased to make room");
         meter.CreateObservableCounter(
             "peerpigeon.queue.outcomes",
             () => ByAddressee().SelectMany(series => Outcomes.Select(outcome =>

@@ -126,7 +126,11 @@ internal static class StorageProtocol
     public interface IQueueCommand : ICommand;
 
     /// <summary>Answered with <see cref="EnqueuedMessage"/>.</summary>
-    public sealed record Enqueue(To To, TopicPayload Payload, TimeSpan ExpiresIn, CallOptions Options) : IQueueCommand;
+    public sealed record Enqueue(To To, TopicPayload Payload, long Lifetime, CallOptions Options) : IQueueCommand
+    {
+        /// <summary>Whether it is for every member of the selection, and not for one.</summary>
+        public bool IsForAll { get; init; }
+    }
 
     /// <summary>Answered with an array of <see cref="QueuedMessage"/>.</summary>
     public sealed record ListQueue(QueueQuery Query) : IQueueCommand;
@@ -134,17 +138,20 @@ internal static class StorageProtocol
     /// <summary>Answered with <see cref="QueuedMessage"/>.</summary>
     public sealed record GetMessage(string MessageId) : IQueueCommand;
 
+    /// <summary>Answered with <see cref="TopicPayload"/>.</summary>
+    public sealed record GetContent(string MessageId) : IQueueCommand;
+
     /// <summary>Answered with <see cref="QueueUsage"/>.</summary>
     public sealed record GetQueueUsage : IQueueCommand;
 
     /// <summary>Answered with the <see cref="QueueState"/>.</summary>
     public sealed record CancelMessage(string MessageId) : IQueueCommand;
 
-    /// <summary>Answered with <see cref="Done"/>.</summary>
-    public sealed record RetryMessage(string MessageId) : IQueueCommand;
+    /// <summary>Retries one failed message or, without an id, those of a query. Answered with <see cref="Total"/>.</summary>
+    public sealed record RetryMessages(string? MessageId, FailedQuery Query, long? Lifetime) : IQueueCommand;
 
-    /// <summary>Deletes one dead letter or, without an id, those of a selection. Answered with <see cref="Total"/>.</summary>
-    public sealed record PurgeMessages(string? MessageId, To? To) : IQueueCommand;
+    /// <summary>Deletes one failed message or, without an id, those of a query. Answered with <see cref="Total"/>.</summary>
+    public sealed record PurgeMessages(string? MessageId, FailedQuery Query) : IQueueCommand;
 
     /// <summary>Answered with <see cref="Done"/> when all changes are on the disk.</summary>
     public sealed record CommitQueue : IQueueCommand;

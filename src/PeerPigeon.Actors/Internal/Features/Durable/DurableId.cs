@@ -16,18 +16,28 @@ internal sealed record DurableId(long Sequence, Dot Origin, long Expires)
 
     public const long MaxRetention = (365 * TimeSpan.MillisecondsPerDay) + Retention;
 
+    /// <summary>The expiry and the lifetime of a message that does not expire. It is the year 2500, which version 0.4.0 can still read.</summary>
+    public const long Never = 16_725_225_600_000;
+
     private const ulong MaxNumber = 1UL << 47;
 
     public static TimeSpan MaxLifetime { get; } = TimeSpan.FromDays(365);
 
     public static Comparer<DurableId> BySequence { get; } = Comparer<DurableId>.Create(static (left, right) => left.Rank.CompareTo(right.Rank));
 
-    public DateTimeOffset ExpiresAt => DateTimeOffset.FromUnixTimeMilliseconds(Expires);
+    public DateTimeOffset ExpiresAt => Expires == Never ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(Expires);
 
     /// <summary>When its outcome may be forgotten. The margin covers wrong clocks, and a sender that returns late.</summary>
     public long RetainedUntil => Expires + Retention;
 
     private (long, ulong, long, long) Rank => (Sequence, Origin.Replica, Origin.Number, Expires);
+
+    /// <summary>The lifetime in milliseconds for the <c>expiresIn</c> of a call.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">It is neither infinite nor within the limit.</exception>
+    public static long LifetimeOf(TimeSpan expiresIn) => expiresIn == Timeout.InfiniteTimeSpan ? Never
+        : expiresIn > TimeSpan.Zero && expiresIn <= MaxLifetime ? (long)Math.Ceiling(expiresIn.TotalMilliseconds)
+        : throw new ArgumentOutOfRangeException(
+            nameof(expiresIn), expiresIn, "expiresIn must be positive and at most 365 days, or Timeout.InfiniteTimeSpan for no expiry");
 
     /// <returns>Null unless the text is exactly what <see cref="ToString"/> produces.</returns>
     public static DurableId? Parse(string text)

@@ -21,7 +21,9 @@ internal sealed class DurableQueues
     private readonly Receivers _receivers;
     private readonly DurableInbox _inbox;
     private readonly DurableOutbox _outbox;
+    private readonly FanOutSender _fanOuts;
     private readonly OutboxReports _reports;
+    private readonly OutboxCommands _commands;
     private readonly OfferIntake _intake;
     private readonly WorkDispatcher _dispatcher;
     private readonly WorkRunner _runner;
@@ -49,6 +51,7 @@ internal sealed class DurableQueues
         (_inbox, _outbox) = (new(context, _held, _receivers, Describe), new(context, _addresses, _forwarder, _held, Describe));
         (_v030Inbox, _v030Outbox) = (new(context, documents, _inbox, sync), new(context, documents, _outbox, _forwarder));
         _reports = new(context, _outbox, _forwarder, _v030Outbox.WasHandled);
+        (_fanOuts, _commands) = (new(context, _addresses, _outbox), new(context, _outbox, _reports));
         _intake = new(context, _held, _inbox, _outbox, blocked.Blocks);
         (_dispatcher, _runner) = (new(context, _outbox, _receivers), new(context, _inbox, _receivers));
         _copies = new(context, _forwarder, _v030Outbox.IsWriting);
@@ -109,7 +112,7 @@ internal sealed class DurableQueues
 
         if (command is GetPinnedId pin)
             reply(new PinnedId(_isStarted && _context.Mesh.HasState ? _addresses.FindPin(pin.Name) : null));
-        else if (command is GetReceipt or ListQueue or GetMessage or GetQueueUsage)
+        else if (command is GetReceipt or ListQueue or GetMessage or GetContent or GetQueueUsage)
             ReplyWhenStored(Read(command), reply);
         else
             Change(command, reply);
@@ -181,9 +184,10 @@ internal sealed class DurableQueues
     private bool TryLoad(QueueRow row)
     {
         var fields = new BinaryFieldReader(row.Head);
-        return (RowKind)fields.ReadCount() switch
+        var kind = (RowKind)fields.ReadCount();
+        return kind switch
         {
-            RowKind.Outgoing => _outbox.Load(row.Number, ref fields),
+            RowKind.Outgoing or RowKind.FanOut or RowKind.FanOutPart => _outbox.Load(kind, row.Number, ref fields),
             RowKind.Incoming => _inbox.Load(row.Number, ref fields),
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),
@@ -200,12 +204,13 @@ internal sealed class DurableQueues
                 GetReceipt m => _reports.GetReceipt(m.MessageId),
                 ListQueue m => _reports.List(m.Query),
                 GetMessage m => _reports.Get(m.MessageId),
+                GetContent m => _reports.GetContent(m.MessageId),
                 _ => _monitor.Measure(),
             };
         }
-        catch (MeshException error)
+        catch (Exception error) when (error is MeshException or IOException)
         {
-            return new MeshProtocol.Refused(error.Code, error.Message);
+            return new MeshProtocol.Refused((error as MeshException)?.Code ?? MeshErrors.Busy, error.Message);
         }
     }
 
@@ -227,7 +232,11 @@ internal sealed class DurableQueues
         try
         {
             _calls[call] = reply;
-            if (command is Enqueue enqueue)
+            if (command is Enqueue { IsForAll: true } fanOut)
+                _fanOuts.Enqueue(fanOut, answer => Answer(call, answer));
+            else if (command is RetryMessages retry)
+                _commands.Retry(retry, answer => Answer(call, answer));
+            else if (command is Enqueue enqueue)
                 _outbox.Enqueue(enqueue, answer => Answer(call, answer));
             else if (Apply(command) is var result)
                 _context.Journal.AfterCommit(() => Answer(call, result));
@@ -244,29 +253,13 @@ internal sealed class DurableQueues
             reply(answer);
     }
 
-    private object Apply(IQueueCommand command)
+    private object Apply(IQueueCommand command) => command switch
     {
-        switch (command)
-        {
-            case CancelMessage m:
-                (OutgoingMessage? message, QueueState state) = _reports.Find(m.MessageId);
-                if (message is not null)
-                    _outbox.Cancel(message);
-                return message?.State ?? state;
-            case RetryMessage m:
-                _outbox.Retry(_reports.FindDead(m.MessageId));
-                return new Done();
-            case PurgeMessages m:
-                OutgoingMessage[] dead = m.MessageId is { } id ? [_reports.FindDead(id)]
-                    : [.. _outbox.Table.Dead.Where(one => _reports.Matches(one, m.To))];
-                Array.ForEach(dead, _outbox.Table.Delete);
-                return new Total(dead.Length);
-            case CommitQueue:
-                return new Done();
-            default:
-                throw new InvalidOperationException($"{command.GetType().Name} is not a queue command");
-        }
-    }
+        CancelMessage m => _commands.Cancel(m.MessageId),
+        PurgeMessages m => _commands.Purge(m),
+        CommitQueue => new Done(),
+        _ => throw new InvalidOperationException($"{command.GetType().Name} is not a queue command"),
+    };
 
     private void OnPacket(PeerId member, QueuePacket packet, TimeSpan age, QueueSessions.Channel? channel)
     {

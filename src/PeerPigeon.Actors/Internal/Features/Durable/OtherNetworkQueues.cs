@@ -49,9 +49,12 @@ internal sealed class OtherNetworkQueues
         {
             var fields = new BinaryFieldReader(row.Head);
             var kind = (RowKind)fields.ReadCount();
-            OutgoingMessage? own = kind == RowKind.Outgoing ? OutgoingMessage.Read(row.Number, ref fields, static text => text) : null;
-            if (own is not null)
-                _enqueued[own.MessageId] = network;
+            if (kind == RowKind.FanOutPart)
+                OutgoingMessage.ReadPart(ref fields);
+            bool isOwn = kind is RowKind.Outgoing or RowKind.FanOutPart;
+            OutgoingMessage? own = isOwn ? OutgoingMessage.Read(row.Number, ref fields, static text => text) : null;
+            if ((kind == RowKind.FanOut ? FanOut.Read(row.Number, ref fields)?.Id : own?.MessageId) is { } id)
+                _enqueued[id] = network;
             if (own is { HasBody: true } || kind == RowKind.Incoming)
                 waiting++;
         }

@@ -30,7 +30,8 @@ internal sealed class QueueMonitor
             usage with { Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody) };
         _context.Queue.Warning = (_outgoing.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
             ? $"{shortage}; pigeon queue shows what is waiting"
-            : _outgoing.Dead.Count is > 0 and var dead ? $"{dead} durable messages are dead letters; retry or purge them with pigeon queue"
+            : _outgoing.Failed.Count is > 0 and var failed
+                ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"
             : null;
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>

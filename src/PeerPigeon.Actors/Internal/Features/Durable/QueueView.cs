@@ -8,7 +8,7 @@ internal sealed class QueueView
     /// <summary>Computes the usage from the latest snapshot, with ages as of now. Null until the messages have been loaded.</summary>
     internal volatile Func<QueueUsage>? Usage;
 
-    /// <summary>Why an operator should look at the queues: a quota is nearly reached, or there are dead letters. Otherwise null.</summary>
+    /// <summary>Why an operator should look at the queues: a quota is nearly reached, or messages have failed. Otherwise null.</summary>
     internal volatile string? Warning;
 
     /// <summary>Replaced whenever a home network is loaded.</summary>

@@ -27,7 +27,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private readonly SendQueue _controls = new(mesh.Settings.Link.QueueBytes);
     private readonly SendQueue _routed = new(mesh.Settings.Link.QueueBytes);
-    private readonly Queue<OutgoingFrame> _messages = [];      // never shed: the router holds further broadcasts back, and binary messages are refused
+    private readonly Queue<OutgoingFrame> _messages = [];      // never shed: the router holds broadcasts back, and binary messages are refused
     private readonly BacklogFeed _backlog = new(remote.Id, router);
     private readonly FlowQueue _datagrams = new();
     private long _messageBytes;

@@ -102,7 +102,8 @@ internal sealed class CatchUpSources(
         PeerId[] needed = [.. candidates.Concat(custodians ?? [])];
         foreach (PeerId member in needed.Where(member => _sources.TryAdd(member, Source.Asked)))
             compareWith(member);
-        if ((hasComplete || (isListed && hasAny && !AwaitsSilent(candidates))) && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
+        if ((hasComplete || (isListed && hasAny && !AwaitsSilent(candidates)))
+            && custodians is not null && needed.All(member => _sources[member] != Source.Asked)
             && (custodians.Length == 0 || custodians.Any(custodian => _sources[custodian] != Source.Unreachable)))
         {
             (_referred, _isEstablished, _awaitedSince) = (null, _isEstablished || hasComplete, null);

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Remembers the id and public key behind each name, in notes that are not replicated. A name is pinned to the first id seen.</summary>
+/// <summary>Remembers the id, public key and tags behind each name, in local notes. A name is pinned to the first id seen.</summary>
 internal sealed class AddressBook(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes)
 {
     private const string Label = QueueKey.Prefix + "names";
@@ -15,7 +15,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     private readonly HashSet<string> _unsaved = new(StringComparer.Ordinal);
     private readonly Dictionary<PeerIdentity, bool> _isV030 = [];
-    private Dictionary<string, (PeerId, bool)> _observed = new(StringComparer.Ordinal);
+    private Dictionary<string, (PeerId, bool, string)> _observed = new(StringComparer.Ordinal);
     private ImmutableArray<MemberFact> _observedMembers = [];
     private Dictionary<PeerIdentity, MemberFact>? _present;
     private long _revision;
@@ -34,23 +34,27 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public void Observe()
     {
         _isV030.Clear();
-        if (_observedMembers == Members || Mesh.Ports.Managed is not null)
+        if (_observedMembers == Members)
             return;
-        Dictionary<string, (PeerId, bool)> before = _observed;
+        Dictionary<string, (PeerId, bool, string)> before = _observed;
         (_observed, _observedMembers, _present) = (new(StringComparer.Ordinal), Members, null);
 
-        // A member without a state directory cannot be an addressee, so its claim of a name changes nothing.
+        // A member without a state directory cannot be an addressee, so its claim of a name changes nothing. A roster has all but the tags.
+        bool isManaged = Mesh.Ports.Managed is not null;
         foreach (IGrouping<string, MemberFact> claims in Members
-            .Where(member => member is { IsProven: true, Profile: { Name: not null, HasState: true } })
-            .GroupBy(member => member.Profile!.Name!, Labels.NameComparer).Where(claims => claims.Count() == 1))
+            .Where(member => member is { IsProven: true, Profile.HasState: true })
+            .GroupBy(member => (isManaged ? null : member.Profile!.Name) ?? member.Id.ToLowerCase().ToString(), Labels.NameComparer)
+            .Where(claims => claims.Count() == 1))
         {
             MemberFact member = claims.First();
-            (PeerId id, bool isV030) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsV030(member));
-            if (before.GetValueOrDefault(claims.Key) == (id, isV030) || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
+            (PeerId id, bool isV030, string tags) = _observed[claims.Key] = (member.Id.ToLowerCase(), IsV030(member), TextOf(member.Profile!.Tags));
+            if (before.GetValueOrDefault(claims.Key) == (id, isV030, tags) || Mesh.Ports.PeerKeys.Identity.Find(id) is not { } key)
                 continue;
             Address? known = Find(claims.Key);
-            if (known is not null || Addresses.Count < MaxObserved)
-                Save(claims.Key, new(id, key, HasState: true, known?.Pinned ?? id, isV030));
+            if (known?.Tags != tags)
+                Retag(id, tags);
+            if (known is not null || (Addresses.Count < MaxObserved && (!isManaged || member.Profile.Tags.Count > 0)))
+                Save(claims.Key, new(id, key, HasState: true, known?.Pinned ?? id, isV030) { Tags = tags });
         }
 
         // The same member may also be known by its id, or by a former name.
@@ -88,15 +92,53 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         if (!found.HasState)
             throw NoState($"the {to}");
         if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)
+            throw NameChanged($"the name '{name}'", known.Pinned, found.Id);
+        Address? own = Find(name);
+        string? tags = to.MemberName is not null && Present.GetValueOrDefault(found.Id)?.Profile is { } profile ? TextOf(profile.Tags)
+            : own?.Id == found.Id ? own.Tags
+            : null;
+        Save(name, found with { Pinned = found.Id, Tags = tags });
+        return (found.Id, found.Key);
+    }
+
+    /// <summary>The other members of a selection, whether they are present or not. There is at least one.</summary>
+    /// <exception cref="MeshException">None is known, or the name of one has changed its id.</exception>
+    public (PeerId Id, string Key)[] ResolveAll(To to, bool acceptsChange)
+    {
+        if (to.IsSingle)
+            return [Resolve(to, acceptsChange)];
+        Dictionary<PeerId, string> found = [];
+        if (Mesh.Ports.Managed is { } managed)
         {
-            throw new MeshException(
-                MeshErrors.NameChanged,
-                $"the name '{name}' belonged to {known.Pinned}, and was last seen with {found.Id}; "
-                + "if that is expected, enqueue once with CallOptions.AcceptChangedId, or address the member by its id");
+            foreach (RosterEntry member in managed.Roster.Members.Where(member => Matches(member.Id, Find($"{member.Id}"), member.Roles)))
+                found[member.Id] = member.Admission.Statement.SubjectKeyText;
+        }
+        else
+        {
+            // An entry by id without tags is that of a replaced machine, or repeats an entry by name.
+            foreach ((string item, Address known) in Addresses
+                .Where(entry => (entry.Value.Tags is not null || entry.Key != ItemOf($"{entry.Value.Id}")) && Matches(entry.Value.Id, entry.Value))
+                .ToArray())
+            {
+                if (known.Pinned != known.Id && !acceptsChange)
+                    throw NameChanged("a name in the selection", known.Pinned, known.Id);
+                SaveItem(item, known with { Pinned = known.Id });
+                found[known.Id] = known.Key;
+            }
+
+            foreach (MemberFact member in Members.Where(member => member is { IsProven: true, Profile.HasState: true } && Matches(member.Id, null)))
+            {
+                if (Describe(member.Id, hasState: true) is { } present)
+                    found[present.Id] = present.Key;
+            }
         }
 
-        Save(name, found with { Pinned = found.Id });
-        return (found.Id, found.Key);
+        return found.Count > 0 ? [.. found.Select(member => (member.Key, member.Value)).OrderBy(member => member.Key)] : throw new MeshException(
+            MeshErrors.UnknownPeer,
+            $"this peer has never seen another {to} with a state directory in '{table.Network}'; check the spelling, or run both at the same time once");
+
+        bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self)
+            && to.Matches(id, name: null, Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : TagsOf(known?.Tags), roles);
     }
 
     /// <summary>The id that a name is pinned to. The application uses the name, so it is added even if the table is full.</summary>
@@ -110,6 +152,16 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
+
+    private static MeshException NameChanged(string name, PeerId pinned, PeerId seen) => new(
+        MeshErrors.NameChanged,
+        $"{name} belonged to {pinned}, and was last seen with {seen}; "
+        + "if that is expected, enqueue once with CallOptions.AcceptChangedId, or address the member by its id");
+
+    private static string TextOf(IReadOnlyDictionary<string, string> tags) => string.Join('\n', tags.Select(tag => $"{tag.Key}={tag.Value}"));
+
+    private static Dictionary<string, string> TagsOf(string? text) => (text ?? "").Split('\n').Select(line => line.Split('=', 2))
+        .Where(tag => tag.Length == 2).DistinctBy(tag => tag[0]).ToDictionary(tag => tag[0], tag => tag[1], StringComparer.Ordinal);
 
     private static bool IsV030(MemberFact member) => !member.Capabilities.Contains(Capabilities.Queue);
 
@@ -144,11 +196,18 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private Address? Describe(PeerId id, bool hasState) =>
         writes.FindPublicKey(id) is { } key ? new(id.ToLowerCase(), key, hasState, id.ToLowerCase(), IsV030(id)) : null;
 
+    // A member that has changed its name has several entries.
+    private void Retag(PeerId id, string tags)
+    {
+        foreach ((string item, Address known) in Addresses.Where(entry => entry.Value.Id == id && entry.Value.Tags is not null).ToArray())
+            SaveItem(item, known with { Tags = tags });
+    }
+
     // The member that had the name stays reachable by its id.
     private void Save(string name, Address address)
     {
         if (Find(name) is { } former && former.Id != address.Id && former.Id == former.Pinned)
-            SaveItem(ItemOf(former.Id.ToString()), former);
+            SaveItem(ItemOf(former.Id.ToString()), former with { Tags = null });
         SaveItem(ItemOf(name), address);
     }
 
@@ -157,7 +216,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         if (!_unsaved.Remove(item) && Addresses.GetValueOrDefault(item) == address)
             return;
         Addresses[item] = address;
-        RawJson value = RawJson.From(new JArray(address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsV030));
+        RawJson value = RawJson.From(new JArray(
+            address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsV030, new JValue(address.Tags)));
         try
         {
             EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
@@ -179,7 +239,10 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             if (table.Cache.Find(note)?.Entry.Value.ToToken() is JArray { Count: >= 4 } row)
             {
                 addresses[note.Item] = new(
-                    PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!), row.Count < 5 || (bool)row[4]);
+                    PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!), row.Count < 5 || (bool)row[4])
+                {
+                    Tags = row.Count > 5 ? (string?)row[5] : null,
+                };
             }
         }
 
@@ -187,5 +250,9 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     }
 
     /// <summary>The member that was last seen with a name, and the id that the name is expected to have.</summary>
-    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsV030);
+    private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsV030)
+    {
+        /// <summary>One line for each tag, as <c>key=value</c>; null if the member was not seen under this name or id.</summary>
+        public string? Tags { get; init; }
+    }
 }

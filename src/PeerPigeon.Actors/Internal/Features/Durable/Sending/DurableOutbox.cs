@@ -6,11 +6,12 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Takes this peer's messages from enqueueing to their outcome, which only a late receipt can still change.</summary>
+/// <summary>Takes this peer's messages from enqueueing to their outcome, which a late receipt or a retry can still change.</summary>
 internal sealed class DurableOutbox
 {
     public const string AddresseeRemoved = "its addressee has been removed from the network";
     public const string ClockAdvanced = "the clock of its sender has advanced by more than a year";
+    public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
     // Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
     private const long ReceiptGrace = 30_000;
@@ -21,13 +22,14 @@ internal sealed class DurableOutbox
     private readonly HeldItems _held;
     private readonly MessageIds _ids;
     private readonly List<OutgoingMessage> _loaded = [];
+    private readonly Dictionary<long, FanOut> _loadedFanOuts = [];
     private readonly Dictionary<string, string> _texts = new(StringComparer.Ordinal);
 
     public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, Func<To, string> describe)
     {
         (_context, _addresses, _forwarder, _held, _ids, Table) = (context, addresses, forwarder, held, new(context), new(context, describe));
         forwarder.Done += OnDone;
-        forwarder.Damaged += item => Finish(FindOwn(item), Outcome.Unreadable);
+        forwarder.Damaged += item => Finish(FindOwn(item), Outcome.Unreadable with { Reason = OwnCopyDamaged });
     }
 
     /// <summary>Raised when a message is on the disk and waits to be sent, with whether it is from an earlier run.</summary>
@@ -38,10 +40,17 @@ internal sealed class DurableOutbox
 
     public OutgoingTable Table { get; }
 
-    public bool Load(long row, ref BinaryFieldReader fields)
+    /// <summary>Loads a row. That of a fan-out must come before those of its parts.</summary>
+    public bool Load(RowKind kind, long row, ref BinaryFieldReader fields)
     {
+        if (kind == RowKind.FanOut)
+            return FanOut.Read(row, ref fields) is { } fanOut && _loadedFanOuts.TryAdd(row, fanOut);
+        (long parentRow, DurableId? after) = kind == RowKind.FanOutPart ? OutgoingMessage.ReadPart(ref fields) : default;
         if (OutgoingMessage.Read(row, ref fields, text => _texts.TryAdd(text, text) ? text : _texts[text]) is not { } message)
             return false;
+
+        // A part whose fan-out is lost becomes a message with a damaged body.
+        (message.Parent, message.After) = (_loadedFanOuts.GetValueOrDefault(parentRow), after);
         _loaded.Add(message);
         return true;
     }
@@ -53,7 +62,8 @@ internal sealed class DurableOutbox
         {
             if (foreign.HasBody)
                 _context.Warn(foreign.MessageId, $"it was enqueued by peer {foreign.From}; start with the key of that peer to send it");
-            _context.Deadlines.Add(foreign.Id.RetainedUntil, () => _context.Journal.Delete(foreign.Row, foreign.HasBody));
+            else if (foreign.Parent is null)
+                _context.Deadlines.Add(foreign.FinishedAt + DurableId.Retention, () => _context.Journal.Delete(foreign.Row, hasBody: false));
         }
 
         foreach (OutgoingMessage message in _loaded.Where(message => message.From == _context.Self)
@@ -65,6 +75,9 @@ internal sealed class DurableOutbox
                 Send(message, isOld: true);
         }
 
+        foreach (FanOut fanOut in _loadedFanOuts.Values.Where(fanOut => fanOut.From == _context.Self))
+            Table.Add(fanOut);
+        _loadedFanOuts.Clear();
         _loaded.Clear();
         _loaded.TrimExcess();
         _texts.Clear();
@@ -79,38 +92,36 @@ internal sealed class DurableOutbox
         if (to.IsSingle)
             (to, publicKey) = _addresses.Resolve(to, options.AcceptChangedId);
         RequireSubscriber(to, call.Payload.Topic);
-        UInt128 keyHash = options.DeduplicationKey is { } key ? HashOf(to, call.Payload.Topic, key) : 0;
-        if (Table.FindByKey(keyHash) is { } earlier)
+        UInt128 keyHash = HashOf(to.Label, call);
+        OutgoingMessage? earlier = Table.FindByKey(keyHash);
+        if (earlier is { CanBeRevived: false })
         {
-            _context.Journal.AfterCommit(() => reply(Table.Find(earlier.MessageId) == earlier
-                ? Describe(earlier) with { IsDuplicate = true }
-                : new MeshProtocol.Refused(MeshErrors.StoreFull, "an earlier call with this deduplication key could not be stored; try again")));
+            ReplyWithDuplicate(() => Table.Find(earlier.MessageId) == earlier ? Describe(earlier) : null, reply);
             return;
         }
 
-        if (keyHash != 0 && Table.Keys >= _context.Settings.QueueBytes / QueueQuota.Overhead)
+        if (earlier is null)
+            RequireRoomForKey(keyHash);
+        DurableId id = NextId(to, call.Lifetime);
+        MessageContent content = ContentOf(earlier?.MessageId ?? id, call);
+        byte[] body = Seal(to, publicKey, id, content);
+        int size = body.Length + QueueQuota.Overhead;
+        RequireRoom(to, size - (earlier is { HasBody: true } ? earlier.Size : 0));
+        if (earlier is not null)
         {
-            throw new MeshException(
-                MeshErrors.StoreFull,
-                $"{Table.Keys} deduplication keys are remembered, which is the limit of one for every {QueueQuota.Overhead} bytes of "
-                + "storage.queue-bytes; raise it, or wait until keys end, 24 hours after their messages");
+            earlier.WorkTimeout = options.WorkTimeout;
+            Requeue(earlier, (to, publicKey), id, content, body);
+            _context.Journal.AfterCommit(() => reply(Describe(earlier)));
+            return;
         }
 
-        DurableId id = NextId(to, (long)Math.Ceiling(call.ExpiresIn.TotalMilliseconds));
         OutgoingMessage message = new(_context.Journal.NewRow(), id, to, call.Payload.Topic)
         {
-            From = _context.Self, PublicKey = publicKey, KeyHash = keyHash, EnqueuedAt = _context.Now, MaxAttempts = options.MaxAttempts ?? 0,
+            From = _context.Self, PublicKey = publicKey, KeyHash = keyHash, EnqueuedAt = _context.Now, MaxAttempts = content.MaxAttempts,
             Name = call.To.MemberName ?? (to.MemberId is { } member ? _context.Members.NameOf(member) : null) ?? "",
-            WorkTimeout = options.WorkTimeout,
+            WorkTimeout = options.WorkTimeout, Size = size,
         };
-        byte[] body = Seal(to, publicKey, id, new(id, _context.View.Status.Name, call.Payload)
-        {
-            MaxAttempts = message.MaxAttempts, IsStrict = options.StrictOrder,
-        });
-        RequireRoom(to, message.Size = body.Length + QueueQuota.Overhead);
-        Store(message, body, isOld: false, error => reply(error is null
-            ? Describe(message)
-            : new MeshProtocol.Refused(MeshErrors.StoreFull, $"the durable message was not enqueued: {error}")));
+        Store(message, body, isOld: false, error => reply(error is null ? Describe(message) : NotStored(error)));
     }
 
     /// <summary>Takes over a message that an earlier version has stored as a document. Quotas do not apply to it.</summary>
@@ -133,37 +144,59 @@ internal sealed class DurableOutbox
 
     /// <returns>Null if it is damaged.</returns>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
-    public MessageContent? Open(OutgoingMessage message) =>
-        MessageContent.Read(_context.Cipher.Open(message.Key, _context.Journal.ReadBody(message.Row), message.PublicKey));
+    public MessageContent? Open(OutgoingMessage message) => message.Parent is { } parent
+        ? Open(parent) is { } shared ? shared with { After = message.After } : null
+        : MessageContent.Read(_context.Cipher.Open(message.Key, _context.Journal.ReadBody(message.Row), message.PublicKey));
+
+    /// <inheritdoc cref="Open(OutgoingMessage)" />
+    public MessageContent? Open(FanOut fanOut) =>
+        MessageContent.Read(_context.Cipher.Open(fanOut.Key, _context.Journal.ReadBody(fanOut.Row), _context.Mesh.Ports.Key!.PublicKey));
 
     public void Cancel(OutgoingMessage message)
     {
         if (message.State != QueueState.Waiting)
             return;
         if (!message.IsWork && !_forwarder.IsV030(message.Key.To))
-            _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], message.Id.Expires - _context.ClockStep);
+            _held.AddNotice(message.Key with { Kind = ItemKind.Cancellation }, message.PublicKey, [], CopiesEndAt(message) - _context.ClockStep);
         Finish(message, message.Outcome with { State = QueueState.Cancelled });
     }
 
-    /// <exception cref="MeshException">There is no room, the dead letter is damaged, or its addressee is gone.</exception>
+    /// <summary>Sends a failed message again. The quota already counts it.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="lifetime">Its new lifetime; null for its former one.</param>
+    /// <exception cref="MeshException">It is damaged, its addressee is gone, or the disk fails.</exception>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
-    public void Retry(OutgoingMessage message)
+    public void Retry(OutgoingMessage message, long? lifetime)
     {
         (To to, string publicKey) = (message.To, message.PublicKey);
         if (to.MemberId is { } former && _context.Managed?.Roster.RemovalOf(former) is not null && message.Name.Length > 0)
             (to, publicKey) = _addresses.Resolve(To.Name(message.Name), acceptsChange: false);
         RequireSubscriber(to, message.Topic);
-        RequireRoom(to, message.Size);
-        MessageContent content = Open(message)
-            ?? throw new MeshException(MeshErrors.BadContent, $"the dead letter {message.MessageId} is damaged on the disk; purge it");
-        DurableId id = NextId(to, Math.Max(message.Id.Expires - message.EnqueuedAt, 1));
-        byte[] body = Seal(to, publicKey, id, content);
+        RequireRoom(to, size: 0);
+        MessageContent content = Open(message) ?? throw Damaged(message.MessageId);
+        DurableId id = NextId(to, lifetime ?? message.Lifetime);
+        Requeue(message, (to, publicKey), id, content, message.Parent is null ? Seal(to, publicKey, id, content) : null);
+    }
+
+    /// <summary>Makes a failed message wait again, behind the others and under a new id.</summary>
+    /// <param name="message">The message.</param>
+    /// <param name="addressee">Its addressee, and the key for which it is sealed.</param>
+    /// <param name="id">The id under which it travels now.</param>
+    /// <param name="content">Its content.</param>
+    /// <param name="body">The same, sealed; null for the part of a fan-out.</param>
+    public void Requeue(OutgoingMessage message, (To To, string Key) addressee, DurableId id, MessageContent content, byte[]? body)
+    {
+        DurableId? after = LastWaiting(addressee.To);
+
+        // The body comes first, because it may start another transaction, which the new head must share.
+        if (body is not null)
+            _context.Journal.Add(message, body, onRefused: null);
         Table.Update(message, () =>
         {
-            (message.Id, message.Outcome, message.MaxAttempts) = (id, new(QueueState.Waiting), content.MaxAttempts);
-            (message.To, message.PublicKey, message.EnqueuedAt, message.FinishedAt, message.NotBefore) = (to, publicKey, _context.Now, 0, default);
+            (message.Id, message.Outcome, message.MaxAttempts, message.After) = (id, new(QueueState.Waiting), content.MaxAttempts, after);
+            (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, (body?.Length ?? 0) + QueueQuota.Overhead);
+            (message.EnqueuedAt, message.FinishedAt, message.NotBefore, message.IsSuspended) = (_context.Now, 0, default, false);
         });
-        _context.Journal.Add(message, body, onRefused: null);
         SendWhenStored(message, isOld: false);
     }
 
@@ -182,7 +215,7 @@ internal sealed class DurableOutbox
         if (fields.HasFailed || outcome.State is not (QueueState.Handled or QueueState.Rejected or QueueState.Dead))
             return;
         bool isHandled = outcome.State == QueueState.Handled;
-        if (Table.Find(messageId) is not { } message)
+        if ((Table.Find(messageId) ?? Table.FindFanOut(messageId)?.Parts.FirstOrDefault(part => part.Key.To == receipt.From)) is not { } message)
         {
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
                 _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
@@ -214,34 +247,100 @@ internal sealed class DurableOutbox
     {
         if (message is null || (message.State != QueueState.Waiting && (outcome.State != QueueState.Handled || message.State == outcome.State)))
             return;
-        bool hadBody = message.HasBody;
+
+        // Custodians and the addressee may have good copies of a damaged message, so they must not learn that it has finished.
+        bool isDamaged = outcome.Reason == OwnCopyDamaged;
         if (message.Item is { } item)
-            _forwarder.Remove(item, releases: outcome.State != QueueState.Expired);
+            _forwarder.Remove(item, releases: outcome.State != QueueState.Expired && !isDamaged);
         // Work has no custodians that could ask about it until it expires.
-        long keepUntil = message.IsWork ? _context.Now + DurableId.Retention : message.Id.RetainedUntil;
-        foreach (DurableId id in (DurableId[])(message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId]))
+        long keepUntil = (message.IsWork ? _context.Now : CopiesEndAt(message)) + DurableId.Retention;
+        foreach (DurableId id in (DurableId[])(isDamaged ? [] : message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId]))
             _context.Ledger.Set(OutcomeLedger.Own, message.To.MemberId ?? default, id, outcome.State, keepUntil);
+        message.Parent?.FinishedAt = _context.Now;
         Table.Update(message, () =>
         {
             message.Outcome = outcome.Attempts > 0 ? outcome : outcome with { Attempts = message.Outcome.Attempts };
             (message.FinishedAt, message.Item) = (_context.Now, null);
-            if (hadBody && !message.HasBody)
-                _context.Journal.SaveWithoutBody(message);
-            else
-                _context.Journal.Save(message);
         });
+        if (message.Parent is { State: not QueueState.Waiting } whole)
+        {
+            _context.Ledger.Set(OutcomeLedger.Own, addressee: default, whole.Id, whole.State, keepUntil);
+            _context.Journal.Save(whole);
+        }
+
         Finished?.Invoke(message);
     }
 
-    private static UInt128 HashOf(To to, string topic, string key) =>
-        BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{to.Label}\n{Topics.Normalize(topic)}\n{key}")));
+    public static MeshException Damaged(DurableId id) => new(MeshErrors.BadContent, $"the content of message {id} is damaged on the disk; purge it");
+
+    public static MeshProtocol.Refused NotStored(string error) => new(MeshErrors.StoreFull, $"the durable message was not enqueued: {error}");
+
+    /// <returns>0 if the call has no deduplication key.</returns>
+    public static UInt128 HashOf(string addressee, Enqueue call) => call.Options.DeduplicationKey is { } key
+        ? BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{addressee}\n{Topics.Normalize(call.Payload.Topic)}\n{key}")))
+        : 0;
+
+    public MessageContent ContentOf(DurableId messageId, Enqueue call) => new(messageId, _context.View.Status.Name, call.Payload)
+    {
+        MaxAttempts = call.Options.MaxAttempts ?? 0, IsStrict = call.Options.StrictOrder,
+    };
+
+    /// <summary>Answers a repeated call once the earlier one is on the disk.</summary>
+    /// <param name="find">Describes the earlier message, or returns null if the disk has refused it.</param>
+    /// <param name="reply">Gets the answer.</param>
+    public void ReplyWithDuplicate(Func<EnqueuedMessage?> find, Action<object> reply) =>
+        _context.Journal.AfterCommit(() => reply(find() is { } earlier
+            ? earlier with { IsDuplicate = true }
+            : new MeshProtocol.Refused(MeshErrors.StoreFull, "an earlier call with this deduplication key could not be stored; try again")));
+
+    public DurableId NextId(To to, long lifetime)
+    {
+        // Older addressees share a stream, because each stream of documents leaves a removal behind. Their format also needs an expiry.
+        bool isV030 = to.MemberId is { } id && _forwarder.IsV030(id);
+        return isV030 ? _ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds))
+            : _ids.Next(to.MemberId is null ? To.Any : to, lifetime);
+    }
+
+    /// <summary>The message that a new one to this addressee must follow.</summary>
+    public DurableId? LastWaiting(To to) => to.MemberId is null ? null : Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id;
+
+    /// <exception cref="MeshException">The disk fails, or there is no room for so many more bytes.</exception>
+    public void RequireRoom(To to, long size)
+    {
+        if (_context.Journal.Fault is { } fault)
+            throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
+        if (size > 0)
+            Table.MakeRoom(to, size);
+    }
+
+    /// <exception cref="MeshException">There is a key, and no room for it.</exception>
+    public void RequireRoomForKey(UInt128 keyHash)
+    {
+        if (keyHash != 0 && Table.Keys >= _context.Settings.QueueBytes / QueueQuota.Overhead)
+        {
+            throw new MeshException(
+                MeshErrors.StoreFull,
+                $"{Table.Keys} deduplication keys are remembered, which is the limit of one for every {QueueQuota.Overhead} bytes of "
+                + "storage.queue-bytes; raise it, or wait until keys end, 24 hours after their messages");
+        }
+    }
+
+    public void SendWhenStored(OutgoingMessage message, bool isOld)
+    {
+        DurableId id = message.Id;
+        _context.Journal.AfterCommit(() =>
+        {
+            if (message is { State: QueueState.Waiting, Item: null } && message.Id == id && Table.Find(message.MessageId) == message)
+                Send(message, isOld);
+        });
+    }
 
     private static EnqueuedMessage Describe(OutgoingMessage message) =>
         new(message.MessageId.ToString(), message.To.MemberId ?? default, message.Id.ExpiresAt);
 
-    // Older addressees share a stream, because each stream of documents leaves a removal behind.
-    private DurableId NextId(To to, long lifetime) =>
-        _ids.Next(to.MemberId is not { } id ? To.Any : _forwarder.IsV030(id) ? To.Peer(default) : to, lifetime);
+    // No member keeps a copy for longer than the longest lifetime, unless this peer offers it again.
+    private long CopiesEndAt(OutgoingMessage message) =>
+        message.Id.Expires == DurableId.Never ? _context.Now + DurableId.MaxRetention : message.Id.Expires;
 
     private OutgoingMessage Adopted(PeerId to, DurableId id, string topic)
     {
@@ -253,26 +352,12 @@ internal sealed class DurableOutbox
     }
 
     private byte[] Seal(To to, string publicKey, DurableId id, MessageContent content) => _context.Cipher.Seal(
-        new(_context.Self, to.MemberId ?? _context.Self, id), publicKey,
-        (content with { After = to.MemberId is null ? null : Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id }).Encode().Span);
+        new(_context.Self, to.MemberId ?? _context.Self, id), publicKey, (content with { After = LastWaiting(to) }).Encode().Span);
 
     private void RequireSubscriber(To to, string topic)
     {
         if (to.MemberId is { } id && _context.Managed?.Access.Deny(id, Permission.Subscribe, topic) is { } denied)
             throw denied;
-    }
-
-    private void RequireRoom(To to, int size)
-    {
-        if (_context.Journal.Fault is { } fault)
-            throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
-        if (!Table.Quota.Allows(_context.Self, to, size))
-        {
-            throw new MeshException(
-                MeshErrors.StoreFull,
-                $"there is no room for a durable message of {size} bytes: {Table.Quota.Explain(_context.Self, to, size)}; "
-                + "wait for receipts, cancel messages (pigeon queue lists them), or raise the limit");
-        }
     }
 
     private void Store(OutgoingMessage message, byte[] body, bool isOld, Action<string?> then)
@@ -294,23 +379,21 @@ internal sealed class DurableOutbox
         });
     }
 
-    private void SendWhenStored(OutgoingMessage message, bool isOld) => _context.Journal.AfterCommit(() =>
-    {
-        if (message is { State: QueueState.Waiting, Item: null } && Table.Find(message.MessageId) == message)
-            Send(message, isOld);
-    });
-
     private void Send(OutgoingMessage message, bool isOld)
     {
         _context.Endpoints.ExpectReceipts();
         Table.SetTimer(message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0), () => Expire(message));
         if (!message.IsWork)
-            _forwarder.Add(
-                message.Item = new(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey });
+        {
+            _forwarder.Add(message.Item = message.Parent is null
+                ? new QueueItem(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
+                : new PartItem(this, message) { IsOld = isOld, AddresseeKey = message.PublicKey });
+        }
+
         Added?.Invoke(message, isOld);
     }
 
-    // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message keeps its content.
+    // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message must not be evicted.
     private void Expire(OutgoingMessage message) => Finish(message, _context.Now - message.EnqueuedAt > DurableId.MaxRetention
         ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
         : message.Outcome with { State = QueueState.Expired });
@@ -322,5 +405,15 @@ internal sealed class DurableOutbox
     {
         if (!item.Key.IsNotice || state == QueueState.Handled)
             Finish(FindOwn(item), new(state == QueueState.Waiting ? QueueState.Rejected : state, Attempts: state == QueueState.Handled ? 1 : 0));
+    }
+
+    private sealed class PartItem(DurableOutbox outbox, OutgoingMessage part) : QueueItem(part.Key, part.Row, part.Id.Expires, part.Parent!.Size)
+    {
+        // Each sealing has a new salt, so the signature of an earlier one does not fit.
+        public override byte[]? ReadBody(QueueContext context)
+        {
+            Signature = null;
+            return outbox.Open(part) is { } content ? context.Cipher.Seal(Key, AddresseeKey!, content.Encode().Span) : null;
+        }
     }
 }

@@ -7,6 +7,7 @@ namespace PeerPigeon.Actors;
 internal sealed class OutboxReports
 {
     private readonly QueueContext _context;
+    private readonly DurableOutbox _outbox;
     private readonly OutgoingTable _table;
     private readonly Forwarder _forwarder;
     private readonly Func<DurableId, bool> _wasHandledAsDocument;
@@ -14,9 +15,11 @@ internal sealed class OutboxReports
 
     public OutboxReports(QueueContext context, DurableOutbox outbox, Forwarder forwarder, Func<DurableId, bool> wasHandledAsDocument)
     {
-        (_context, _table, _forwarder, _wasHandledAsDocument) = (context, outbox.Table, forwarder, wasHandledAsDocument);
+        (_context, _outbox, _table, _forwarder, _wasHandledAsDocument) = (context, outbox, outbox.Table, forwarder, wasHandledAsDocument);
         outbox.Finished += OnFinished;
     }
+
+    public FanOut? FindFanOut(string messageId) => _table.FindFanOut(DurableId.Parse(messageId));
 
     /// <summary>Finds a message, which is null if only its outcome is still known.</summary>
     /// <exception cref="MeshException">The id is unknown.</exception>
@@ -36,29 +39,32 @@ internal sealed class OutboxReports
     }
 
     /// <exception cref="MeshException">It is unknown, or no longer in the history.</exception>
-    public QueuedMessage Get(string messageId) => Find(messageId) switch
+    public QueuedMessage Get(string messageId) => FindFanOut(messageId) is { } fanOut ? Describe(fanOut) : Find(messageId) switch
     {
         ({ } message, _) => Describe(message),
         (_, var state) => throw new MeshException(MeshErrors.NotFound, $"message {messageId} is no longer listed; its last state was {state}"),
     };
 
-    /// <exception cref="MeshException">It is unknown, or not a dead letter.</exception>
-    public OutgoingMessage FindDead(string messageId) => Find(messageId) switch
+    /// <exception cref="MeshException">It is unknown, or its content is erased or damaged.</exception>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public TopicPayload GetContent(string messageId)
     {
-        ({ } message, QueueState.Dead) => message,
-        (_, QueueState.Dead) => throw new MeshException(MeshErrors.NotFound, $"the dead letter {messageId} has been purged"),
-        (_, var state) => throw new MeshException(
-            MeshErrors.Conflict, $"message {messageId} is not a dead letter: its state is {state}; list the queue to see the dead letters"),
-    };
+        FanOut? fanOut = FindFanOut(messageId);
+        OutgoingMessage kept = (fanOut is null ? [Find(messageId).Message] : fanOut.Parts.AsEnumerable<OutgoingMessage?>())
+            .FirstOrDefault(message => message?.HasBody == true) ?? throw new MeshException(
+                MeshErrors.NotFound, $"the content of message {messageId} is no longer kept: it was handled, cancelled, purged or evicted");
+        return _outbox.Open(kept)?.Payload ?? throw DurableOutbox.Damaged(kept.MessageId);
+    }
 
     /// <exception cref="MeshException">The message has failed, or is unknown.</exception>
     public ReceiptState GetReceipt(string messageId)
     {
+        if (FindFanOut(messageId) is { } fanOut)
+            return fanOut.State == QueueState.Waiting ? Watch(fanOut.Id) : Explain(fanOut) is { } error ? throw error : new(Changed: null);
         (OutgoingMessage? message, QueueState state) = Find(messageId);
-        if (state != QueueState.Waiting)
-            return state == QueueState.Handled ? new(Changed: null) : throw Explain(message, message?.Outcome ?? new(state));
-        _watched.TryAdd(message!.MessageId, new());
-        return new(_watched[message.MessageId].Task);
+        return state == QueueState.Waiting ? Watch(message!.MessageId)
+            : state == QueueState.Handled ? new(Changed: null)
+            : throw Explain(message, message?.Outcome ?? new(state));
     }
 
     /// <exception cref="MeshException">The query's position is not a message id.</exception>
@@ -66,9 +72,11 @@ internal sealed class OutboxReports
     {
         DurableId? after = query.After is null ? null : DurableId.Parse(query.After) ?? throw new MeshException(
             MeshErrors.BadContent, $"{Labels.Quote(query.After)} is not a message id; continue after the last message of the previous page");
+        IEnumerable<OutgoingMessage> listed = query.ParentId is null ? _table.After(after)
+            : FindFanOut(query.ParentId)?.Parts.Where(part => after is null || DurableId.BySequence.Compare(part.MessageId, after) > 0) ?? [];
         return
         [
-            .. _table.After(after).Where(message => (query.State ?? message.State) == message.State && Matches(message, query.To))
+            .. listed.Where(message => (query.State ?? message.State) == message.State && Matches(message, query.To))
                 .Take(query.Limit).Select(Describe),
         ];
     }
@@ -79,7 +87,7 @@ internal sealed class OutboxReports
         { MemberName: { } name } => Labels.NameComparer.Equals(name, message.Name)
             || (!message.IsWork && Labels.NameComparer.Equals(name, NameOf(message.To))),
         { MemberId: { } id } => message.To.MemberId?.SameBytes(id) == true,
-        { } work => message.To == work,
+        { } work => message.To == work.AsWorkQueue(),
     };
 
     public IEnumerable<QueueDepth> Depths() => _table.Addressees.Select(queue => new QueueDepth(NameOf(queue.Key), queue.Key.MemberId)
@@ -88,6 +96,8 @@ internal sealed class OutboxReports
         Bytes = queue.Value.Bytes,
         OldestAge = queue.Value.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(_context.Now - oldest.EnqueuedAt, 0)) : null,
         Dead = (int)queue.Value[QueueState.Dead],
+        Failed = queue.Value.Failed,
+        Evicted = queue.Value.Evicted,
         Handled = queue.Value[QueueState.Handled],
         Rejected = queue.Value[QueueState.Rejected],
         Expired = queue.Value[QueueState.Expired],
@@ -112,20 +122,57 @@ internal sealed class OutboxReports
         Attempts = message.Outcome.Attempts,
         Reason = message.Outcome.Reason.Length > 0 ? message.Outcome.Reason : null,
         Bytes = message.Size,
+        HasContent = message.HasBody,
+        ParentId = message.Parent?.Id.ToString(),
         Copies = message.Item is { } item ? _forwarder.CopiesOf(item) : 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.EnqueuedAt),
         ExpiresAt = message.Id.ExpiresAt,
         FinishedAt = message.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(message.FinishedAt),
     };
 
+    private static QueuedMessage Describe(FanOut fanOut) => new(fanOut.Id.ToString(), fanOut.To.Label, fanOut.Topic, fanOut.State)
+    {
+        Parts = Enum.GetValues<QueueState>().ToDictionary(state => state, fanOut.CountOf),
+        Attempts = fanOut.Parts.Select(part => part.Outcome.Attempts).DefaultIfEmpty().Max(),
+        Reason = fanOut.Parts.FirstOrDefault(part => part.State == fanOut.State && part.Outcome.Reason.Length > 0)?.Outcome.Reason,
+        Bytes = fanOut.Size,
+        HasContent = fanOut.Users.All > 0,
+        EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(fanOut.EnqueuedAt),
+        ExpiresAt = fanOut.Parts.Select(part => part.Id).Append(fanOut.Id).Max(id => id.ExpiresAt),
+        FinishedAt = fanOut.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(fanOut.FinishedAt),
+    };
+
+    private ReceiptState Watch(DurableId id)
+    {
+        _watched.TryAdd(id, new());
+        return new(_watched[id].Task);
+    }
+
     private void OnFinished(OutgoingMessage message)
     {
-        if (_watched.Remove(message.MessageId, out TaskCompletionSource? watcher))
-            watcher.SetResult();
         MeshException? error = message.State == QueueState.Handled ? null : Explain(message, message.Outcome);
         if (error is { Code: not MeshErrors.Cancelled })
             _context.Warn(message.MessageId, error.Message);
-        _context.Journal.AfterCommit(() => _context.Queue.OnFinished(message.MessageId, error));
+        Notify(message.MessageId, error);
+        if (message.Parent is { State: not QueueState.Waiting } whole)
+            Notify(whole.Id, Explain(whole));
+    }
+
+    private void Notify(DurableId id, MeshException? error)
+    {
+        if (_watched.Remove(id, out TaskCompletionSource? watcher))
+            watcher.SetResult();
+        _context.Journal.AfterCommit(() => _context.Queue.OnFinished(id, error));
+    }
+
+    private MeshException? Explain(FanOut finished)
+    {
+        QueueState state = finished.State;
+        if (state == QueueState.Handled)
+            return null;
+        OutgoingMessage? part = finished.Parts.FirstOrDefault(part => part.State == state);
+        MeshException first = Explain(part, part?.Outcome ?? new(state));
+        return new(first.Code, $"{finished.CountOf(QueueState.Handled)} of {finished.Addressees.Length} addressees handled the message; {first.Message}");
     }
 
     private MeshException Explain(OutgoingMessage? message, Outcome outcome)
@@ -139,7 +186,7 @@ internal sealed class OutboxReports
             { State: QueueState.Expired } => new(
                 MeshErrors.Expired,
                 $"{receiver} did not confirm the message before its expiry{(message is null ? "" : $" at {message.Id.ExpiresAt:u}")}; "
-                + "check that it runs, handles the topic and has a correct clock, or allow more time"),
+                + "check that it runs, handles the topic and has a correct clock, and then retry the message"),
             { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
             { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(
                 MeshErrors.Dead, $"{receiver} has been removed from the network; purge the dead letter, or retry it if another member has its name"),
@@ -147,6 +194,8 @@ internal sealed class OutboxReports
                 MeshErrors.Dead, $"the message is overdue{reason}; check the clock, and retry or purge the dead letter"),
             { State: QueueState.Dead } => new(
                 MeshErrors.Dead, $"the message reached its attempt limit at {receiver}{reason}; retry or purge the dead letter"),
+            { Reason: DurableOutbox.OwnCopyDamaged } => new(
+                MeshErrors.BadContent, $"{outcome.Reason}; it still arrives if another member has a copy, and otherwise must be enqueued again"),
             { Cause: RejectionCause.NoState } => AddressBook.NoState(receiver),
             { Cause: RejectionCause.Content } => new(MeshErrors.BadContent, $"{receiver} cannot read the message{reason}"),
             _ => new(MeshErrors.Rejected, $"{receiver} rejected the message{reason}"),

@@ -20,14 +20,20 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public long Row => row;
 
-    public RowKind Kind => RowKind.Outgoing;
+    public RowKind Kind => Parent is null ? RowKind.Outgoing : RowKind.FanOutPart;
+
+    /// <summary>The fan-out that has its content, if it is the part of one.</summary>
+    public FanOut? Parent { get; set; }
+
+    /// <summary>For a part: <see cref="MessageContent.After"/>, which the shared content cannot have.</summary>
+    public DurableId? After { get; set; }
 
     public DurableId MessageId { get; } = messageId;
 
-    /// <summary>The id under which it travels. A retried dead letter gets a new one, because the addressee remembers the old outcome.</summary>
+    /// <summary>The id under which it travels. A retried message gets a new one, because the addressee remembers the old outcome.</summary>
     public DurableId Id { get; set; } = messageId;
 
-    /// <summary>It changes when a dead letter is retried after its addressee was replaced.</summary>
+    /// <summary>It changes when a message is retried after its addressee was replaced.</summary>
     public To To { get; set; } = to;
 
     public bool IsWork => To.MemberId is null;
@@ -36,7 +42,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public required PeerId From { get; init; }
 
-    /// <summary>Its body is sealed for this key: the addressee's, or for work this peer's own.</summary>
+    /// <summary>Its body is sealed for this key: the addressee's, or for work this peer's own. Empty once the body is erased.</summary>
     public string PublicKey { get; set; } = "";
 
     /// <summary>The addressee's name when it was enqueued; otherwise empty.</summary>
@@ -54,7 +60,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>For work: 0 for no limit. Otherwise the addressee enforces the limit.</summary>
     public int MaxAttempts { get; set; }
 
-    public TimeSpan WorkTimeout { get; init; }
+    public TimeSpan WorkTimeout { get; set; }
 
     /// <summary>For work: the delay before its next assignment. It is unset during one.</summary>
     public RetryTime NotBefore { get; set; }
@@ -69,7 +75,21 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public QueueState State => Outcome.State;
 
-    public bool HasBody => State is QueueState.Waiting or QueueState.Dead;
+    /// <summary>Whether its content is stored. Version 0.4.0 erased that of rejected and expired messages.</summary>
+    public bool HasBody => State is QueueState.Waiting or QueueState.Dead || (CanBeRevived && PublicKey.Length > 0);
+
+    /// <summary>Whether it has failed, and is kept to be retried or purged.</summary>
+    public bool IsFailed => HasBody && State != QueueState.Waiting;
+
+    /// <summary>Whether enqueueing with its deduplication key sends it again.</summary>
+    public bool CanBeRevived => State is QueueState.Rejected or QueueState.Expired;
+
+    /// <summary>Whether the quota may take its room. A rejection without a reason may not have been the application's decision.</summary>
+    public bool IsEvictable =>
+        HasBody && Outcome is { State: QueueState.Expired } or { State: QueueState.Rejected, Cause: RejectionCause.Application, Reason.Length: > 0 };
+
+    /// <summary>The milliseconds for which it was allowed to wait.</summary>
+    public long Lifetime => Id.Expires == DurableId.Never ? DurableId.Never : Math.Max(Id.Expires - EnqueuedAt, 1);
 
     /// <summary>The forwarder's item for this message; null for a work queue, and after the message has finished.</summary>
     public QueueItem? Item { get; set; }
@@ -97,8 +117,19 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         return fields.HasFailed ? null : message;
     }
 
+    /// <summary>Reads the fields that precede those of <see cref="Read"/> in the row of a part.</summary>
+    public static (long ParentRow, DurableId? After) ReadPart(ref BinaryFieldReader fields) =>
+        (fields.ReadNumber(), fields.ReadFlag() ? DurableId.Read(ref fields) : null);
+
     public void Write(ArrayBufferWriter<byte> output)
     {
+        if (Parent is not null)
+        {
+            output.WriteNumber(Parent.Row);
+            output.WriteFlag(After is not null);
+            After?.Write(output);
+        }
+
         MessageId.Write(output);
         output.WriteFlag(!IsWork);
         if (To.MemberId is { } addressee)

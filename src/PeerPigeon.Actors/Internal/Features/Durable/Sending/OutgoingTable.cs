@@ -1,32 +1,45 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Indexes and counts this peer's messages, and bounds the history of finished ones and the dead letters.</summary>
+/// <summary>Indexes and counts this peer's messages, and bounds the history of finished ones.</summary>
+/// <remarks>
+/// Only this class erases content: when a message is handled or cancelled, when the application purges it, and when the quota needs the room of
+/// an <see cref="OutgoingMessage.IsEvictable">evictable</see> one.
+/// </remarks>
 internal sealed class OutgoingTable(QueueContext context, Func<To, string> describe)
 {
-    // For handled messages, and for failed ones, so that successes do not displace failures.
+    // For handled messages, and for the others without content, so that successes do not displace failures.
     private const int HistoryLength = 1000;
 
-    private const int DeadLetterDivisor = 4, MaxIdleAddressees = 4096;
+    private const int MaxIdleAddressees = 4096;
     private const long KeyLifetime = TimeSpan.MillisecondsPerDay;
 
-    private readonly SortedSet<OutgoingMessage> _all = new(OutgoingMessage.ByMessageId), _dead = new(OutgoingMessage.ByMessageId);
+    private readonly SortedSet<OutgoingMessage> _all = new(OutgoingMessage.ByMessageId), _failed = new(OutgoingMessage.ByMessageId);
+    private readonly SortedSet<OutgoingMessage> _evictable = new(OutgoingMessage.ByMessageId);
     private readonly Dictionary<DurableId, OutgoingMessage> _byId = [];      // by both of its ids
     private readonly Dictionary<UInt128, OutgoingMessage> _byKey = [];
+    private readonly Dictionary<DurableId, FanOut> _fanOuts = [];
+    private readonly Dictionary<UInt128, FanOut> _fanOutsByKey = [];
     private readonly Dictionary<To, AddresseeQueue> _addressees = [];
-    private readonly Queue<OutgoingMessage> _handled = [], _failed = [];
-    private long _deadBytes;
+    private readonly Queue<OutgoingMessage> _handledHistory = [], _otherHistory = [];
+    private readonly QueueQuota _pinned = new(context.Settings, describe);      // what an eviction cannot free
 
+    /// <summary>Counts all stored content, also that of failed messages.</summary>
     public QueueQuota Quota { get; } = new(context.Settings, describe);
 
-    public IReadOnlyCollection<OutgoingMessage> Dead => _dead;
+    /// <summary>The messages that are kept to be retried or purged, oldest first.</summary>
+    public IReadOnlyCollection<OutgoingMessage> Failed => _failed;
 
     public IReadOnlyDictionary<To, AddresseeQueue> Addressees => _addressees;
 
-    public int Keys => _byKey.Count;
+    public int Keys => _byKey.Count + _fanOutsByKey.Count;
 
     public OutgoingMessage? Find(DurableId id) => _byId.GetValueOrDefault(id);
 
     public OutgoingMessage? FindByKey(UInt128 hash) => _byKey.GetValueOrDefault(hash) is { } message && HasKey(message) ? message : null;
+
+    public FanOut? FindFanOut(DurableId? id) => id is null ? null : _fanOuts.GetValueOrDefault(id);
+
+    public FanOut? FindFanOutByKey(UInt128 hash) => _fanOutsByKey.GetValueOrDefault(hash) is { } fanOut && HasKey(fanOut) ? fanOut : null;
 
     public IEnumerable<OutgoingMessage> After(DurableId? id)
     {
@@ -42,32 +55,106 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         _byId[message.MessageId] = message;
         if (HasKey(message) && FindByKey(message.KeyHash) is not { HasBody: true })
             _byKey[message.KeyHash] = message;
+        message.Parent?.Parts.Add(message);
         Count(message, 1);
         OnEntered(message);
     }
 
-    /// <summary>Changes the state or the id of a message.</summary>
+    /// <summary>Adds a fan-out, after its parts.</summary>
+    public void Add(FanOut fanOut)
+    {
+        _fanOuts[fanOut.Id] = fanOut;
+        if (HasKey(fanOut) && FindFanOutByKey(fanOut.KeyHash) is not { Users.All: > 0 })
+            _fanOutsByKey[fanOut.KeyHash] = fanOut;
+        DeleteIfUnused(fanOut);
+    }
+
+    /// <summary>Changes the state or the id of a message, and stores it.</summary>
     public void Update(OutgoingMessage message, Action change)
     {
+        (bool hadBody, QueueState before) = (message.HasBody, message.State);
         Count(message, -1);
         change();
+        if (!message.HasBody)
+            message.PublicKey = "";
         Count(message, 1);
+
+        // A late receipt corrects an outcome, whereas a retry adds another one.
+        if (before != QueueState.Waiting && message.State == QueueState.Waiting)
+            QueueOf(message.To).KeepOutcome(before);
+        bool isErased = hadBody && !message.HasBody;
+        if (isErased && message.Parent is null)
+            context.Journal.SaveWithoutBody(message);
+        else
+            context.Journal.Save(message);
+        if (isErased && message.Parent is { Users.All: 0 } parent)
+            context.Journal.SaveWithoutBody(parent);
         OnEntered(message);
     }
 
+    /// <summary>Counts the new body of a fan-out.</summary>
+    public void Resize(FanOut fanOut, int size)
+    {
+        Quota.Count(fanOut.From, fanOut.To, fanOut.Users.All > 0 ? size - fanOut.Size : 0);
+        _pinned.Count(fanOut.From, fanOut.To, fanOut.Users.Pinned > 0 ? size - fanOut.Size : 0);
+        fanOut.Size = size;
+    }
+
+    /// <summary>Evicts what is necessary to store more. It evicts nothing if that would not be enough.</summary>
+    /// <exception cref="MeshException">There is no room.</exception>
+    public void MakeRoom(To to, long size)
+    {
+        if (!_pinned.Allows(context.Self, to, size))
+        {
+            throw new MeshException(
+                MeshErrors.StoreFull,
+                $"there is no room for a durable message of {size} bytes: {_pinned.Explain(context.Self, to, size)}; "
+                + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
+        }
+
+        while (!Quota.Allows(context.Self, to, size))
+        {
+            bool isOwnLimit = Quota.IsAtAddresseeLimit(context.Self, to, size);
+            if (_evictable.FirstOrDefault(old => !isOwnLimit || old.To == to || old.Parent?.To == to) is not { } oldest)
+                return;
+            context.Warn(oldest.MessageId, $"its content was evicted, because new messages need its room in the quota; its state was {oldest.State}");
+            Update(oldest, () => oldest.PublicKey = "");
+            QueueOf(oldest.To).Evicted++;
+        }
+    }
+
+    /// <summary>Deletes a message with its content: one that was purged or refused by the disk, or whose history has ended.</summary>
     public void Delete(OutgoingMessage message)
     {
         if (Find(message.MessageId) != message)
             return;
-        if (message.HasBody)
-            Count(message, -1);      // the outcomes of the others stay counted
+        Count(message, -1);
+        QueueOf(message.To).KeepOutcome(message.State);
         _all.Remove(message);
         _byId.Remove(message.MessageId);
-        _byId.Remove(message.Id);
         if (_byKey.GetValueOrDefault(message.KeyHash) == message)
             _byKey.Remove(message.KeyHash);
         context.Deadlines.Cancel(message.Timer);
-        context.Journal.Delete(message.Row, message.HasBody);
+        context.Journal.Delete(message.Row, message is { HasBody: true, Parent: null });
+        if (message.Parent is not { } parent)
+            return;
+        parent.Forget(message);
+        if (message.HasBody && parent.Users.All == 0)
+            context.Journal.SaveWithoutBody(parent);
+        else
+            context.Journal.Save(parent);
+        DeleteIfUnused(parent);
+    }
+
+    /// <inheritdoc cref="Delete(OutgoingMessage)" />
+    public void Delete(FanOut fanOut)
+    {
+        _fanOuts.Remove(fanOut.Id);
+        if (_fanOutsByKey.GetValueOrDefault(fanOut.KeyHash) == fanOut)
+            _fanOutsByKey.Remove(fanOut.KeyHash);
+        Array.ForEach([.. fanOut.Parts], Delete);
+        context.Deadlines.Cancel(fanOut.Timer);
+        context.Journal.Delete(fanOut.Row, hasBody: true);
     }
 
     public void SetTimer(OutgoingMessage message, long? at, Action then)
@@ -78,72 +165,69 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
 
     private bool HasKey(OutgoingMessage message) => message.KeyHash != 0 && (message.HasBody || context.Now < message.FinishedAt + KeyLifetime);
 
+    private bool HasKey(FanOut fanOut) => fanOut.KeyHash != 0 && (fanOut.Users.All > 0 || context.Now < fanOut.FinishedAt + KeyLifetime);
+
+    private void DeleteIfUnused(FanOut fanOut)
+    {
+        if (fanOut.Parts.Count > 0 || FindFanOut(fanOut.Id) != fanOut)
+            return;
+        if (HasKey(fanOut))
+            fanOut.Timer = context.Deadlines.Add(fanOut.FinishedAt + KeyLifetime, () => Delete(fanOut));
+        else
+            Delete(fanOut);
+    }
+
+    private AddresseeQueue QueueOf(To to)
+    {
+        if (_addressees.TryGetValue(to, out AddresseeQueue? queue))
+            return queue;
+        if (_addressees.Count >= MaxIdleAddressees && _addressees.FirstOrDefault(old => old.Value.IsIdle) is { Value: not null } idle)
+            _addressees.Remove(idle.Key);
+        return _addressees[to] = new();
+    }
+
     private void Count(OutgoingMessage message, int sign)
     {
-        if (!_addressees.TryGetValue(message.To, out AddresseeQueue? queue))
-        {
-            if (_addressees.Count >= MaxIdleAddressees && _addressees.FirstOrDefault(old => old.Value.IsIdle) is { Value: not null } idle)
-                _addressees.Remove(idle.Key);
-            _addressees[message.To] = queue = new();
-        }
-
         if (message.Id != message.MessageId)
             _ = sign > 0 ? _byId.TryAdd(message.Id, message) : _byId.Remove(message.Id);
-        queue.Count(message, sign);
-        if (message.State == QueueState.Waiting)
-            Quota.Count(message.From, message.To, sign * message.Size);
-        else if (message.State == QueueState.Dead && (sign > 0 ? _dead.Add(message) : _dead.Remove(message)))
-            _deadBytes += sign * message.Size;
+        QueueOf(message.To).Count(message, sign);
+        message.Parent?.Count(message, sign);
+        if (!message.HasBody)
+            return;
+        if (message.IsFailed)
+            _ = sign > 0 ? _failed.Add(message) : _failed.Remove(message);
+        Quota.Count(message.From, message.To, sign * message.Size);
+        if (message.IsEvictable)
+            _ = sign > 0 ? _evictable.Add(message) : _evictable.Remove(message);
+        else
+            _pinned.Count(message.From, message.To, sign * message.Size);
+        if (message.Parent is not { } parent)
+            return;
+
+        // The shared body counts once, from its first user to its last.
+        (int all, int pinned) = parent.Users;
+        parent.Users = (all + sign, pinned + (message.IsEvictable ? 0 : sign));
+        Quota.Count(parent.From, parent.To, (Math.Sign(parent.Users.All) - Math.Sign(all)) * parent.Size);
+        _pinned.Count(parent.From, parent.To, (Math.Sign(parent.Users.Pinned) - Math.Sign(pinned)) * parent.Size);
     }
 
     private void OnEntered(OutgoingMessage message)
     {
-        if (message.State == QueueState.Waiting)
-            return;
         SetTimer(message, message.HasBody ? null : message.FinishedAt + DurableId.Retention, () => Delete(message));
         if (!message.HasBody)
-            Remember(message, message.State == QueueState.Handled ? _handled : _failed);
-        while (_dead.Count > 1 && _deadBytes > context.Settings.QueueBytes / DeadLetterDivisor && _dead.Min is { } oldest)
-        {
-            context.Warn(oldest.MessageId, "this dead letter was purged, because dead letters exceed a quarter of storage.queue-bytes");
-            Delete(oldest);
-        }
+            Remember(message, message.State == QueueState.Handled ? _handledHistory : _otherHistory);
     }
 
     private void Remember(OutgoingMessage message, Queue<OutgoingMessage> history)
     {
         history.Enqueue(message);
-        if (history.Count <= HistoryLength)
+
+        // The oldest may have been revived since.
+        if (history.Count <= HistoryLength || history.Dequeue() is not { HasBody: false } oldest)
             return;
-        OutgoingMessage oldest = history.Dequeue();
         if (oldest.KeyHash == 0)
             Delete(oldest);
         else if (Find(oldest.MessageId) == oldest)
             SetTimer(oldest, oldest.FinishedAt + KeyLifetime, () => Delete(oldest));
-    }
-}
-
-/// <summary>This peer's messages to one addressee or work queue.</summary>
-internal sealed class AddresseeQueue
-{
-    private readonly long[] _counts = new long[(int)QueueState.Dead + 1];
-
-    public SortedSet<OutgoingMessage> Waiting { get; } = new(OutgoingMessage.InOrder);
-
-    /// <summary>The addressee's name when a message was last enqueued; otherwise empty.</summary>
-    public string Name { get; private set; } = "";
-
-    public long Bytes { get; private set; }
-
-    public bool IsIdle => Waiting.Count == 0 && this[QueueState.Dead] == 0;
-
-    public long this[QueueState state] => _counts[(int)state];
-
-    public void Count(OutgoingMessage message, int sign)
-    {
-        _counts[(int)message.State] += sign;
-        Name = message.Name.Length > 0 && (Name.Length == 0 || message.State == QueueState.Waiting) ? message.Name : Name;
-        if (message.State == QueueState.Waiting && (sign > 0 ? Waiting.Add(message) : Waiting.Remove(message)))
-            Bytes += sign * message.Size;
     }
 }

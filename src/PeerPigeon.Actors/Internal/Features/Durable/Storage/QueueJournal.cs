@@ -12,6 +12,10 @@ internal enum RowKind
     Incoming = 2,
     Held = 3,
     Outcomes = 4,
+    FanOut = 5,
+
+    /// <summary>An outgoing message without a body of its own. Version 0.4.0 leaves it alone, instead of taking it for a damaged one.</summary>
+    FanOutPart = 6,
 }
 
 /// <summary>An object that is stored as the head of a row. It is encoded when its commit starts.</summary>

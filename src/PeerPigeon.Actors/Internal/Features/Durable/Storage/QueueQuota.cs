@@ -40,6 +40,9 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
 
     public bool Allows(PeerId from, To to, long size) => FindLimit(from, to, size) == Limit.None;
 
+    /// <summary>Whether only the removal of messages to the same addressee would make room.</summary>
+    public bool IsAtAddresseeLimit(PeerId from, To to, long size) => FindLimit(from, to, size) == Limit.Addressee;
+
     /// <summary>Names the quota that refuses a message, and who uses it.</summary>
     public string Explain(PeerId from, To to, long size) => FindLimit(from, to, size) switch
     {

@@ -91,7 +91,7 @@ internal sealed class Forwarder
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public byte[]? BodyOf(QueueItem item, bool isForAddressee)
     {
-        if ((item.Body ?? _context.Journal.ReadBody(item.Row)) is not { } body)
+        if (item.ReadBody(_context) is not { } body)
         {
             Damaged?.Invoke(item);
             return null;

@@ -36,5 +36,9 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
     /// <summary>When it joined its flow, on the monotonic clock.</summary>
     public TimeSpan AddedAt { get; set; }
 
+    /// <returns>Null if it is damaged.</returns>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public virtual byte[]? ReadBody(QueueContext context) => Body ?? context.Journal.ReadBody(Row);
+
     public virtual long TimeLeft(QueueContext context) => Deadline - context.Now;
 }

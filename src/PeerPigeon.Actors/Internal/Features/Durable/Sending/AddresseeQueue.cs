@@ -1,0 +1,37 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>This peer's messages to one addressee or work queue.</summary>
+internal sealed class AddresseeQueue
+{
+    private readonly long[] _counts = new long[(int)QueueState.Dead + 1];
+
+    public SortedSet<OutgoingMessage> Waiting { get; } = new(OutgoingMessage.InOrder);
+
+    /// <summary>The addressee's name when a message was last enqueued; otherwise empty.</summary>
+    public string Name { get; private set; } = "";
+
+    public long Bytes { get; private set; }
+
+    /// <inheritdoc cref="QueueDepth.Failed" />
+    public int Failed { get; private set; }
+
+    /// <inheritdoc cref="QueueDepth.Evicted" />
+    public long Evicted { get; set; }
+
+    public bool IsIdle => Waiting.Count == 0 && Failed == 0;
+
+    /// <summary>The number of waiting messages or of dead letters now. The other states are counted since the start.</summary>
+    public long this[QueueState state] => _counts[(int)state];
+
+    public void Count(OutgoingMessage message, int sign)
+    {
+        _counts[(int)message.State] += sign;
+        Failed += message.IsFailed ? sign : 0;
+        Name = message.Name.Length > 0 && (Name.Length == 0 || message.State == QueueState.Waiting) ? message.Name : Name;
+        if (message.State == QueueState.Waiting && (sign > 0 ? Waiting.Add(message) : Waiting.Remove(message)))
+            Bytes += sign * message.Size;
+    }
+
+    /// <summary>Goes on counting the outcome of a message that no longer has it.</summary>
+    public void KeepOutcome(QueueState state) => _counts[(int)state] += state is QueueState.Waiting or QueueState.Dead ? 0 : 1;
+}

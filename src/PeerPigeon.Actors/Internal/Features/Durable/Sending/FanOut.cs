@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A message to every member of a selection. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
+/// <remarks>A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent.</remarks>
+/// <param name="row">Its row.</param>
+/// <param name="id">The id that the sender's application and all addressees see.</param>
+/// <param name="to">The selection, as a work queue.</param>
+/// <param name="topic">Its topic.</param>
+internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJournaled
+{
+    private const int MaxLabelBytes = 1024;
+
+    // The state of the whole is the first of these that any part has.
+    private static readonly QueueState[] Precedence =
+        [QueueState.Waiting, QueueState.Dead, QueueState.Rejected, QueueState.Expired, QueueState.Cancelled, QueueState.Handled];
+
+    private readonly int[] _listed = new int[Precedence.Length], _forgotten = new int[Precedence.Length];
+
+    public long Row => row;
+
+    public RowKind Kind => RowKind.FanOut;
+
+    public DurableId Id => id;
+
+    public To To => to;
+
+    public string Topic => topic;
+
+    public required PeerId From { get; init; }
+
+    public required ImmutableArray<PeerId> Addressees { get; init; }
+
+    /// <inheritdoc cref="OutgoingMessage.KeyHash" />
+    public UInt128 KeyHash { get; init; }
+
+    /// <summary>The size of its body, as quotas count it.</summary>
+    public int Size { get; set; }
+
+    public long EnqueuedAt { get; init; }
+
+    /// <summary>When a part last got an outcome.</summary>
+    public long FinishedAt { get; set; }
+
+    /// <summary>The parts that are still listed, in the order of their ids.</summary>
+    public SortedSet<OutgoingMessage> Parts { get; } = new(OutgoingMessage.ByMessageId);
+
+    /// <summary>The number of parts that need the body, and of those among them that cannot be evicted.</summary>
+    public (int All, int Pinned) Users { get; set; }
+
+    public Deadline? Timer { get; set; }
+
+    public QueueState State => Array.Find(Precedence, state => CountOf(state) > 0);
+
+    /// <summary>The key for which its body is sealed.</summary>
+    public ItemKey Key => new(From, From, id);
+
+    /// <returns>Null if it is malformed.</returns>
+    public static FanOut? Read(long row, ref BinaryFieldReader fields)
+    {
+        (DurableId id, string label, string topic) = (DurableId.Read(ref fields), fields.ReadText(MaxLabelBytes), fields.ReadText(Topics.MaxBytes));
+        ImmutableArray<PeerId>.Builder addressees = ImmutableArray.CreateBuilder<PeerId>();
+        for (int left = fields.ReadCount(); left > 0 && !fields.HasFailed; left--)
+            addressees.Add(fields.ReadPeer());
+        FanOut fanOut = new(row, id, To.ParseGroup(label), topic)
+        {
+            Addressees = addressees.DrainToImmutable(), From = fields.ReadPeer(), KeyHash = new(fields.ReadFixed(), fields.ReadFixed()),
+            Size = fields.ReadCount(), EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(),
+        };
+        for (var state = 0; state < Precedence.Length; state++)
+            fanOut._forgotten[state] = fields.ReadCount();
+        return fields.HasFailed ? null : fanOut;
+    }
+
+    /// <summary>The number of addressees with this state. A part whose row was lost counts as rejected, and never as handled.</summary>
+    public int CountOf(QueueState state) => _listed[(int)state] + _forgotten[(int)state]
+        + (state == QueueState.Rejected ? Math.Max(Addressees.Length - Parts.Count - _forgotten.Sum(), 0) : 0);
+
+    public void Count(OutgoingMessage part, int sign) => _listed[(int)part.State] += sign;
+
+    /// <summary>Keeps only the outcome of a part that is no longer listed.</summary>
+    public void Forget(OutgoingMessage part)
+    {
+        Parts.Remove(part);
+        _forgotten[(int)part.State]++;
+    }
+
+    public void Write(ArrayBufferWriter<byte> output)
+    {
+        id.Write(output);
+        output.WriteText(to.Label);
+        output.WriteText(topic);
+        output.WriteNumber(Addressees.Length);
+        foreach (PeerId addressee in Addressees)
+            output.WritePeer(addressee);
+        output.WritePeer(From);
+        output.WriteFixed((ulong)(KeyHash >> 64));
+        output.WriteFixed((ulong)(KeyHash & ulong.MaxValue));
+        output.WriteNumber(Size);
+        output.WriteNumber(EnqueuedAt);
+        output.WriteNumber(FinishedAt);
+        foreach (int count in _forgotten)
+            output.WriteNumber(count);
+    }
+}

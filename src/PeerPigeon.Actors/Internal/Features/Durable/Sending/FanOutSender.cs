@@ -1,0 +1,94 @@
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Enqueues a <see cref="FanOut"/> with all of its parts in one transaction.</summary>
+internal sealed class FanOutSender(QueueContext context, AddressBook addresses, DurableOutbox outbox)
+{
+    private OutgoingTable Table => outbox.Table;
+
+    /// <exception cref="MeshException">No member matches, or there is no room.</exception>
+    public void Enqueue(Enqueue call, Action<object> reply)
+    {
+        string topic = call.Payload.Topic;
+        context.Managed?.Access.Require(Permission.Publish, topic);
+        UInt128 keyHash = DurableOutbox.HashOf($"\n{call.To.Label}", call);
+        if (Table.FindFanOutByKey(keyHash) is { } earlier)
+        {
+            Repeat(earlier, call, reply);
+            return;
+        }
+
+        outbox.RequireRoomForKey(keyHash);
+        (PeerId Id, string Key)[] found = addresses.ResolveAll(call.To, call.Options.AcceptChangedId);
+        (PeerId Id, string Key)[] allowed =
+            Array.FindAll(found, member => context.Managed?.Access.Allows(member.Id, Permission.Subscribe, topic) != false);
+        if (allowed.Length == 0)
+            throw context.Managed!.Access.Deny(found[0].Id, Permission.Subscribe, topic)!;
+        FanOut fanOut = new(context.Journal.NewRow(), outbox.NextId(To.Any, call.Lifetime), call.To.AsWorkQueue(), topic)
+        {
+            From = context.Self, Addressees = [.. allowed.Select(member => member.Id)], KeyHash = keyHash, EnqueuedAt = context.Now,
+        };
+        MessageContent content = outbox.ContentOf(fanOut.Id, call);
+        byte[] body = Seal(fanOut, content);
+        fanOut.Size = body.Length + QueueQuota.Overhead;
+        outbox.RequireRoom(fanOut.To, fanOut.Size + ((long)allowed.Length * QueueQuota.Overhead));
+
+        string? refusal = null;
+        context.Journal.Add(fanOut, body, error =>
+        {
+            Table.Delete(fanOut);
+            reply(DurableOutbox.NotStored(refusal = error));
+        });
+        foreach ((PeerId id, string key) in allowed)
+        {
+            OutgoingMessage part = new(context.Journal.NewRow(), outbox.NextId(id, call.Lifetime), id, topic)
+            {
+                From = context.Self, PublicKey = key, EnqueuedAt = context.Now, MaxAttempts = content.MaxAttempts, Size = QueueQuota.Overhead,
+                Name = context.Members.NameOf(id) ?? "", Parent = fanOut, After = outbox.LastWaiting(id),
+            };
+            Table.Add(part);
+            context.Journal.Save(part);
+            outbox.SendWhenStored(part, isOld: false);
+        }
+
+        Table.Add(fanOut);
+        context.Journal.AfterCommit(() =>
+        {
+            if (refusal is null)
+                context.Clock.Next(() => reply(Describe(fanOut)));
+        });
+    }
+
+    private static EnqueuedMessage Describe(FanOut fanOut) =>
+        new(fanOut.Id.ToString(), default, fanOut.Parts.Select(part => part.Id).Append(fanOut.Id).Max(id => id.ExpiresAt))
+        {
+            Addressees = fanOut.Addressees,
+        };
+
+    // The parts share their content, so it can change only while none of them is waiting or dead.
+    private void Repeat(FanOut earlier, Enqueue call, Action<object> reply)
+    {
+        (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived = earlier.State is QueueState.Rejected or QueueState.Expired
+            ? [.. earlier.Parts.Where(part => part.CanBeRevived).Select(part => (part, addresses.Resolve(part.To, acceptsChange: false)))]
+            : [];
+        if (revived.Length == 0)
+        {
+            outbox.ReplyWithDuplicate(() => Table.FindFanOut(earlier.Id) == earlier ? Describe(earlier) : null, reply);
+            return;
+        }
+
+        MessageContent content = outbox.ContentOf(earlier.Id, call);
+        byte[] body = Seal(earlier, content);
+        outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0));
+        Table.Resize(earlier, body.Length + QueueQuota.Overhead);
+        context.Journal.Add(earlier, body, onRefused: null);
+        foreach ((OutgoingMessage part, (PeerId id, string key)) in revived)
+            outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, body: null);
+        context.Journal.AfterCommit(() => reply(Describe(earlier)));
+    }
+
+    private byte[] Seal(FanOut fanOut, MessageContent content) =>
+        context.Cipher.Seal(fanOut.Key, context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);
+}
