@@ -30,6 +30,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/publish", "post", "202 400 409 413 503")]
     [InlineData("/api/subscribe", "get", "200 400 409 503")]
     [InlineData("/api/enqueue", "post", "202 400 404 409 413 503 507")]
+    [InlineData("/api/enqueue/all", "post", "202 400 404 409 413 503 507")]
     [InlineData("/api/queue", "get", "200 409")]
     [InlineData("/api/queue/messages", "get", "200 400 404 409")]
     [InlineData("/api/queue/messages/{messageId}", "get", "200 400 404 409")]
