@@ -117,6 +117,17 @@ public sealed class FanOutTests : DurableSpec
         Assert.Empty(World.Run(() => Office.Mesh.Queue.ListAsync()));
     }
 
+    [Theory]
+    [InlineData(NodeType.Member)]
+    [InlineData(NodeType.Leaf)]
+    public void Sender_that_has_just_joined_reaches_all(NodeType type)
+    {
+        TestPeer sender = AddWithDisk("second-office", mesh => mesh.NodeType = type);
+        World.WaitUntil(() => sender.Mesh.GetPeers().Count > 0);
+
+        Assert.Equal(3, World.Run(() => sender.Mesh.EnqueueAllAsync(AllShops, "work", 1, Day)).Addressees.Count);
+    }
+
     [Fact]
     public void Selection_without_members_is_refused() =>
         Fails(MeshErrors.UnknownPeer, () => World.Run(() => Office.Mesh.EnqueueAllAsync(To.Tag("role", "shops"), "work", 1, Day)));

@@ -53,7 +53,9 @@ public sealed class QueueVerbTests : IAsyncLifetime
                 message.Reject("unknown article");
             return Task.FromResult(true);
         });
-        string id = (await RunAsync(1, "add", "recall", "\"47\\u001b11\"", "--to-all", "--no-expiry", "--dedup-key", "r-1", "--wait", "60"))[0];
+        string[] added = await RunAsync(1, "add", "recall", "\"47\\u001b11\"", "--to-all", "--no-expiry", "--dedup-key", "r-1", "--wait", "60");
+        Assert.EndsWith("its state is rejected", _error, StringComparison.Ordinal);
+        string id = added[0];
 
         string[] shown = await RunAsync(0, "show", id);
         Assert.All(shown, line => Assert.True(Printable.Is(line), line));

@@ -63,11 +63,11 @@ public sealed partial class PeerPigeonMesh
         }
     }
 
-    // A leaf knows only the members that it has asked for, and a peer that is joining only those that have arrived.
+    // A leaf knows only the members that it has asked for.
     private async Task LearnSelectionAsync(To members, CancellationToken cancellationToken)
     {
         MeshStatus status = _view.Status;
-        if (!Volatile.Read(ref _isActive) || status.IsInFallbackMode || (status.NodeType != NodeType.Leaf && Storage.CatchUp != CatchUpState.Pending))
+        if (!Volatile.Read(ref _isActive) || status.IsInFallbackMode || status.NodeType != NodeType.Leaf)
             return;
         try
         {

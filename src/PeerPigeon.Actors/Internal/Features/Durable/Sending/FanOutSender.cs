@@ -6,10 +6,33 @@ namespace PeerPigeon.Actors;
 /// <summary>Enqueues a <see cref="FanOut"/> with all of its parts in one transaction.</summary>
 internal sealed class FanOutSender(QueueContext context, AddressBook addresses, DurableOutbox outbox)
 {
+    private static readonly TimeSpan MembersPoll = TimeSpan.FromMilliseconds(250), MembersTimeout = TimeSpan.FromSeconds(10);
+
     private OutgoingTable Table => outbox.Table;
 
-    /// <exception cref="MeshException">No member matches, or there is no room.</exception>
-    public void Enqueue(Enqueue call, Action<object> reply)
+    // Members that are about to be listed would be left out. A neighbour of version 0.4.0 or later always announces itself.
+    private bool AreMembersArriving =>
+        context.Members.HasLinks && (context.Members.IsJoining || context.Members.All.Any(member => member.Fact is null));
+
+    public void Enqueue(Enqueue call, Action<object> reply, TimeSpan waited = default)
+    {
+        if (waited < MembersTimeout && AreMembersArriving)
+        {
+            context.Clock.Once(reply, MembersPoll, () => Enqueue(call, reply, waited + MembersPoll));
+            return;
+        }
+
+        try
+        {
+            Store(call, reply);
+        }
+        catch (MeshException error)
+        {
+            reply(new MeshProtocol.Refused(error.Code, error.Message));
+        }
+    }
+
+    private void Store(Enqueue call, Action<object> reply)
     {
         string topic = call.Payload.Topic;
         context.Managed?.Access.Require(Permission.Publish, topic);
