@@ -37,9 +37,7 @@ internal static class QueueFields
         DeduplicationKey = CheckKey(fields.WithoutLookalikeOf("dedupKey").OptionalText("dedupKey")),
         MaxAttempts = MessagingFields.MaxAttempts(fields),
         StrictOrder = fields.OptionalFlag("strictOrder"),
-        WorkTimeout = fields.OptionalNumber("workTimeoutMs", 1, MaxWorkTimeoutMs) is { } timeout
-            ? TimeSpan.FromMilliseconds(timeout)
-            : CallOptions.Default.WorkTimeout,
+        TimeLimit = fields.OptionalNumber("workTimeoutMs", 1, MaxWorkTimeoutMs) is { } timeout ? TimeSpan.FromMilliseconds(timeout) : null,
         AcceptChangedId = fields.OptionalFlag("acceptChangedId"),
     };
 

@@ -21,6 +21,7 @@ internal sealed record QueueHealth(string? Warning, IReadOnlyList<(string Name, 
                 ("failed", usage.Outgoing.Sum(depth => depth.Failed)),
                 ("incoming", usage.Incoming.Sum(depth => depth.Waiting)),
                 ("custody", usage.Custody.Sum(depth => depth.Waiting)),
+                ("blockedTopics", usage.Blocked.Count),
             ]);
     }
 }

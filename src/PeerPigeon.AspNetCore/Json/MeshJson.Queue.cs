@@ -56,6 +56,16 @@ internal static partial class MeshJson
         ["incoming"] = new JArray(usage.Incoming.Select(Of)),
         ["custody"] = new JArray(usage.Custody.Select(Of)),
         ["maxBytes"] = usage.MaxBytes,
+        ["blocked"] = new JArray(usage.Blocked.Select(Of)),
+    };
+
+    private static JObject Of(BlockedTopic topic) => new()
+    {
+        ["topic"] = topic.Topic,
+        ["reason"] = QueueMeters.NameOf(topic.Reason),
+        ["waiting"] = topic.Waiting,
+        ["oldestAgeMs"] = (long)topic.OldestAge.TotalMilliseconds,
+        ["lastError"] = topic.LastError,
     };
 
     private static long? ExpiryOf(DateTimeOffset time) => time == DateTimeOffset.MaxValue ? null : time.ToUnixTimeMilliseconds();

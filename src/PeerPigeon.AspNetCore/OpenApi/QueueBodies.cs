@@ -20,7 +20,8 @@ internal sealed record EnqueueRequest(
     int? MaxAttempts = null,
     [property: Description("Whether it holds back all later messages to its addressee while it fails, not only those of its topic.")]
     bool StrictOrder = false,
-    [property: Description("How long a worker may take before the work is assigned again, up to one day.")] int WorkTimeoutMs = 300_000,
+    [property: Description("The time limit of each attempt, up to one day. Without it, work also goes to another worker after five minutes.")]
+    int? WorkTimeoutMs = null,
     [property: Description("Whether to send it although the name now belongs to another id.")] bool AcceptChangedId = false,
     [property: Description(MessagingDescriptions.Headers)] Dictionary<string, string>? Headers = null);
 
@@ -65,7 +66,16 @@ internal sealed record QueueUsageBody(
     [property: Description("This peer's own messages, by addressee.")] AddresseeBody[] Outgoing,
     [property: Description("The messages that wait for this peer's handlers, by sender.")] QueueDepthBody[] Incoming,
     [property: Description("The messages that this peer keeps for other members, by addressee.")] QueueDepthBody[] Custody,
-    [property: Description("The limit for each of the three: storage.queue-bytes.")] long MaxBytes);
+    [property: Description("The limit for each of the three: storage.queue-bytes.")] long MaxBytes,
+    [property: Description("The topics whose messages are not getting through at this peer, oldest first.")] BlockedTopicBody[] Blocked);
+
+[Description("A topic whose durable messages are not getting through.")]
+internal sealed record BlockedTopicBody(
+    [property: Description("The topic.")] string Topic,
+    [property: Description("no_receiver, failing, postponed or long_running.")] string Reason,
+    [property: Description("How many of its messages this peer knows of. More may wait at their senders.")] int Waiting,
+    [property: Description("How long the oldest has been at this peer.")] long OldestAgeMs,
+    [property: Description("For a failing topic, why an attempt has failed.")] string? LastError);
 
 [Description("The waiting messages of one member.")]
 internal sealed record QueueDepthBody(
@@ -133,11 +143,12 @@ internal sealed record RetriedBody(
 
 [Description("The state of the durable messages that this peer stores.")]
 internal sealed record QueueHealthBody(
-    [property: Description("ok, or warning if a quota is nearly reached or messages have failed.")] string Status,
+    [property: Description("ok, or warning if a quota is nearly reached, messages have failed or a topic is blocked.")] string Status,
     [property: Description("The reason for the warning.")] string? Detail,
     [property: Description("This peer's own waiting messages.")] long Waiting,
     [property: Description("How long the oldest of them has waited; null if none is waiting.")] long? OldestAgeMs,
     [property: Description("Dead letters.")] long Dead,
     [property: Description("Dead, rejected and expired messages that are kept.")] long Failed,
     [property: Description("Messages that wait for this peer's handlers.")] long Incoming,
-    [property: Description("Messages that this peer keeps for other members.")] long Custody);
+    [property: Description("Messages that this peer keeps for other members.")] long Custody,
+    [property: Description("Topics whose messages are not getting through at this peer.")] long BlockedTopics);

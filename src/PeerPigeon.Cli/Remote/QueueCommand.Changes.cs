@@ -52,7 +52,7 @@ internal static partial class QueueCommand
     };
 
     private static readonly Option<int?> WorkTimeout = CliOptions.Number(
-        "--work-timeout", 1, QueueFields.MaxWorkTimeoutMs / 1000, "seconds", "Seconds after which work is assigned to another worker [default: 300]");
+        "--work-timeout", 1, QueueFields.MaxWorkTimeoutMs / 1000, "seconds", "Seconds after which an attempt is cancelled and counts as failed");
 
     private static readonly Option<bool> AcceptChangedId = new("--accept-changed-id")
     {

@@ -62,8 +62,9 @@ internal static partial class QueueCommand
                 "outgoing  this peer's messages, by addressee; outcomes are counted since the peer started",
                 "incoming  the messages that wait for this peer's handlers, by sender",
                 "custody   the messages that this peer keeps for other members, by addressee",
+                "blocked   the topics whose messages are not getting through at this peer, if there are any",
             ]),
-            ("With --json", ["One queue-usage line: outgoing, incoming, custody and maxBytes, as in GET /api/queue."]));
+            ("With --json", ["One queue-usage line: outgoing, incoming, custody, blocked and maxBytes, as in GET /api/queue."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, node => SummarizeAsync(node, parsed, env)));
         return verb;
     }
@@ -80,6 +81,15 @@ internal static partial class QueueCommand
         WritePart("outgoing", "addressee", "dead", "handled", "rejected", "expired", "cancelled", "failed");
         WritePart("incoming", "sender");
         WritePart("custody", "addressee");
+        if (NodeJson.Objects(usage["blocked"]).ToArray() is [_, ..] blocked)
+        {
+            env.Out.WriteLine("blocked:");
+            WriteTable(env, ["topic", "reason", "waiting", "oldest", "last error"], blocked.Select(row => (string[])
+            [
+                NodeJson.Text(row["topic"]), NodeJson.Text(row["reason"]), $"{Count(row, "waiting")}", Duration(NodeJson.Number(row["oldestAgeMs"])),
+                NodeJson.Text(row["lastError"]),
+            ]));
+        }
 
         void WritePart(string part, string role, params string[] outcomes)
         {

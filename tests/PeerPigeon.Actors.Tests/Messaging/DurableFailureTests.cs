@@ -97,7 +97,7 @@ public sealed class DurableFailureTests : DurableSpec
     [Fact]
     public void Receipt_corrects_a_cancellation_that_came_too_late()
     {
-        Serve(Edge, seconds: 10);
+        ServeIgnoringToken(Edge, seconds: 10);
         EnqueuedMessage sent = Enqueue(1);
         Pass(2);
         Assert.Equal(QueueState.Cancelled, World.Run(() => Office.Mesh.Queue.CancelAsync(sent.MessageId)));

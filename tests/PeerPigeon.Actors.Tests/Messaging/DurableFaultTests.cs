@@ -159,6 +159,14 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     {
         TestPeer other = AddWithDisk("other");
         Pass(10);
+        List<TopicMessage<string>> received = [];
+        Task busy = Delay(70);
+        Edge.Mesh.Handle<string, int>("work", async (_, message, _) =>
+        {
+            await busy;
+            received.Add(message);
+            return 0;
+        });
         foreach (TestPeer sender in (TestPeer[])[other, Carrier, Office])
         {
             for (var i = 0; i < 6; i++)
@@ -169,7 +177,6 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
 
         Pass(60);
         Assert.InRange(UsageOf(Edge).Incoming.Sum(depth => depth.Waiting), 9, 26);
-        List<TopicMessage<string>> received = Subscribe<string>(Edge, "work");
         Pass(60);
         Assert.Equal(
             Enumerable.Repeat("012345678", 3), received.GroupBy(one => one.From).Select(all => string.Concat(all.Select(one => one.Value[0]))));

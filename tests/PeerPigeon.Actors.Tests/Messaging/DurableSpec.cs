@@ -26,6 +26,21 @@ public abstract class DurableSpec : MessagingSpec
     protected EnqueuedMessage Enqueue<T>(T value, string topic = "work", double seconds = 3600, To? to = null, CallOptions? options = null) =>
         World.Run(() => Office.Mesh.EnqueueAsync(to ?? To.Name("edge"), topic, value, TimeSpan.FromSeconds(seconds), options));
 
+    /// <summary>Adds a handler that cannot be cancelled, and returns the messages that it starts.</summary>
+    protected List<int> ServeIgnoringToken(TestPeer peer, double seconds, string topic = "work", ReceiveOptions? options = null)
+    {
+        List<int> started = [];
+        peer.Mesh.Handle<int, int>(topic, async (value, _) =>
+        {
+            started.Add(value);
+            await Delay(seconds, CancellationToken.None);
+            return 0;
+        }, options);
+        return started;
+    }
+
+    protected void Cancel(EnqueuedMessage message) => World.Run(() => Office.Mesh.Queue.CancelAsync(message.MessageId));
+
     protected void AwaitReceipt(EnqueuedMessage message) => World.Run(() => Office.Mesh.WaitForReceiptAsync(message.MessageId));
 
     protected static void Restart(TestPeer peer)

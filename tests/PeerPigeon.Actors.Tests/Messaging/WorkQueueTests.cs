@@ -87,7 +87,7 @@ public sealed class WorkQueueTests : DurableSpec
     [Fact]
     public void Work_that_waits_for_a_busy_worker_uses_up_no_attempt()
     {
-        List<int> started = Serve(Edge, seconds: 100, options: OneAtATime);
+        List<int> started = ServeIgnoringToken(Edge, seconds: 100, options: OneAtATime);
         CallOptions once = new() { MaxAttempts = 1, WorkTimeout = TimeSpan.FromSeconds(20) };
         EnqueuedMessage[] sent = [Enqueue(1, to: To.Any, options: once), Enqueue(2, to: To.Any, options: once)];
         Pass(90);

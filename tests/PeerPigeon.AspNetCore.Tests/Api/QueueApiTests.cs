@@ -73,6 +73,17 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Topic_without_a_receiver_appears_in_the_usage_the_health_check_and_the_metrics()
+    {
+        await EnqueueAsync($$"""{"to":"{{_peers.First.PeerId}}"}""");
+        await WaitForHealthAsync(queue => (int)queue["blockedTopics"]! == 1);
+        JToken blocked = Assert.Single((await GetAsync("queue"))["blocked"]!);
+        Assert.Equal(("jobs", "no_receiver", 1), ((string?)blocked["topic"], (string?)blocked["reason"], (int)blocked["waiting"]!));
+        string[] metrics = (await _peers.Host.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Split('\n');
+        Assert.Contains("peerpigeon_queue_blocked_topics{network=\"gaming\",reason=\"no_receiver\"} 1", metrics);
+    }
+
+    [Fact]
     public async Task Metrics_combine_the_addressees_beyond_the_limit()
     {
         const int Limit = 200;

@@ -20,7 +20,7 @@ public interface IMeshQueue
     /// <summary>Counts the messages of each addressee, and those that this peer stores for other senders.</summary>
     Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Cancels a waiting message, also at its custodians and its addressee. A handler that is already running may finish.</summary>
+    /// <summary>Cancels a waiting message, also at its custodians and its addressee. A running handler has its token cancelled.</summary>
     /// <returns>
     /// The state of the message. A message that has already finished keeps its state. <see cref="QueueState.Cancelled"/> later becomes
     /// <see cref="QueueState.Handled"/> if the message was handled before the cancellation arrived.
@@ -166,7 +166,11 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 /// <param name="MaxBytes">The limit for each of the three: <c>storage.queue-bytes</c>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QueueUsage(
-    IReadOnlyList<QueueDepth> Outgoing, IReadOnlyList<QueueDepth> Incoming, IReadOnlyList<QueueDepth> Custody, long MaxBytes);
+    IReadOnlyList<QueueDepth> Outgoing, IReadOnlyList<QueueDepth> Incoming, IReadOnlyList<QueueDepth> Custody, long MaxBytes)
+{
+    /// <summary>Up to 1,000 topics whose messages are not getting through at this peer, oldest first.</summary>
+    public IReadOnlyList<BlockedTopic> Blocked { get; init; } = [];
+}
 
 /// <summary>The durable messages of one addressee or sender.</summary>
 /// <remarks>Only outgoing messages have outcomes. They are counted since this peer started, including those that it listed then.</remarks>

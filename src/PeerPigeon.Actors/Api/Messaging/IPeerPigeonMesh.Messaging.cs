@@ -73,6 +73,20 @@ public partial interface IPeerPigeonMesh
         string topic, Func<TRequest, TopicMessage<TRequest>, CancellationToken, Task<TReply>> handler, ReceiveOptions? options = null) =>
         throw NoMessaging();
 
+    /// <summary>Handles the durable messages on a topic in batches, for example with one database transaction for each.</summary>
+    /// <remarks>
+    /// A batch has consecutive messages of one sender and topic. It never waits to fill up. When the handler returns, its messages are handled,
+    /// except those that it has rejected, and those from the first one that it has postponed. When it throws or the process dies, each message
+    /// has used an attempt, and is delivered again in a batch of its own (docs/reference/handlers.md).
+    /// </remarks>
+    /// <param name="topic">A topic or a pattern, as for an ordinary handler.</param>
+    /// <param name="handler">Its token is cancelled at the time limit of the messages, or when one of them is cancelled.</param>
+    /// <param name="options">The options, such as <see cref="ReceiveOptions.MaxBatchSize"/>, or null for the defaults.</param>
+    /// <returns>Disposing it removes the handler, and waits for the batches that are running.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadTopic"/>; <see cref="MeshErrors.Conflict"/> if the topic has a handler.</exception>
+    IAsyncDisposable HandleBatch<T>(
+        string topic, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler, ReceiveOptions? options = null) => throw NoMessaging();
+
     /// <summary>Sends a request to one member and returns its reply. A request runs at most once in each handler's process.</summary>
     /// <param name="to">A name or an id selects that member. <see cref="To.Any"/> and a tag select the least loaded handler, with failover.</param>
     /// <param name="topic">The topic of the handler.</param>

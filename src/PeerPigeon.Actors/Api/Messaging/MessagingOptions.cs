@@ -53,18 +53,24 @@ public sealed record CallOptions
 
     /// <summary>
     /// Whether a durable message keeps its place among all messages to its addressee. By default, one that keeps failing or has no receiver holds
-    /// back only its own topic. A work queue has no order.
+    /// back only its own topic, and work runs in parallel. Strict work runs alone among the work with its selection, on whichever worker.
     /// </summary>
     public bool StrictOrder { get; init; }
 
-    /// <summary>How long a worker may take before a work queue assigns the message again, up to one day. The default is 5 minutes.</summary>
+    /// <summary>
+    /// The time limit of each attempt of a durable message, up to one day. After it, the handler's token is cancelled and the attempt fails.
+    /// </summary>
+    /// <remarks>
+    /// Unless it is set, no handler is cancelled for taking long. It then reads as 5 minutes, after which work without <see cref="StrictOrder"/> is
+    /// also assigned to another worker.
+    /// </remarks>
     public TimeSpan WorkTimeout
     {
-        get;
-        init => field = value > TimeSpan.Zero && value <= MaxTimeout
+        get => TimeLimit ?? RetryPolicy.LongRun;
+        init => TimeLimit = value > TimeSpan.Zero && value <= MaxTimeout
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, "WorkTimeout must be positive and at most one day");
-    } = TimeSpan.FromMinutes(5);
+    }
 
     /// <summary>The serializer of the value and the reply. The default is <see cref="MeshOptions.Serializer"/>.</summary>
     public PayloadSerializer? Serializer { get; init; }
@@ -79,6 +85,9 @@ public sealed record CallOptions
             ? throw new ArgumentException(error, nameof(value))
             : MessageHeaders.None.SetItems(value ?? MessageHeaders.None);
     }
+
+    /// <summary>The <see cref="WorkTimeout"/>, if it was set.</summary>
+    internal TimeSpan? TimeLimit { get; init; }
 
     internal ImmutableSortedDictionary<string, string> SortedHeaders { get; private init; } = MessageHeaders.None;
 
@@ -104,6 +113,9 @@ public sealed record ReceiveOptions
 
     /// <summary>How many messages a handler runs at once. Publications run one at a time. The default is 64.</summary>
     public int MaxConcurrency { get; init => field = Positive(value, nameof(MaxConcurrency)); } = 64;
+
+    /// <summary>How many durable messages a batch handler gets in one call. A batch also ends at about 1 MiB. The default is 256.</summary>
+    public int MaxBatchSize { get; init => field = Positive(value, nameof(MaxBatchSize)); } = 256;
 
     /// <summary>
     /// Whether durable messages are delivered here. The default is true, but a subscription with <see cref="IsMonitor"/> set never gets them, and

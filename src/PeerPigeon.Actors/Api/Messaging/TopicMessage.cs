@@ -77,7 +77,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, DurableId.MaxLifetime);
-        Handle.Set(new("the receiver asked for a later retry", delay));
+        Handle.Set(new(Decline.Postponed, delay));
     }
 
     internal TopicMessage<T> In(Activity? span) => span is null ? this : this with { Handle = Handle with { Span = span } };

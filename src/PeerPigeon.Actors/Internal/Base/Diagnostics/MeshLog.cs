@@ -286,6 +286,18 @@ public static class MeshLog
         new(1711, nameof(MessagesInOtherNetwork)), LogLevel.WarningLevel,
         "{Count} durable messages wait in network '{Network}', and are not delivered until this peer returns to it");
 
+    /// <summary>A handler or subscription has been running with one durable message for five minutes.</summary>
+    /// <remarks>If it hangs, cancel the message at its sender or restart this peer. <c>WorkTimeout</c> limits each attempt.</remarks>
+    public static readonly LogLine DurableHandlerSlow = new(
+        new(1715, nameof(DurableHandlerSlow)), LogLevel.WarningLevel,
+        "The receiver of '{Topic}' has been running for five minutes with durable message {MessageId} from {Sender}");
+
+    /// <summary>A durable message with a time limit went to a member that cannot enforce it; logged once for each member.</summary>
+    /// <remarks>Upgrade that member.</remarks>
+    public static readonly LogLine TimeLimitIgnored = new(
+        new(1716, nameof(TimeLimitIgnored)), LogLevel.WarningLevel,
+        "Member {Peer} runs version 0.4.0, which ignores the WorkTimeout of the messages that are addressed to it");
+
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>
     public static readonly LogLine MediatorCommandFailed = new(
@@ -359,7 +371,7 @@ public static class MeshLog
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
-        DurableMessageFailed, MessagesInOtherNetwork,
+        DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, ConnectionFailed, ExposedWithoutState,

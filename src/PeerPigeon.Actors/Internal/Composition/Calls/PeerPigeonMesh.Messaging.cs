@@ -41,6 +41,13 @@ public sealed partial class PeerPigeonMesh
         return _messaging.Register(new RequestHandler<TRequest, TReply>(_view.Messaging, topic, options ?? ReceiveOptions.Default, handler));
     }
 
+    IAsyncDisposable IPeerPigeonMesh.HandleBatch<T>(
+        string topic, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler, ReceiveOptions? options)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        return _messaging.Register(new BatchHandler<T>(_view.Messaging, topic, options ?? ReceiveOptions.Default, handler));
+    }
+
     IAsyncDisposable IPeerPigeonMesh.Accept(string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)
     {
         ArgumentNullException.ThrowIfNull(handler);

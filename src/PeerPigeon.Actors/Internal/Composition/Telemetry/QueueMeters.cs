@@ -48,6 +48,12 @@ internal static class QueueMeters
         meter.CreateObservableGauge(
             "peerpigeon.queue.held.oldest_age", () => Measure(ByRole(), OldestAge), "s", "Age of the oldest held message; 0 if there is none");
         meter.CreateObservableUpDownCounter(
+            "peerpigeon.queue.blocked_topics",
+            () => networks().SelectMany(network => Enum.GetValues<BlockedReason>().Select(reason => new Measurement<long>(
+                network.Sum(mesh => mesh.Queues.Blocked.Count(topic => topic.Reason == reason)),
+                new("network", network.Key), new("reason", NameOf(reason))))),
+            "{topic}", "Topics whose durable messages are not getting through at this peer");
+        meter.CreateObservableUpDownCounter(
             "peerpigeon.queue.limit",
             () => networks().Select(network => new Measurement<long>(
                 network.Sum(mesh => mesh.Queues.MaxBytes), new KeyValuePair<string, object?>("network", network.Key))),
@@ -68,6 +74,15 @@ internal static class QueueMeters
             new([new("network", network.Key), new("role", "custody")], network.SelectMany(mesh => mesh.Queues.Custody)),
         ]);
     }
+
+    /// <summary>The name of a reason in metrics and JSON.</summary>
+    public static string NameOf(BlockedReason reason) => reason switch
+    {
+        BlockedReason.NoReceiver => "no_receiver",
+        BlockedReason.Failing => "failing",
+        BlockedReason.Postponed => "postponed",
+        _ => "long_running",
+    };
 
     private static IEnumerable<Measurement<T>> Measure<T>(IEnumerable<Series> all, Func<IEnumerable<QueueDepth>, T> read) where T : struct =>
         all.Select(series => new Measurement<T>(read(series.Depths), series.Tags));

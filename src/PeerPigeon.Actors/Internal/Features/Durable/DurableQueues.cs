@@ -52,10 +52,11 @@ internal sealed class DurableQueues
         (_v030Inbox, _v030Outbox) = (new(context, documents, _inbox, sync), new(context, documents, _outbox, _forwarder));
         _reports = new(context, _outbox, _forwarder, _v030Outbox.WasHandled);
         (_fanOuts, _commands) = (new(context, _addresses, _outbox), new(context, _outbox, _reports));
-        _intake = new(context, _held, _inbox, _outbox, blocked.Blocks);
-        (_dispatcher, _runner) = (new(context, _outbox, _receivers), new(context, _inbox, _receivers));
-        _copies = new(context, _forwarder, _v030Outbox.IsWriting);
-        _monitor = new(context, _outbox.Table, _reports, _inbox, _held);
+        (_dispatcher, _runner) = (new(context, _outbox, _receivers, _held), new(context, _inbox, _receivers));
+        _intake = new(context, _held, _inbox, _outbox, _dispatcher, blocked.Blocks);
+        _copies = new(context, _forwarder, _dispatcher, _v030Outbox.IsWriting);
+        _monitor = new(context, _outbox.Table, _reports, _inbox, _held, new(_inbox, _runner));
+        _receivers.BlocksChanged += _monitor.PublishSoon;
         _v030Outbox.Written += _copies.Review;
         context.Looped += packet => OnPacket(context.Self, packet, TimeSpan.Zero, channel: null);
         context.Journal.Failed += OnCommitFailed;
@@ -269,7 +270,7 @@ internal sealed class DurableQueues
             case QueuePacket.Offer m: _intake.OnOffer(member, m, age, channel); break;
             case QueuePacket.Answer m: _forwarder.OnAnswer(member, m); break;
             case QueuePacket.Release m: _held.OnRelease(member, m.Key); break;
-            case QueuePacket.Resend: _forwarder.FindFlow(new(_context.Self, member, IsNotices: false))?.ResendToAddressee(); break;
+            case QueuePacket.Resend: _forwarder.OnResend(member); break;
             case QueuePacket.Progress m: _outbox.OnProgress(member, m); break;
             case QueuePacket.Query m: _context.Send(member, new QueuePacket.Finished([.. m.Ids.Where(_outbox.HasFinished)]), channel); break;
             case QueuePacket.Finished m: _inbox.OnFinished(member, m); break;

@@ -72,9 +72,6 @@ internal sealed class QueueContext
     /// <summary>Whether other members may still deliver updates from the time when this peer was not running.</summary>
     public bool IsCatchingUp => _storage.Bucket.State.CatchUp == CatchUpState.Pending;
 
-    /// <summary>The delay after a failed attempt: one second, doubling up to a minute.</summary>
-    public static TimeSpan Backoff(int attempts) => TimeSpan.FromSeconds(Math.Min(Math.Pow(2, attempts - 1), 60));
-
     /// <summary>A deadline from an earlier run, whose clock may have been behind: then the author's own expiry is later.</summary>
     public long Reload(long deadline, long expires) => expires <= Now + DurableId.MaxRetention ? Math.Max(deadline, expires) : deadline;
 

@@ -5,24 +5,41 @@ namespace PeerPigeon.Actors;
 /// <summary>The waiting messages of one sender. It finds the oldest one that no earlier message holds back, in logarithmic time.</summary>
 internal sealed class DeliveryOrder
 {
-    private readonly SortedSet<IncomingMessage> _all = new(IncomingMessage.InOrder), _strict = new(IncomingMessage.InOrder);
+    private readonly MessageOrder<IncomingMessage> _order = new(IncomingMessage.InOrder);
     private readonly Dictionary<string, SortedSet<IncomingMessage>> _topics = new(Topics.Comparer);
 
     // The first message of each topic, unless it has been set aside.
     private readonly SortedSet<IncomingMessage> _ready = new(IncomingMessage.InOrder);
 
-    public IReadOnlyCollection<IncomingMessage> All => _all;
+    public IReadOnlyCollection<IncomingMessage> All => _order.All;
 
-    public IncomingMessage? Next => _ready.Min is { } next
-        && (next.IsStrict ? next == _all.Min : _strict.Min is not { } strict || IncomingMessage.InOrder.Compare(next, strict) < 0)
-            ? next
-            : null;
+    /// <summary>The first message of each topic, and the number of its messages.</summary>
+    public IEnumerable<(IncomingMessage First, int Count)> Heads => _topics.Values.Select(topic => (topic.Min!, topic.Count));
+
+    public IncomingMessage? Next => _ready.Min is { } next && _order.Allows(next) ? next : null;
+
+    public IEnumerable<IncomingMessage> Of(string topic) => _topics.GetValueOrDefault(topic) ?? [];
+
+    /// <summary>The messages on the topic of <see cref="Next"/> that would follow it without a message of another topic between them.</summary>
+    public IEnumerable<IncomingMessage> Following(IncomingMessage next)
+    {
+        IncomingMessage? rival = _ready.Skip(1).FirstOrDefault();
+        using IEnumerator<IncomingMessage> all = All.GetEnumerator();
+        var isContiguous = true;
+        foreach (IncomingMessage message in _topics[next.Topic])
+        {
+            isContiguous = isContiguous && all.MoveNext() && all.Current == message;
+            if (message == next)
+                continue;
+            if (!isContiguous && (!_order.Allows(message) || (rival is not null && IncomingMessage.InOrder.Compare(rival, message) < 0)))
+                yield break;
+            yield return message;
+        }
+    }
 
     public void Add(IncomingMessage message)
     {
-        _all.Add(message);
-        if (message.IsStrict)
-            _strict.Add(message);
+        _order.Add(message, message.IsStrict);
         if (!_topics.TryGetValue(message.Topic, out SortedSet<IncomingMessage>? topic))
             _topics[message.Topic] = topic = new(IncomingMessage.InOrder);
         IncomingMessage? first = topic.Min;
@@ -38,8 +55,7 @@ internal sealed class DeliveryOrder
     {
         SortedSet<IncomingMessage> topic = _topics[message.Topic];
         bool wasFirst = topic.Min == message;
-        _all.Remove(message);
-        _strict.Remove(message);
+        _order.Remove(message);
         _ready.Remove(message);
         topic.Remove(message);
         if (topic.Min is not { } next)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -6,6 +7,11 @@ namespace PeerPigeon.Actors;
 /// <summary>Stores the messages for this peer, recognizes repeated copies, and records and reports each outcome.</summary>
 internal sealed class DurableInbox
 {
+    public const string CancelledReason = "a sender has cancelled a message of this call";
+
+    // Blocked topics may fill this part of a quota. Their further messages wait at their senders.
+    private const int BlockedDivisor = 4;
+
     private const int MaxCustodians = 8, MinBytesPerSecond = 8000;
 
     // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
@@ -16,6 +22,8 @@ internal sealed class DurableInbox
     private readonly QueueContext _context;
     private readonly HeldItems _held;
     private readonly Receivers _receivers;
+    private readonly HandledMessages _handled;
+    private readonly QueueQuota _deferred;
     private readonly Dictionary<ItemKey, IncomingMessage> _messages = [];
     private readonly Dictionary<PeerIdentity, SenderInbox> _senders = [];
     private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
@@ -28,19 +36,26 @@ internal sealed class DurableInbox
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
         (_context, _held, _receivers, Quota) = (context, held, receivers, new(context.Settings, describe));
+        (_handled, _deferred) = (new(context, FinishHandled), new(context.Settings, describe));
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
+        receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
     }
 
     /// <summary>Raised when the outcome of a message is on the disk.</summary>
     public event Action<ItemKey>? Finished;
 
+    /// <summary>Raised when a sender has cancelled a message that is not stored here, and may therefore be work.</summary>
+    public event Action<ItemKey>? Cancelled;
+
     public QueueQuota Quota { get; }
+
+    public IEnumerable<BlockedTopic> Blocked => _senders.Values.SelectMany(sender => sender.Blocked);
 
     public DepthCounter Depths { get; } = new();
 
     public IncomingMessage? Find(ItemKey key) => _messages.GetValueOrDefault(key);
 
-    public QueueState OutcomeOf(ItemKey key) => _context.Ledger.Get(key.From, key.Id);
+    public QueueState OutcomeOf(ItemKey key) => _handled.Contains(key) ? QueueState.Handled : _context.Ledger.Get(key.From, key.Id);
 
     /// <summary>Whether a message is here, or has been here.</summary>
     public bool Knows(ItemKey key) => _messages.ContainsKey(key) || OutcomeOf(key) != QueueState.Waiting;
@@ -51,12 +66,15 @@ internal sealed class DurableInbox
         if (fields.HasFailed || message.Key.To != _context.Self || _messages.ContainsKey(message.Key))
             return false;
         message.Deadline = _context.Reload(message.Deadline, message.Key.Id.Expires);
+        if (message.IsHandled)
+            return _handled.Load(message);
         Track(message).IsUnconfirmed = true;
         return true;
     }
 
     public void Start()
     {
+        _handled.Flush();
         foreach (IncomingMessage cancelled in _messages.Values.Where(message => message.IsCancelled).ToArray())
             Finish(cancelled, QueueState.Cancelled);
         if (_senders.Count > 0)
@@ -69,9 +87,10 @@ internal sealed class DurableInbox
     public OfferAnswer OnOffer(PeerId member, QueuePacket.Offer offer, long deadline)
     {
         (ItemKey key, bool isDirect) = (offer.Key, member == offer.Key.From);
-        if (Find(key) is { } known)
+        IncomingMessage? known = Find(key);
+        if (known is not null)
             OnRepeated(known, member, deadline);
-        if (Knows(key))
+        if (known is not { IsDeferred: true } && Knows(key))
             return OfferAnswer.Stored;
 
         // A custodian could lie about the time that is left, so without the sender, this peer's own clock decides.
@@ -79,9 +98,22 @@ internal sealed class DurableInbox
         if (deadline <= _context.Steady)
             return OfferAnswer.Skipped;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
-        if (!TryBecomeSource(member, key.From, size))
+        SenderInbox? sender = _senders.GetValueOrDefault(key.From);
+        if (known is not null && offer.MayDefer && ShouldDefer(key, known.Topic, size))
+        {
+            known.WantedAt = null;
+            return OfferAnswer.Deferred;
+        }
+
+        // Only the sender knows which of its messages belong to a blocked topic, and can keep them off the line.
+        bool isLeftToSender = known is null && !isDirect && sender?.Requests.Deferred > 0 && _context.Members.IsPresent(key.From);
+        if (isLeftToSender || !TryBecomeSource(member, key.From, size))
             return OfferAnswer.Later;
-        if (!Quota.Allows(key.From, key.To, size))
+        if (known is not null)
+            sender!.Requests.OnWanted(known);
+
+        // The messages that fill the quota may be waiting for this one.
+        if (!Quota.Allows(key.From, key.To, size) && !(known is not null && offer.MayDefer && sender!.FirstOf(known.Topic) == known))
             return OfferAnswer.Full;
         ReadOnlyMemory<byte> body = offer.Body;
         if (body.IsEmpty && !_refused.Remove(key, out body))
@@ -98,11 +130,15 @@ internal sealed class DurableInbox
             Outcome outcome = new(QueueState.Rejected, Cause: RejectionCause.NoState);
             SendReceipt(key, content.MessageId, ItemCipher.PublicKeyOf(body), outcome, deadline);
         }
-        else if (isDirect || !HasGap(key, content.After))
+        else if (known is not null || isDirect || !HasGap(key, content.After))
         {
             byte[] copy = body.ToArray();
             Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null;
-            Add(key, content, copy, deadline, onRefused).Custodians = isDirect ? [] : [member];
+            bool defers = offer.MayDefer && ShouldDefer(key, content.Payload.Topic, size) && _deferred.Allows(key.From, key.To, QueueQuota.Overhead);
+            if (known is not null)
+                AddContent(known, copy, onRefused);
+            else
+                Add(key, content, defers ? null : copy, deadline, defers ? null : onRefused).Custodians = isDirect ? [] : [member];
             _sources.Set(key.From, new(member, _context.Clock.Monotonic, Bytes: 0));
         }
 
@@ -110,30 +146,28 @@ internal sealed class DurableInbox
     }
 
     /// <summary>The answer to an offer of a message or a cancellation, once its commit has ended.</summary>
-    public (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result) => OutcomeOf(key) switch
+    public (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) => OutcomeOf(key) switch
     {
         var state when key.IsNotice => (OfferAnswer.Done, state),
-        _ when _messages.ContainsKey(key) => (OfferAnswer.Stored, default),
+        _ when Find(key) is { } message => (!message.IsDeferred ? OfferAnswer.Stored : mayDefer ? OfferAnswer.Deferred : OfferAnswer.Full, default),
         QueueState.Waiting => result == OfferAnswer.Done ? (result, QueueState.Rejected) : (OfferAnswer.Full, default),
 
         // The receipt, which has the details, is on its way.
-        _ when member == key.From && _held.Contains(ReceiptOf(key)) => (OfferAnswer.Stored, default),
+        _ when member == key.From && (_held.Contains(ReceiptOf(key)) || _handled.Contains(key)) => (OfferAnswer.Stored, default),
         var state => (OfferAnswer.Done, state),
     };
 
     /// <param name="key">The message.</param>
     /// <param name="content">Its content.</param>
-    /// <param name="body">The same, encrypted.</param>
+    /// <param name="body">The same, encrypted; null to defer it.</param>
     /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
     /// <param name="onRefused">Called if the disk refuses it.</param>
-    public IncomingMessage Add(ItemKey key, MessageContent content, byte[] body, long deadline, Action? onRefused)
+    public IncomingMessage Add(ItemKey key, MessageContent content, byte[]? body, long deadline, Action? onRefused)
     {
-        IncomingMessage message = new(_context.Journal.NewRow(), key, content.Payload.Topic, body.Length + QueueQuota.Overhead)
+        IncomingMessage message = new(_context.Journal.NewRow(), key, content.Payload.Topic, (body?.Length ?? 0) + QueueQuota.Overhead)
         {
-            IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline,
-
-            // It must not be kept while an earlier message could still be refused.
-            UsesReserve = _context.Journal is { IsFull: true, HasNewMessages: false } && _reserveBytes + body.Length <= ReserveBytes,
+            IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline, IsDeferred = body is null,
+            UsesReserve = MayUseReserve(body?.Length ?? 0),
         };
         Track(message);
         _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
@@ -151,11 +185,13 @@ internal sealed class DurableInbox
         {
             if (!Knows(key))
                 Record(key, QueueState.Cancelled, deadline: _context.Steady);
+            Cancelled?.Invoke(key);
         }
-        else if (_senders[key.From].IsRunning(message))
+        else if (message.Item?.Run is { HasStarted: true } run)
         {
             message.IsCancelled = true;
             _context.Journal.Save(message);
+            run.Interrupt(CancelledReason);
         }
         else
         {
@@ -166,24 +202,80 @@ internal sealed class DurableInbox
     /// <summary>The sender does not wait for these messages any more.</summary>
     public void OnFinished(PeerId sender, QueuePacket.Finished finished)
     {
-        if (_senders.GetValueOrDefault(sender) is not { IsUnconfirmed: true } inbox)
+        if (_senders.GetValueOrDefault(sender) is not { } inbox)
             return;
         int before = inbox.Messages.Count;
         foreach (IncomingMessage message in finished.Ids.Select(id => Find(new(sender, _context.Self, id))).OfType<IncomingMessage>())
-            Finish(message, QueueState.Cancelled);
+        {
+            if (inbox.IsUnconfirmed || message.IsDeferred)
+                Finish(message, QueueState.Cancelled);
+        }
+
         inbox.OnConfirmed(hasDropped: inbox.Messages.Count < before);
     }
 
+    /// <summary>Reads a stored message, and the public key of its sender.</summary>
+    /// <returns>Null if it is damaged, or the disk cannot be read at the moment.</returns>
+    public (MessageContent Content, string SenderKey)? Read(IncomingMessage message, out bool isDamaged)
+    {
+        byte[]? body;
+        try
+        {
+            body = _context.Journal.ReadBody(message.Row);
+        }
+        catch (IOException)
+        {
+            isDamaged = false;
+            return null;
+        }
+
+        MessageContent? content = body is null ? null : MessageContent.Read(_context.Cipher.Open(message.Key, body));
+        isDamaged = content is null;
+        return content is null ? null : (content, ItemCipher.PublicKeyOf(body!));
+    }
+
+    /// <summary>Ends a message with the outcome of its delivery, and sends the receipt.</summary>
+    public void Complete(IncomingMessage message, DeliveryItem item, Outcome outcome)
+    {
+        if (outcome.State == QueueState.Handled && !message.IsDocument && _senders[message.Key.From].Messages.Count > 1)
+        {
+            Untrack(message);
+            _handled.Add(message, item);
+            return;
+        }
+
+        _handled.Flush();      // receipts keep their order
+        Finish(message, outcome.State);
+        if (!message.IsDocument)
+            SendReceipt(message.Key, item.Content.MessageId, item.SenderKey, outcome, message.Deadline);
+        if (outcome.State != QueueState.Handled)
+            _context.Warn(item.Content.MessageId, $"from {_context.View.LabelOf(message.Key.From)} on '{message.Topic}': {outcome.Reason}");
+    }
+
+    /// <summary>A receiver has completed a message after its expiry, its cancellation or its time limit.</summary>
+    public void OnHandledLate(DeliveryItem item, bool isDocument)
+    {
+        Outcome handled = new(QueueState.Handled, item.Attempt);
+        if (Find(item.Key) is { } message)
+        {
+            Complete(message, item, handled);
+        }
+        else if (OutcomeOf(item.Key) != QueueState.Handled)
+        {
+            Announce(item.Key, handled.State, item.Deadline, custodians: []);
+            if (!isDocument)
+                SendReceipt(item.Key, item.Content.MessageId, item.SenderKey, handled, item.Deadline);
+        }
+    }
+
+    /// <summary>Sends the receipts that were waiting for further ones.</summary>
+    public void FlushHandled() => _handled.Flush();
+
+    /// <summary>Ends a message without a receipt.</summary>
     public void Finish(IncomingMessage message, QueueState state)
     {
         Remove(message);
-        Record(message.Key, state, message.Deadline);
-        _context.Journal.AfterCommit(() =>
-        {
-            foreach (PeerId custodian in message.Custodians.Where(_context.Members.IsPresent))
-                _context.Send(custodian, new QueuePacket.Release(message.Key));
-            Finished?.Invoke(message.Key);
-        });
+        Announce(message.Key, state, message.Deadline, message.Custodians);
     }
 
     /// <summary>Remembers an outcome for as long as a copy could be accepted, by either clock.</summary>
@@ -204,17 +296,14 @@ internal sealed class DurableInbox
     /// <summary>Drops a message without an outcome, so that another copy would be accepted.</summary>
     public void Remove(IncomingMessage message)
     {
-        if (message.IsRemoved)
-            return;
-        message.IsRemoved = true;
-        _messages.Remove(message.Key);
-        Count(message, -1);
-        _context.SteadyDeadlines.Cancel(message.Timer);
-        _context.Journal.Delete(message.Row, hasBody: true);
-        SenderInbox sender = _senders[message.Key.From];
-        sender.Remove(message);
-        if (sender.Messages.Count == 0)
-            _senders.Remove(message.Key.From);
+        if (Untrack(message))
+            _context.Journal.Delete(message.Row, hasBody: true);
+    }
+
+    public void OnDamaged(IncomingMessage message)
+    {
+        _context.Warn(message.Key.Id, "its copy on this disk is damaged; the sender will send it again");
+        Discard(message);
     }
 
     /// <summary>Drops a message that its sender believes to be stored here, and asks for it again.</summary>
@@ -244,9 +333,72 @@ internal sealed class DurableInbox
         ForEachSender(sender => sender.Wake());
     }
 
-    public void End() => ForEachSender(sender => sender.Abandon());
+    public void End() => Array.ForEach([.. _messages.Values], message => message.Item?.Run?.Cancel());
 
     private static ItemKey ReceiptOf(ItemKey message) => new(message.To, message.From, message.Id, ItemKind.Receipt);
+
+    // It must not be kept while an earlier message could still be refused.
+    private bool MayUseReserve(int bytes) => _context.Journal is { IsFull: true, HasNewMessages: false } && _reserveBytes + bytes <= ReserveBytes;
+
+    private bool ShouldDefer(ItemKey key, string topic, int size) => Quota.Exceeds(BlockedDivisor, key.From, key.To, size)
+        && (_senders.GetValueOrDefault(key.From)?.IsBlocked(topic) == true || _receivers.Find(topic, isWork: false) is null);
+
+    private void AddContent(IncomingMessage message, byte[] body, Action? onRefused)
+    {
+        SetContent(message, body, MayUseReserve(body.Length));
+        _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
+        {
+            onRefused?.Invoke();
+            if (message.IsRemoved)
+                return;
+            SetContent(message, body: null, usesReserve: false);
+            _context.Journal.SaveWithoutBody(message);
+        });
+    }
+
+    private void SetContent(IncomingMessage message, byte[]? body, bool usesReserve)
+    {
+        Count(message, -1);
+        (message.IsDeferred, message.Size, message.UsesReserve) = (body is null, (body?.Length ?? 0) + QueueQuota.Overhead, usesReserve);
+        message.Attempts = 0;
+        Count(message, 1);
+        _senders[message.Key.From].OnContentChanged(message);
+    }
+
+    private void FinishHandled(IncomingMessage message, DeliveryItem? item)
+    {
+        // Without a receipt, the sender learns the outcome when it offers the message again.
+        if ((item is null ? Read(message, out _) : (item.Content, item.SenderKey)) is var (content, senderKey))
+            SendReceipt(message.Key, content.MessageId, senderKey, new(QueueState.Handled, message.Attempts), message.Deadline);
+        _context.Journal.Delete(message.Row, hasBody: true);
+        Announce(message.Key, QueueState.Handled, message.Deadline, message.Custodians);
+    }
+
+    private void Announce(ItemKey key, QueueState state, long deadline, ImmutableArray<PeerId> custodians)
+    {
+        Record(key, state, deadline);
+        _context.Journal.AfterCommit(() =>
+        {
+            foreach (PeerId custodian in custodians.Where(_context.Members.IsPresent))
+                _context.Send(custodian, new QueuePacket.Release(key));
+            Finished?.Invoke(key);
+        });
+    }
+
+    private bool Untrack(IncomingMessage message)
+    {
+        if (message.IsRemoved)
+            return false;
+        message.IsRemoved = true;
+        _messages.Remove(message.Key);
+        Count(message, -1);
+        _context.SteadyDeadlines.Cancel(message.Timer);
+        SenderInbox sender = _senders[message.Key.From];
+        sender.Remove(message);
+        if (sender.Messages.Count == 0)
+            _senders.Remove(message.Key.From);
+        return true;
+    }
 
     private long ExpiryOf(ItemKey key) => Math.Min(key.Id.Expires, _context.Now + DurableId.MaxRetention);
 
@@ -302,10 +454,10 @@ internal sealed class DurableInbox
     private SenderInbox Track(IncomingMessage message)
     {
         _messages.Add(message.Key, message);
-        Count(message, 1);
-        Schedule(message);
         if (!_senders.TryGetValue(message.Key.From, out SenderInbox? sender))
             _senders[message.Key.From] = sender = new(_context, this, _receivers, message.Key.From);
+        Count(message, 1);
+        Schedule(message);
         sender.Add(message);
         return sender;
     }
@@ -319,7 +471,9 @@ internal sealed class DurableInbox
     private void Count(IncomingMessage message, int sign)
     {
         _reserveBytes += message.UsesReserve ? sign * message.Size : 0;
-        Quota.Count(message.Key.From, message.Key.To, sign * message.Size);
+        (message.IsDeferred ? _deferred : Quota).Count(message.Key.From, message.Key.To, sign * message.Size);
+        if (message.IsDeferred)
+            _senders[message.Key.From].Requests.Deferred += sign;
         Depths.Count(message.Key.From, message.Row, message.StoredAt, sign * message.Size);
     }
 

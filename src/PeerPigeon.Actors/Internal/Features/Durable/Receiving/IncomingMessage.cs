@@ -18,7 +18,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
 
     public string Topic => topic;
 
-    public int Size => size;
+    public int Size { get; set; } = size;
 
     public bool IsStrict { get; init; }
 
@@ -39,10 +39,28 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     /// <summary>Whether it was cancelled during an attempt, which may still succeed.</summary>
     public bool IsCancelled { get; set; }
 
+    /// <summary>Whether its content has stayed with its holders, because its topic is blocked. The row only keeps its place in the order.</summary>
+    public bool IsDeferred { get; set; }
+
+    /// <summary>For a deferred message, when a holder was last asked for its content in answer to an offer.</summary>
+    public TimeSpan? WantedAt { get; set; }
+
+    /// <summary>For a deferred message, the requests that its sender has not answered.</summary>
+    public int Requests { get; set; }
+
+    /// <summary>Whether it is one of the <see cref="HandledMessages"/>.</summary>
+    public bool IsHandled { get; set; }
+
+    /// <summary>Its content, during an attempt.</summary>
+    public DeliveryItem? Item { get; set; }
+
+    /// <summary>The attempt limit that applies to the latest attempt, or 0.</summary>
+    public int AttemptLimit { get; set; }
+
     public bool IsPaused { get; set; }
 
     /// <summary>Whether it was stored in the reserve of a full disk.</summary>
-    public bool UsesReserve { get; init; }
+    public bool UsesReserve { get; set; }
 
     public bool IsRemoved { get; set; }
 
@@ -60,13 +78,16 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         {
             IsStrict = fields.ReadFlag(), StoredAt = fields.ReadNumber(), Deadline = fields.ReadNumber(), Attempts = fields.ReadCount(),
             NotBefore = RetryTime.Read(ref fields), IsDocument = fields.ReadFlag(), IsCancelled = fields.ReadFlag(),
+
+            // The rows of version 0.4.0 end here.
+            IsDeferred = !fields.Remaining.IsEmpty && fields.ReadFlag(), IsHandled = !fields.Remaining.IsEmpty && fields.ReadFlag(),
         };
 
     public void Write(ArrayBufferWriter<byte> output)
     {
         key.Write(output);
         output.WriteText(topic);
-        output.WriteNumber(size);
+        output.WriteNumber(Size);
         output.WriteFlag(IsStrict);
         output.WriteNumber(StoredAt);
         output.WriteNumber(Deadline);
@@ -74,5 +95,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         NotBefore.Write(output);
         output.WriteFlag(IsDocument);
         output.WriteFlag(IsCancelled);
+        output.WriteFlag(IsDeferred);
+        output.WriteFlag(IsHandled);
     }
 }

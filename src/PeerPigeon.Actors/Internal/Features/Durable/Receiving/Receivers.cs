@@ -18,21 +18,21 @@ internal sealed class Receivers
 
     public Receivers(QueueContext context)
     {
-        _context = context;
+        (_context, Slots) = (context, new(context));
+        Changed += OnBlocksChanged;
+        Slots.LongRunsChanged += OnBlocksChanged;
         context.Endpoints.Changed += OnChanged;
     }
 
     /// <summary>Raised when a topic may have gained a receiver.</summary>
     public event Action? Changed;
 
+    /// <summary>Raised when a topic may have become blocked or unblocked.</summary>
+    public event Action? BlocksChanged;
+
+    public ReceiverSlots Slots { get; }
+
     private EndpointRegistry Registry => _context.Endpoints;
-
-    /// <summary>The lower of two attempt limits, where 0 is none.</summary>
-    public static int LimitOf(int first, int? second) => first > 0 && second > 0 ? Math.Min(first, second.Value) : Math.Max(first, second ?? 0);
-
-    /// <summary>Cancels a delivery. The application's callbacks must not run on the actor.</summary>
-    public static void Cancel(CancellationTokenSource source) =>
-        _ = Task.Factory.StartNew(source.Cancel, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Current);
 
     /// <param name="topic">The topic.</param>
     /// <param name="isWork">Whether it is from a work queue, which a subscription serves only in a group.</param>
@@ -55,26 +55,31 @@ internal sealed class Receivers
             : found;
     }
 
-    /// <summary>Passes a message to the application, and calls back on the actor.</summary>
-    public async Task DeliverAsync(
-        Endpoint endpoint, PeerId sender, MessageContent content, int attempt, Action<Delivery, SessionMessage.Reply> then, CancellationToken cancel)
+    /// <summary>Passes one message, or a batch from one sender on one topic, to the application, and calls back on the actor.</summary>
+    public async Task DeliverAsync(Endpoint endpoint, DeliveryItem[] items, Action<AttemptResult[]> then, CancellationToken cancel)
     {
-        Delivery delivery = new(content.Payload, sender, content.FromName, _context.Network, Registry.Context!)
-        {
-            MessageId = content.MessageId.ToString(), Attempt = attempt,
-        };
-        MeshException? denied = _context.Managed?.Access.Deny(sender, Permission.Publish, _context.Self, Permission.Subscribe, content.Payload.Topic);
+        PeerId sender = items[0].Key.From;
+        Delivery[] batch = Array.ConvertAll(items, item =>
+            new Delivery(item.Content.Payload, sender, item.Content.FromName, _context.Network, Registry.Context!)
+            {
+                MessageId = item.Content.MessageId.ToString(), Attempt = item.Attempt,
+            });
+        batch[0].Batch = batch.Length > 1 ? batch : null;
+        MeshException? denied = _context.Managed?.Access.Deny(sender, Permission.Publish, _context.Self, Permission.Subscribe, items[0].Topic);
 
         // A denial is not final, because a mistake in the policy would otherwise destroy every waiting message.
         if (denied?.Code == MeshErrors.Forbidden)
-            delivery.Decline = new(denied.Message, DeniedRetry);
+            Array.ForEach(batch, delivery => delivery.Decline = new(denied.Message, DeniedRetry));
 
         // While this peer has no roster, it cannot decide, and the message waits.
         SessionMessage.Reply reply = denied is null
-            ? await endpoint.DeliverAsync(delivery, cancel)
-            : new(0, delivery.Decline is null ? ReplyStatus.Busy : ReplyStatus.Ok);
-        _context.Clock.Next(() => then(delivery, reply));
+            ? await endpoint.DeliverAsync(batch[0], cancel)
+            : new(0, batch[0].Decline is null ? ReplyStatus.Busy : ReplyStatus.Ok);
+        AttemptResult[] results = Array.ConvertAll(batch, delivery => AttemptResult.Of(delivery, delivery.OwnReply ?? reply));
+        _context.Clock.Next(() => then(results));
     }
+
+    public void OnBlocksChanged() => BlocksChanged?.Invoke();
 
     public void End() => Registry.Changed -= OnChanged;
 

@@ -1,16 +1,11 @@
-using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Delivers the messages of one sender to the application, one at a time, and retries those that fail.</summary>
-/// <remarks>An attempt starts when its number and the previous outcome are on the disk, so a crash repeats at most one message.</remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and the application may keep its token.")]
+/// <summary>Delivers the messages of one sender to the application in order, and retries those that fail.</summary>
+/// <remarks>An attempt starts when its number and the previous outcome are on the disk, so a crash repeats only what was running.</remarks>
 internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Receivers receivers, PeerId sender)
 {
-    // A brief failure keeps the order across topics.
-    private const int AttemptsInOrder = 3;
-
     private const int AttemptsAlwaysReported = 10;
 
     private const long MaxClockStep = 60_000;
@@ -18,17 +13,29 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5), ReadRetry = TimeSpan.FromSeconds(10);
 
     private readonly DeliveryOrder _order = new();
-    private IncomingMessage? _current;
-    private CancellationTokenSource? _cancel;
+    private DeliveryAttempt? _current;      // the one that holds back the other topics
+    private Endpoint? _awaited;
     private long _clockStep = context.ClockStep;
     private bool _isScheduled, _isQuerying;
 
     public IReadOnlyCollection<IncomingMessage> Messages => _order.All;
 
+    public ContentRequests Requests => field ??= new(context, inbox, _order, sender);
+
     /// <summary>Whether its messages were loaded from the disk, and may have been cancelled or, after a restore, handled since.</summary>
     public bool IsUnconfirmed { get; set; }
 
-    public bool IsRunning(IncomingMessage message) => _current == message && _cancel is not null;
+    public IEnumerable<BlockedTopic> Blocked => _order.Heads.Select(topic => BlockOf(topic.First) is { } reason
+        ? new BlockedTopic(topic.First.Topic, reason)
+        {
+            Waiting = topic.Count, OldestAge = TimeSpan.FromMilliseconds(Math.Max(context.Now - topic.First.StoredAt, 0)),
+            LastError = reason == BlockedReason.Failing && topic.First.Reason.Length > 0 ? topic.First.Reason : null,
+        }
+        : null).OfType<BlockedTopic>();
+
+    public IncomingMessage? FirstOf(string topic) => _order.Of(topic).FirstOrDefault();
+
+    public bool IsBlocked(string topic) => FirstOf(topic) is { } first && BlockOf(first) is not null;
 
     public void Add(IncomingMessage message)
     {
@@ -43,16 +50,18 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         _order.Remove(message);
         if (message.IsPaused)
             context.Clock.Cancel(message);
-        if (_current == message)
-            Abandon();
+        if (Messages.Count == 0)
+            StopWaiting();
+        Withdraw(message);
         Wake();
     }
 
-    public void Abandon()
+    /// <summary>A message has gained its content, or has lost it again.</summary>
+    public void OnContentChanged(IncomingMessage message)
     {
-        if (_cancel is { } running)
-            Receivers.Cancel(running);
-        (_current, _cancel) = (null, null);
+        Withdraw(message);
+        context.Clock.Cancel(message);
+        Resume(message);
     }
 
     public void OnReceiversChanged()
@@ -89,13 +98,6 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
             context.Send(sender, new QueuePacket.Progress(message.Key.Id, message.Attempts, message.Reason));
     }
 
-    private void Begin()
-    {
-        (IsUnconfirmed, _isQuerying) = (false, false);
-        context.Clock.Cancel(this);
-        Wake();
-    }
-
     public void Wake()
     {
         if (_isScheduled || _current is not null)
@@ -106,6 +108,20 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
             _isScheduled = false;
             Advance();
         });
+    }
+
+    private static void Withdraw(IncomingMessage message)
+    {
+        DeliveryItem? item = message.Item;
+        message.Item = null;
+        item?.Run?.Withdraw(item);
+    }
+
+    private void Begin()
+    {
+        (IsUnconfirmed, _isQuerying) = (false, false);
+        context.Clock.Cancel(this);
+        Wake();
     }
 
     // The clock has been set, or the machine was suspended and the deadlines are too late. Only the sender can tell which.
@@ -120,137 +136,192 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         });
     }
 
+    /// <summary>Why the first message of a topic lets other topics pass; null if it does not.</summary>
+    private BlockedReason? BlockOf(IncomingMessage first) => first.Item?.Run switch
+    {
+        { IsLong: true } => BlockedReason.LongRunning,
+        null when receivers.Find(first.Topic, isWork: false) is var endpoint && (endpoint is null || receivers.Slots.IsStuck(endpoint)) =>
+            endpoint is null ? BlockedReason.NoReceiver : BlockedReason.LongRunning,
+        _ when first is { IsPaused: true, NotBefore.At: > 0 } => first.Reason == Decline.Postponed || first.Reason.Length == 0
+            ? BlockedReason.Postponed
+            : BlockedReason.Failing,
+        var run when first.Attempts - (run is null ? 0 : 1) >= RetryPolicy.PersistentFailures && first.Reason != Decline.Postponed =>
+            BlockedReason.Failing,
+        _ => null,
+    };
+
     private void Advance()
     {
         if (Math.Abs(context.ClockStep - _clockStep) > MaxClockStep)
             OnClockStep();
-        if (context.HoldsBack(sender))
-            return;
-        while (!IsUnconfirmed && _current is null && _order.Next is { } message)
+        Endpoint? busy = null;
+        while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && _order.Next is { } message)
         {
-            if (message is { IsPaused: true, NotBefore.At: 0, Attempts: < AttemptsInOrder })
-                return;
-            if (message.IsPaused || receivers.Find(message.Topic, isWork: false) is null)
-            {
+            // A brief failure keeps the order across topics.
+            if (message is { IsPaused: true, IsDeferred: false, NotBefore.At: 0, Attempts: < RetryPolicy.PersistentFailures })
+                break;
+            if (message.IsPaused || message.Item is not null || receivers.Find(message.Topic, isWork: false) is not { } endpoint
+                || receivers.Slots.IsStuck(endpoint))
                 _order.SetAside(message);
-                continue;
-            }
-
-            (_current, message.NotBefore) = (message, default);
-            message.Attempts++;
-            context.Journal.Save(message);
-            context.Journal.AfterCommit(() => Deliver(message));
+            else if (message.IsDeferred)
+                Fetch(message);
+            else if (receivers.Slots.HasRoom(endpoint, sender))
+                Prepare(message, endpoint);
+            else
+                busy = endpoint;
         }
+
+        if (busy != _awaited)
+            StopWaiting();
+        if ((_awaited = busy) is not null)
+            receivers.Slots.Await(busy!, Advance);
+        else if (_current is null)
+            inbox.FlushHandled();
     }
 
-    private void Deliver(IncomingMessage message)
+    private void StopWaiting()
     {
-        if (_current != message)
-            return;
-        byte[]? body;
-        try
-        {
-            body = context.Journal.ReadBody(message.Row);
-        }
-        catch (IOException)
-        {
-            Postpone(message, ReadRetry);
-            return;
-        }
+        if (_awaited is not null)
+            receivers.Slots.StopWaiting(_awaited, Advance);
+        _awaited = null;
+    }
 
-        if (body is null || MessageContent.Read(context.Cipher.Open(message.Key, body)) is not { } content)
+    private void Fetch(IncomingMessage message)
+    {
+        if (Requests.Request(message) is { } wait)
+            Pause(message, wait);
+    }
+
+    private void Prepare(IncomingMessage first, Endpoint endpoint)
+    {
+        if (Open(first, out bool isDamaged) is not { } item)
         {
-            context.Warn(message.Key.Id, "its copy on this disk is damaged; the sender will send it again");
-            inbox.Discard(message);
+            if (isDamaged)
+                inbox.OnDamaged(first);
+            else
+                Pause(first, ReadRetry);
         }
-        else if (message.Deadline <= context.Steady)
+        else if (first.Deadline <= context.Steady)
         {
-            inbox.Remove(message);
+            inbox.Remove(first);
         }
-        else if (receivers.Find(message.Topic, isWork: false) is not { } endpoint)
+        else if (RetryPolicy.IsExhausted(first.Attempts, item.LimitAt(endpoint)))
         {
-            Postpone(message, TimeSpan.Zero);
+            string reason = first.Reason.Length > 0 ? first.Reason : "the receiver stopped during an attempt";
+            inbox.Complete(first, item, new(QueueState.Dead, first.Attempts, reason));
         }
         else
         {
-            Run(message, content, endpoint, ItemCipher.PublicKeyOf(body));
+            DeliveryAttempt attempt = _current = new(context, receivers, endpoint) { Ended = OnEnded, BecameLong = OnLongRun };
+            TryAdd(attempt, first, item);
+            foreach (IncomingMessage next in attempt.HasRoom ? _order.Following(first) : [])
+            {
+                if (!attempt.HasRoom || next is not { IsDeferred: false, IsPaused: false, Attempts: 0 } || next.Deadline <= context.Steady
+                    || Open(next, out _) is not { } following || !TryAdd(attempt, next, following))
+                    break;
+            }
+
+            context.Journal.AfterCommit(() =>
+            {
+                if (receivers.Find(first.Topic, isWork: false) == endpoint)
+                    attempt.Start();
+                else
+                    attempt.GiveUp();
+            });
         }
     }
 
-    private void Run(IncomingMessage message, MessageContent content, Endpoint endpoint, string senderKey)
+    private DeliveryItem? Open(IncomingMessage message, out bool isDamaged) => inbox.Read(message, out isDamaged) is var (content, senderKey)
+        ? new(message.Key, content, senderKey, message.Deadline)
+        {
+            Attempt = message.Attempts + 1,
+            Ended = (item, result) => OnResult(message, item, result),
+            HandledLate = item => inbox.OnHandledLate(item, message.IsDocument),
+        }
+        : null;
+
+    private bool TryAdd(DeliveryAttempt attempt, IncomingMessage message, DeliveryItem item)
     {
-        int limit = Receivers.LimitOf(content.MaxAttempts, endpoint.Options.MaxAttempts);
-        if (limit > 0 && message.Attempts > limit)
-        {
-            Finish(new(QueueState.Dead, message.Attempts - 1, message.Reason.Length > 0 ? message.Reason : "the receiver stopped during an attempt"));
-            return;
-        }
+        if (!attempt.TryAdd(item))
+            return false;
+        (message.Item, message.Attempts, message.NotBefore) = (item, item.Attempt, default);
+        message.AttemptLimit = item.LimitAt(attempt.Endpoint);
+        context.Journal.Save(message);
+        return true;
+    }
 
-        CancellationTokenSource cancel = _cancel = new();
-        _ = receivers.DeliverAsync(endpoint, sender, content, message.Attempts, OnEnded, cancel.Token);
+    private void OnResult(IncomingMessage message, DeliveryItem item, AttemptResult result)
+    {
+        message.Item = null;
+        if (message.IsCancelled && result.Outcome?.State != QueueState.Handled)
+            inbox.Finish(message, QueueState.Cancelled);
+        else if (result.Outcome is { } outcome)
+            inbox.Complete(message, item, outcome);
+        else if (!result.HasRun)
+            Uncount(message, result.Status == ReplyStatus.Busy ? RetryPolicy.Backoff(1) : TimeSpan.Zero);
+        else if (RetryPolicy.IsExhausted(message.Attempts, message.AttemptLimit))
+            inbox.Complete(message, item, new(QueueState.Dead, message.Attempts, result.Reason));
+        else
+            Retry(message, result.Reason, result.RetryAfter);
+    }
 
-        void OnEnded(Delivery delivery, SessionMessage.Reply reply)
-        {
-            if (_cancel != cancel)
-                return;
-            _cancel = null;
-            cancel.Dispose();
-            Outcome? outcome = Outcome.Of(delivery, reply);
-            if (message.IsCancelled && outcome?.State != QueueState.Handled)
-                inbox.Finish(message, QueueState.Cancelled);
-            else if (outcome is not null)
-                Finish(outcome);
-            else if (reply.Status is ReplyStatus.Busy or ReplyStatus.NoHandler)
-                Postpone(message, QueueContext.Backoff(1));
-            else if (limit > 0 && message.Attempts >= limit)
-                Finish(new(QueueState.Dead, message.Attempts, Outcome.ReasonOf(delivery, reply)));
-            else
-                Retry(message, Outcome.ReasonOf(delivery, reply), delivery.Decline?.RetryAfter);
-            Advance();      // at once, so that the next attempt shares the commit of this outcome
-        }
+    private void OnEnded(DeliveryAttempt attempt)
+    {
+        if (_current == attempt)
+            _current = null;
 
-        void Finish(Outcome outcome)
+        // Continuing at once lets the next attempt share the commit of this outcome. After a withdrawal, the inbox is in the middle of a change.
+        if (attempt.HasReturned)
+            Advance();
+        else
+            Wake();
+    }
+
+    private void OnLongRun(DeliveryAttempt attempt)
+    {
+        if (_current == attempt)
+            _current = null;
+        foreach (IncomingMessage message in attempt.Pending.Select(item => inbox.Find(item.Key)).OfType<IncomingMessage>())
         {
-            inbox.Finish(message, outcome.State);
-            if (!message.IsDocument)
-                inbox.SendReceipt(message.Key, content.MessageId, senderKey, outcome, message.Deadline);
-            if (outcome.State != QueueState.Handled)
-                context.Warn(content.MessageId, $"from {context.View.LabelOf(sender)} on '{message.Topic}': {outcome.Reason}");
+            message.Reason = RetryPolicy.LongRunReason;
+            Report(message);
         }
     }
 
     private void Retry(IncomingMessage message, string reason, TimeSpan? asked)
     {
-        (_current, message.Reason) = (null, reason);
+        message.Reason = reason;
         if (asked is { } delay)
         {
             message.NotBefore = RetryTime.After(context.Now, delay);
             context.Journal.Save(message);
         }
 
-        Pause(message, asked ?? QueueContext.Backoff(message.Attempts));
+        Pause(message, asked ?? RetryPolicy.Backoff(message.Attempts));
         if (message.Attempts <= AttemptsAlwaysReported || message.Attempts >= message.ReportedAttempts * 1.25)
             Report(message);
+        if (message.Attempts == RetryPolicy.PersistentFailures)
+            receivers.OnBlocksChanged();
     }
 
     // The application has not seen the message, so the attempt does not count.
-    private void Postpone(IncomingMessage message, TimeSpan delay)
+    private void Uncount(IncomingMessage message, TimeSpan delay)
     {
-        _current = null;
         message.Attempts--;
         context.Journal.Save(message);
         Pause(message, delay);
-        Wake();
     }
 
     private void Pause(IncomingMessage message, TimeSpan delay)
     {
         message.IsPaused = true;
-        context.Clock.Once(message, delay, () =>
-        {
-            message.IsPaused = false;
-            _order.Restore(message.Topic);
-            Wake();
-        });
+        context.Clock.Once(message, delay, () => Resume(message));
+    }
+
+    private void Resume(IncomingMessage message)
+    {
+        message.IsPaused = false;
+        _order.Restore(message.Topic);
+        Wake();
     }
 }

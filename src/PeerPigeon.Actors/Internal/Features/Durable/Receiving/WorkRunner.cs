@@ -1,166 +1,250 @@
-using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Runs the messages that work queues assign to this peer. They are not stored, because their sender can assign them again.</summary>
 /// <remarks>A message that finds its receiver busy waits here, so that its sender counts neither an attempt nor time until it starts.</remarks>
-internal sealed class WorkRunner(QueueContext context, DurableInbox inbox, Receivers receivers)
+internal sealed class WorkRunner
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
-    private const int MaxJobs = 16_384;
+    private const int MaxJobs = 16_384, MaxFailingTopics = 1000;
 
+    private readonly QueueContext _context;
+    private readonly DurableInbox _inbox;
+    private readonly Receivers _receivers;
     private readonly Dictionary<ItemKey, Job> _jobs = [];
-    private readonly Dictionary<Endpoint, Slots> _slots = [];
+    private readonly Dictionary<Endpoint, Line> _lines = [];
+    private readonly Dictionary<string, Failures> _failures = new(Topics.Comparer);
     private long _bytes;
+
+    public WorkRunner(QueueContext context, DurableInbox inbox, Receivers receivers)
+    {
+        (_context, _inbox, _receivers) = (context, inbox, receivers);
+        inbox.Cancelled += OnCancelled;
+    }
+
+    public bool HasFailures => _failures.Count > 0;
+
+    private TimeSpan Now => _context.Clock.Monotonic;
 
     public void OnAssign(PeerId sender, QueuePacket.Assign assign, TimeSpan age, QueueSessions.Channel? channel)
     {
-        ItemKey key = new(sender, context.Self, assign.Id);
-        if (inbox.OutcomeOf(key) is not QueueState.Waiting and var state)
+        ItemKey key = new(sender, _context.Self, assign.Id);
+        if (_inbox.OutcomeOf(key) is not QueueState.Waiting and var state)
         {
-            context.Send(sender, new QueuePacket.WorkReport(assign.Id, assign.Attempt, WorkStatus.Done) { State = state }, channel);
+            _context.Send(sender, new QueuePacket.WorkReport(assign.Id, assign.Attempt, WorkStatus.Done) { State = state }, channel);
+            return;
         }
-        else if (_jobs.TryGetValue(key, out Job? known))
+
+        // A run that has been cut off would only spoil the new attempt.
+        if (_jobs.GetValueOrDefault(key) is { Run.IsInterrupted: true } interrupted)
+            Forget(interrupted);
+        if (_jobs.TryGetValue(key, out Job? known))
         {
             (known.Attempt, known.Channel) = (assign.Attempt, channel);
             Report(known, known.Waiting is null ? WorkStatus.Accepted : WorkStatus.Queued);
         }
-        else if (MessageContent.Read(context.Cipher.Open(key, assign.Body)) is { } content && assign.TimeLeft > age && _jobs.Count < MaxJobs
-            && _bytes < context.Mesh.Settings.Messaging.ReceiveBytes && receivers.Find(content.Payload.Topic, isWork: true) is { } endpoint)
+        else if (MessageContent.Read(_context.Cipher.Open(key, assign.Body)) is { } content && assign.TimeLeft > age && _jobs.Count < MaxJobs
+            && _bytes < _context.Mesh.Settings.Messaging.ReceiveBytes && _receivers.Find(content.Payload.Topic, isWork: true) is { } endpoint)
         {
-            long deadline = context.Steady + Math.Min((long)(assign.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
-            Add(new(key, content, endpoint, ItemCipher.PublicKeyOf(assign.Body), deadline) { Attempt = assign.Attempt, Channel = channel });
+            long deadline = _context.Steady + Math.Min((long)(assign.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
+            Add(new(key, content, ItemCipher.PublicKeyOf(assign.Body), deadline, endpoint)
+            {
+                Attempt = assign.Attempt, Channel = channel, ArrivedAt = Now, Ended = (job, result) => OnResult((Job)job, result),
+                HandledLate = OnHandledLate,
+            });
         }
         else
         {
-            context.Send(sender, new QueuePacket.WorkReport(assign.Id, assign.Attempt, WorkStatus.Declined), channel);
+            _context.Send(sender, new QueuePacket.WorkReport(assign.Id, assign.Attempt, WorkStatus.Declined), channel);
         }
     }
 
-    public void End() => Array.ForEach([.. _jobs.Values], job => Receivers.Cancel(job.Cancel));
+    public IEnumerable<BlockedTopic> FindBlocked()
+    {
+        // Senders probe a failing worker every minute, so without further failures, the work has finished or gone elsewhere.
+        foreach ((string topic, _) in _failures.Where(topic => Now - topic.Value.LastAt > RetryPolicy.LongRun).ToArray())
+            _failures.Remove(topic);
+        return _jobs.Values.Where(job => job.Run is { IsLong: true })
+            .Select(job => new BlockedTopic(job.Topic, BlockedReason.LongRunning) { Waiting = 1, OldestAge = Now - job.ArrivedAt })
+            .Concat(_failures.Where(topic => topic.Value.Count >= RetryPolicy.PersistentFailures).Select(topic =>
+                new BlockedTopic(topic.Key, BlockedReason.Failing)
+                {
+                    Waiting = 1, OldestAge = Now - topic.Value.Since, LastError = topic.Value.Reason,
+                }));
+    }
+
+    public void End() => Array.ForEach([.. _jobs.Values], job => job.Run?.Cancel());
 
     private void Add(Job job)
     {
         _jobs[job.Key] = job;
         _bytes += job.Content.Payload.Cost;
-        if (!_slots.TryGetValue(job.Endpoint, out Slots? slots))
-            _slots[job.Endpoint] = slots = new();
-        if (slots.Running < job.Concurrency)
-        {
-            Start(job, slots);
+        if (!_lines.TryGetValue(job.Endpoint, out Line? line))
+            _lines[job.Endpoint] = line = new(this, job.Endpoint);
+        job.Waiting = line.Jobs.AddLast(job);
+        if (job.Endpoint.BatchSize > 1)
+            _context.Clock.Next(() => StartOrQueue(job));      // after the other assignments that have arrived with it
+        else
+            StartOrQueue(job);
+    }
+
+    private void StartOrQueue(Job job)
+    {
+        if (job.Waiting is not null)
+            _lines[job.Endpoint].Advance();
+        if (job.Waiting is null)
             return;
-        }
-
-        job.Waiting = slots.Waiting.AddLast(job);
         Report(job, WorkStatus.Queued);
-        context.Clock.Once(job, TimeSpan.FromMilliseconds(Math.Min(MaxWait.TotalMilliseconds, job.Deadline - context.Steady)), () =>
-        {
-            slots.Waiting.Remove(job.Waiting);
-            Forget(job);
-            Report(job, WorkStatus.Busy);
-        });
+        job.Timer = _context.SteadyDeadlines.Add(
+            Math.Min(_context.Steady + (long)MaxWait.TotalMilliseconds, job.Deadline), () => HandBack(job, WorkStatus.Busy));
     }
 
-    private void Start(Job job, Slots slots)
+    private void Advance(Line line, Endpoint endpoint)
     {
-        slots.Running++;
-        Report(job, WorkStatus.Accepted);
-        Deadline expiry = context.SteadyDeadlines.Add(job.Deadline, () => Receivers.Cancel(job.Cancel));
-        _ = receivers.DeliverAsync(job.Endpoint, job.Key.From, job.Content, job.Attempt, OnEnded, job.Cancel.Token);
-
-        void OnEnded(Delivery delivery, SessionMessage.Reply reply)
+        while (!_receivers.Slots.IsFull(endpoint) && line.Jobs.FirstOrDefault(job => _receivers.Slots.HasRoom(endpoint, job.Key.From)) is { } first)
         {
-            context.SteadyDeadlines.Cancel(expiry);
-            Forget(job);
-            Finish(job, delivery, reply);
-            slots.Running--;
-            StartNext(job.Endpoint, slots);
-        }
-    }
-
-    private void StartNext(Endpoint endpoint, Slots slots)
-    {
-        while (slots.Waiting.First?.Value is { } next)
-        {
-            slots.Waiting.RemoveFirst();
-            next.Waiting = null;
-            context.Clock.Cancel(next);
-            if (receivers.Find(next.Content.Payload.Topic, isWork: true) == endpoint)
+            if (_receivers.Find(first.Topic, isWork: true) != endpoint)
             {
-                Start(next, slots);
-                return;
+                HandBack(first, WorkStatus.Declined);
+                continue;
             }
 
-            Forget(next);
-            Report(next, WorkStatus.Declined);
+            DeliveryAttempt attempt = new(_context, _receivers, endpoint);
+            foreach (Job job in line.Jobs.SkipWhile(job => job != first).Take(endpoint.BatchSize).Where(attempt.TryAdd).ToArray())
+            {
+                Dequeue(job);
+                Report(job, WorkStatus.Accepted);
+                job.Timer = _context.SteadyDeadlines.Add(job.Deadline, () => attempt.Interrupt("the message has expired"));
+            }
+
+            attempt.Start();
         }
 
-        if (slots.Running == 0)
-            _slots.Remove(endpoint);
+        if (line.Jobs.Count > 0)
+            _receivers.Slots.Await(endpoint, line.Advance);
     }
 
-    private void Finish(Job job, Delivery delivery, SessionMessage.Reply reply)
+    private void OnResult(Job job, AttemptResult result)
     {
-        if (Outcome.Of(delivery, reply) is { } outcome)
+        Forget(job);
+        if (result.Outcome is { } outcome)
         {
-            inbox.RecordWork(job.Key, outcome.State);
-            inbox.SendReceipt(job.Key, job.Content.MessageId, job.SenderKey, outcome with { Attempts = job.Attempt }, job.Deadline);
+            Complete(job, outcome);
         }
-        else if (reply.Status is ReplyStatus.Busy or ReplyStatus.NoHandler)
+        else if (!result.HasRun)
         {
-            Report(job, reply.Status == ReplyStatus.Busy ? WorkStatus.Busy : WorkStatus.Declined);
+            Report(job, result.Status == ReplyStatus.Busy ? WorkStatus.Busy : WorkStatus.Declined);
         }
         else
         {
-            Report(job, WorkStatus.Failed, delivery.Decline?.RetryAfter ?? QueueContext.Backoff(job.Attempt), Outcome.ReasonOf(delivery, reply));
+            Report(job, WorkStatus.Failed, result.RetryAfter ?? RetryPolicy.Backoff(job.Attempt), result.Reason);
+            if (result.Reason != Decline.Postponed && !job.IsCancelled)
+                CountFailure(job.Topic, result.Reason);
         }
+    }
+
+    private void OnHandledLate(DeliveryItem job)
+    {
+        if (_jobs.TryGetValue(job.Key, out Job? repeated))
+            Forget(repeated);
+        Complete(job, new(QueueState.Handled));
+    }
+
+    private void Complete(DeliveryItem job, Outcome outcome)
+    {
+        _failures.Remove(job.Topic);
+
+        // The next version of the receiver may be able to read it.
+        if (outcome is not { State: QueueState.Rejected, Cause: RejectionCause.Content })
+            _inbox.RecordWork(job.Key, outcome.State);
+        _inbox.SendReceipt(job.Key, job.Content.MessageId, job.SenderKey, outcome with { Attempts = job.Attempt }, job.Deadline);
+    }
+
+    private void CountFailure(string topic, string reason)
+    {
+        Failures? earlier = _failures.GetValueOrDefault(topic);
+        if (earlier is null && _failures.Count >= MaxFailingTopics)
+            return;
+        _failures[topic] = new((earlier?.Count ?? 0) + 1, earlier?.Since ?? Now, Now, reason);
+        _receivers.OnBlocksChanged();
+    }
+
+    private void OnCancelled(ItemKey key)
+    {
+        if (!_jobs.TryGetValue(key, out Job? job))
+            return;
+        job.IsCancelled = true;
+        if (job.Run is { } run)
+            run.Interrupt(DurableInbox.CancelledReason);
+        else
+            Forget(job);
+    }
+
+    private void HandBack(Job job, WorkStatus status)
+    {
+        Forget(job);
+        Report(job, status);
+    }
+
+    private void Dequeue(Job job)
+    {
+        _context.SteadyDeadlines.Cancel(job.Timer);
+        if (job.Waiting is not { } place)
+            return;
+        Line line = _lines[job.Endpoint];
+        line.Jobs.Remove(place);
+        job.Waiting = null;
+        if (line.Jobs.Count > 0)
+            return;
+        _lines.Remove(job.Endpoint);
+        _receivers.Slots.StopWaiting(job.Endpoint, line.Advance);
     }
 
     private void Forget(Job job)
     {
+        Dequeue(job);
         _jobs.Remove(job.Key);
         _bytes -= job.Content.Payload.Cost;
+        job.Run?.Withdraw(job);
     }
 
-    private void Report(Job job, WorkStatus status, TimeSpan retryAfter = default, string reason = "") => context.Send(
+    private void Report(Job job, WorkStatus status, TimeSpan retryAfter = default, string reason = "") => _context.Send(
         job.Key.From,
         new QueuePacket.WorkReport(job.Key.Id, job.Attempt, status)
         {
-            Concurrency = job.Concurrency, MaxAttempts = job.Endpoint.Options.MaxAttempts ?? 0, RetryAfter = retryAfter, Reason = reason,
+            Concurrency = Math.Max(ReceiverSlots.CapacityOf(job.Endpoint), job.Endpoint.BatchSize),
+            MaxAttempts = job.Endpoint.Options.MaxAttempts ?? 0, RetryAfter = retryAfter, Reason = reason,
         },
         job.Channel);
 
-    private sealed class Slots
-    {
-        public int Running { get; set; }
+    /// <summary>The consecutive failures on a topic.</summary>
+    private sealed record Failures(int Count, TimeSpan Since, TimeSpan LastAt, string Reason);
 
-        public LinkedList<Job> Waiting { get; } = [];
+    /// <summary>The jobs that wait for one receiver.</summary>
+    private sealed class Line(WorkRunner runner, Endpoint endpoint)
+    {
+        public LinkedList<Job> Jobs { get; } = [];
+
+        public void Advance() => runner.Advance(this, endpoint);
     }
 
-    [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and the application may keep its token.")]
-    private sealed class Job(ItemKey key, MessageContent content, Endpoint endpoint, string senderKey, long deadline)
+    /// <summary>An assignment that arrives during the run takes over its outcome, so the attempt is that of the latest.</summary>
+    private sealed class Job(ItemKey key, MessageContent content, string senderKey, long deadline, Endpoint endpoint)
+        : DeliveryItem(key, content, senderKey, deadline)
     {
-        public ItemKey Key => key;
-
-        public MessageContent Content => content;
-
         public Endpoint Endpoint => endpoint;
 
-        public int Concurrency => endpoint is RequestHandler ? endpoint.Options.MaxConcurrency : 1;
-
-        public string SenderKey => senderKey;
-
-        public long Deadline => deadline;
-
-        public CancellationTokenSource Cancel { get; } = new();
+        public TimeSpan ArrivedAt { get; init; }
 
         /// <summary>Its place in the queue of a busy receiver; null once it has started.</summary>
         public LinkedListNode<Job>? Waiting { get; set; }
 
-        /// <summary>The latest assignment. One that arrives during the run takes over its outcome.</summary>
-        public int Attempt { get; set; }
+        /// <summary>The end of its wait, and then its expiry.</summary>
+        public Deadline? Timer { get; set; }
+
+        public bool IsCancelled { get; set; }
 
         public QueueSessions.Channel? Channel { get; set; }
     }

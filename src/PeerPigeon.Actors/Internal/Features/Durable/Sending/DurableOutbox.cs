@@ -119,7 +119,7 @@ internal sealed class DurableOutbox
         {
             From = _context.Self, PublicKey = publicKey, KeyHash = keyHash, EnqueuedAt = _context.Now, MaxAttempts = content.MaxAttempts,
             Name = call.To.MemberName ?? (to.MemberId is { } member ? _context.Members.NameOf(member) : null) ?? "",
-            WorkTimeout = options.WorkTimeout, Size = size,
+            WorkTimeout = options.WorkTimeout, Size = size, Terms = content.Terms,
         };
         Store(message, body, isOld: false, error => reply(error is null ? Describe(message) : NotStored(error)));
     }
@@ -194,6 +194,7 @@ internal sealed class DurableOutbox
         Table.Update(message, () =>
         {
             (message.Id, message.Outcome, message.MaxAttempts, message.After) = (id, new(QueueState.Waiting), content.MaxAttempts, after);
+            message.Terms = content.Terms;
             (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, (body?.Length ?? 0) + QueueQuota.Overhead);
             (message.EnqueuedAt, message.FinishedAt, message.NotBefore, message.IsSuspended) = (_context.Now, 0, default, false);
         });
@@ -385,9 +386,11 @@ internal sealed class DurableOutbox
         Table.SetTimer(message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0), () => Expire(message));
         if (!message.IsWork)
         {
-            _forwarder.Add(message.Item = message.Parent is null
+            message.Item = message.Parent is null
                 ? new QueueItem(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
-                : new PartItem(this, message) { IsOld = isOld, AddresseeKey = message.PublicKey });
+                : new PartItem(this, message) { IsOld = isOld, AddresseeKey = message.PublicKey };
+            (message.Item.Topic, message.Item.Terms) = (message.Topic, message.Terms);
+            _forwarder.Add(message.Item);
         }
 
         Added?.Invoke(message, isOld);

@@ -69,7 +69,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             OutgoingMessage part = new(context.Journal.NewRow(), outbox.NextId(id, call.Lifetime), id, topic)
             {
                 From = context.Self, PublicKey = key, EnqueuedAt = context.Now, MaxAttempts = content.MaxAttempts, Size = QueueQuota.Overhead,
-                Name = context.Members.NameOf(id) ?? "", Parent = fanOut, After = outbox.LastWaiting(id),
+                Name = context.Members.NameOf(id) ?? "", Parent = fanOut, After = outbox.LastWaiting(id), Terms = content.Terms,
             };
             Table.Add(part);
             context.Journal.Save(part);

@@ -62,6 +62,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
 
     public TimeSpan WorkTimeout { get; set; }
 
+    public DeliveryTerms Terms { get; set; }
+
     /// <summary>For work: the delay before its next assignment. It is unset during one.</summary>
     public RetryTime NotBefore { get; set; }
 
@@ -112,7 +114,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             KeyHash = fields.ReadFlag() ? new(fields.ReadFixed(), fields.ReadFixed()) : default, Size = fields.ReadCount(),
             EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(), WorkTimeout = fields.ReadTime(),
             NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, IsSuspended = fields.ReadFlag(),
-            Outcome = Outcome.Read(ref fields),
+            Outcome = Outcome.Read(ref fields), Terms = fields.Remaining.IsEmpty ? DeliveryTerms.Unknown : (DeliveryTerms)fields.ReadCount(),
         };
         return fields.HasFailed ? null : message;
     }
@@ -161,5 +163,6 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             output.WritePeer(worker);
         output.WriteFlag(IsSuspended);
         Outcome.Write(output);
+        output.WriteNumber((long)Terms);
     }
 }

@@ -5,21 +5,23 @@ namespace PeerPigeon.Actors;
 /// <summary>Assigns the messages of this peer's work queues to workers, and again when a worker fails, vanishes or is too slow.</summary>
 internal sealed class WorkDispatcher
 {
-    // How many messages a worker that has failed them may pass. A broken worker spoils an attempt of no more than these.
-    private const int Lookahead = 16;
+    // A worker that is away for longer has finished the work or lost it.
+    private const long CancellationLifetime = TimeSpan.MillisecondsPerDay;
 
     private readonly QueueContext _context;
     private readonly DurableOutbox _outbox;
     private readonly Receivers _receivers;
+    private readonly HeldItems _held;
+    private readonly Dictionary<To, MessageOrder<OutgoingMessage>> _orders = [];
     private readonly Dictionary<(To To, string Topic), WorkQueue> _queues = [];
     private readonly Dictionary<PeerIdentity, Worker> _workers = [];
     private readonly Dictionary<OutgoingMessage, Assignment> _assigned = [];
     private readonly Queue<WorkQueue> _due = [];
     private readonly List<OutgoingMessage> _loaded = [];
 
-    public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers)
+    public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers, HeldItems held)
     {
-        (_context, _outbox, _receivers) = (context, outbox, receivers);
+        (_context, _outbox, _receivers, _held) = (context, outbox, receivers, held);
         outbox.Added += OnAdded;
         outbox.Finished += OnFinished;
         receivers.Changed += OnWorkersChanged;
@@ -27,7 +29,16 @@ internal sealed class WorkDispatcher
         context.Members.PresenceChanged += member => Retire(member);
     }
 
+    /// <summary>Raised when work has finished.</summary>
+    public event Action? Progressed;
+
+    /// <summary>The newest waiting message of each selection.</summary>
+    public IEnumerable<(To Queue, DurableId Last)> Newest => _orders.Select(order => (order.Key, order.Value.Last!.Id));
+
     private TimeSpan Now => _context.Clock.Monotonic;
+
+    public bool WaitsUpTo(To queue, DurableId last) =>
+        _orders.GetValueOrDefault(queue)?.First is { } first && DurableId.BySequence.Compare(first.Id, last) <= 0;
 
     public void OnActivity(PeerId member) => _workers.GetValueOrDefault(member)?.OnActivity(Now);
 
@@ -50,18 +61,65 @@ internal sealed class WorkDispatcher
                 break;
             case WorkStatus.Accepted when !assignment.HasStarted:
                 OnArrived(assignment, report);
-                (assignment.HasStarted, message.MaxAttempts) = (true, Receivers.LimitOf(message.MaxAttempts, report.MaxAttempts));
-                _context.Clock.Once(message, message.WorkTimeout, () => Fail(
-                    assignment, $"the worker did not finish within {message.WorkTimeout.TotalSeconds:0.###} s (WorkTimeout)", TimeSpan.Zero));
+                (assignment.HasStarted, message.MaxAttempts) = (true, RetryPolicy.LimitOf(message.MaxAttempts, report.MaxAttempts));
+                WatchRun(assignment);
                 break;
             case WorkStatus.Busy: Decline(assignment, WorkRunner.MaxWait / 4); break;
             case WorkStatus.Declined: Decline(assignment); break;
             case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
-            case WorkStatus.Done: _outbox.Finish(message, new(report.State == QueueState.Handled ? report.State : QueueState.Rejected)); break;
+            case WorkStatus.Done:
+                _outbox.Finish(message, new(report.State is QueueState.Waiting or QueueState.Expired ? QueueState.Rejected : report.State));
+                break;
         }
     }
 
-    private static bool HasReachedLimit(OutgoingMessage message) => message.MaxAttempts > 0 && message.Outcome.Attempts >= message.MaxAttempts;
+    /// <summary>Takes the receipt of work that a worker could not deserialize. The work is rejected only when no other worker is left.</summary>
+    public bool TryPassOn(ItemKey receipt, ReadOnlyMemory<byte> content)
+    {
+        if (_queues.Count == 0 || _outbox.Table.Find(receipt.Id) is not { IsWork: true, State: QueueState.Waiting } message
+            || message.Id != receipt.Id || !_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
+            return false;
+        var fields = new BinaryFieldReader(content);
+        (_, Outcome outcome) = (DurableId.Read(ref fields), Outcome.Read(ref fields));
+        if (fields.HasFailed || outcome is not { State: QueueState.Rejected, Cause: RejectionCause.Content })
+            return false;
+        queue.Unreadable.TryAdd(message, (outcome, []));
+        queue.Unreadable[message].Workers.Add(receipt.From);
+        if (message.Worker == receipt.From)
+            message.IsSuspended = false;
+        if (_assigned.TryGetValue(message, out Assignment? assignment) && assignment.Worker.Id == receipt.From)
+        {
+            Release(assignment);
+            _outbox.Note(message, message.Outcome.Attempts - 1, outcome.Reason);      // no handler has seen it
+            MakeReady(message);
+        }
+
+        Wake([queue]);
+        return true;
+    }
+
+    private static bool HasReachedLimit(OutgoingMessage message) => RetryPolicy.IsExhausted(message.Outcome.Attempts, message.MaxAttempts);
+
+    // Strict work must not run at two workers at once. With a limit, its worker gets the time to stop it. Without one, it stays with its
+    // worker like a named message, and repeating the assignment makes up for a lost report.
+    private void WatchRun(Assignment assignment)
+    {
+        OutgoingMessage message = assignment.Message;
+        bool isStrict = message.Terms.HasFlag(DeliveryTerms.Strict);
+        if (isStrict && !message.Terms.HasFlag(DeliveryTerms.TimeLimit))
+        {
+            _context.Clock.Once(message, message.WorkTimeout, () =>
+            {
+                _outbox.Note(message, message.Outcome.Attempts, RetryPolicy.LongRunReason);
+                TakeBack(assignment);
+            });
+            return;
+        }
+
+        _context.Clock.Once(
+            message, message.WorkTimeout + (isStrict ? 2 * RetryPolicy.CancellationGrace : TimeSpan.Zero),
+            () => Fail(assignment, RetryPolicy.TimeLimitReason(message.WorkTimeout), TimeSpan.Zero));
+    }
 
     private void OnArrived(Assignment assignment, QueuePacket.WorkReport report)
     {
@@ -73,6 +131,13 @@ internal sealed class WorkDispatcher
     {
         if (!message.IsWork)
             return;
+        if (!_orders.TryGetValue(message.To, out MessageOrder<OutgoingMessage>? order))
+            _orders[message.To] = order = new(OutgoingMessage.InOrder);
+        if (!order.Add(message, message.Terms.HasFlag(DeliveryTerms.Strict)))
+            return;
+        if (!_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
+            _queues[(message.To, message.Topic)] = queue = new(message.To, message.Topic, order);
+        queue.Waiting++;
         if (!isOld)
         {
             MakeReady(message);
@@ -94,13 +159,47 @@ internal sealed class WorkDispatcher
 
     private void OnFinished(OutgoingMessage message)
     {
-        if (!message.IsWork)
+        if (!message.IsWork || !_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
+            return;
+        bool hasStrict = queue.Order.HasStrict;
+        if (!queue.Order.Remove(message))
             return;
         _context.Clock.Cancel(message);
         if (_assigned.TryGetValue(message, out Assignment? assignment))
+        {
             Release(assignment);
-        if (_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue) && queue.Ready.Remove(message))
+            if (message.State is not (QueueState.Cancelled or QueueState.Expired))
+                queue.OnProgress(assignment.Worker);
+        }
+
+        if (message.State == QueueState.Cancelled)
+            Recall(message);
+        queue.RemoveReady(message);
+        queue.Unreadable.Remove(message);
+        if (--queue.Waiting == 0)
+        {
+            _queues.Remove((queue.To, queue.Topic));
+            _context.Clock.Cancel(queue);
+        }
+
+        if (queue.Order.First is null)
+            _orders.Remove(queue.To);
+
+        // After a crash, a strict message whose outcome was not stored would run again behind its successor.
+        if (hasStrict)
+            _context.Journal.AfterCommit(() => Wake(_queues.Values.Where(other => other.Order == queue.Order)));
+        else
             Wake([queue]);
+        Progressed?.Invoke();
+    }
+
+    private void Recall(OutgoingMessage message)
+    {
+        if (message.Worker is not { } worker
+            || (_workers.GetValueOrDefault(worker)?.PublicKey ?? _context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
+            return;
+        long timeLeft = Math.Min(message.Id.Expires - _context.Now, CancellationLifetime);
+        _held.AddNotice(message.Key with { To = worker, Kind = ItemKind.Cancellation }, key, [], _context.Steady + timeLeft);
     }
 
     public void OnWorkersChanged()
@@ -121,8 +220,8 @@ internal sealed class WorkDispatcher
         }
 
         if (!_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
-            _queues[(message.To, message.Topic)] = queue = new(message.To, message.Topic);
-        queue.Ready.Add(message);
+            return;
+        queue.AddReady(message);
         Wake([queue]);
     }
 
@@ -155,39 +254,51 @@ internal sealed class WorkDispatcher
 
     private void Dispatch(WorkQueue queue)
     {
+        RejectUnreadable(queue);
         while (Choose(queue) is var (message, chosen))
             Assign(queue, message, chosen);
 
         // This queue may have been woken for a slot that it has not used.
         Wake([.. queue.Candidates?.SelectMany(slots => slots.TakeWaiting()) ?? []]);
-        if (queue.Ready.Count > 0)
+        if (!queue.HasReady)
+            return;
+        CandidatesOf(queue).ForEach(slots => slots.Await(queue));
+        if (CandidatesOf(queue).SelectMany(slots => queue.WakeTimesOf(slots.Worker)).Min(time => time > Now ? time : (TimeSpan?)null) is { } next)
+            _context.Clock.Once(queue, next - Now, () => Wake([queue]));
+    }
+
+    private void RejectUnreadable(WorkQueue queue)
+    {
+        if (queue.Unreadable.Count == 0 || _loaded.Count > 0 || CandidatesOf(queue) is not [_, ..] candidates)
+            return;
+        foreach ((OutgoingMessage message, (Outcome outcome, HashSet<PeerId> tried)) in queue.Unreadable.ToArray())
         {
-            queue.Candidates!.ForEach(slots => slots.Await(queue));
-            if (queue.Candidates.Select(slots => queue.AvailableAt(slots.Worker)).Where(time => time > Now).Order().Take(1).ToArray() is [var next])
-                _context.Clock.Once(queue, next - Now, () => Wake([queue]));
-        }
-        else if (queue.Assigned == 0 && _queues.GetValueOrDefault((queue.To, queue.Topic)) == queue)
-        {
-            _queues.Remove((queue.To, queue.Topic));
+            if (!_assigned.ContainsKey(message) && candidates.TrueForAll(slots => tried.Contains(slots.Worker.Id) || queue.IsRefusedBy(slots.Worker)))
+                _outbox.Finish(message, outcome);
         }
     }
+
+    private List<WorkerSlots> CandidatesOf(WorkQueue queue) => queue.Candidates ??= FindCandidates(queue);
 
     // The least loaded worker, but the one that may still be running a message, and not the one that has just failed it.
     private (OutgoingMessage, WorkerSlots)? Choose(WorkQueue queue)
     {
-        if (queue.Ready.Count == 0)
+        if (!queue.HasReady)
             return null;
-        WorkerSlots[] available = [.. (queue.Candidates ??= FindCandidates(queue)).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
+        WorkerSlots[] available = [.. CandidatesOf(queue).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
         foreach (WorkerSlots slots in available.Where(slots => slots.HasRoom).OrderBy(slots => (slots.Load, slots.Worker.AssignedAt)))
         {
-            if (queue.Ready.Take(Lookahead).FirstOrDefault(message => Suits(message, slots.Worker)) is { } found)
+            if (queue.NextFor(slots.Worker, Now, message => Suits(message, slots.Worker)) is { } found)
                 return (found, slots);
         }
 
         return null;
 
-        bool Suits(OutgoingMessage message, Worker worker) => available.Length == 1
-            || (message.Worker == worker.Id) == (message.IsSuspended && Array.Exists(available, slots => slots.Worker.Id == message.Worker));
+        bool Suits(OutgoingMessage message, Worker worker) =>
+            message.IsSuspended && Array.Exists(available, slots => slots.Worker.Id == message.Worker)
+                ? message.Worker == worker.Id
+                : message.Worker != worker.Id
+                    || !Array.Exists(available, other => other.Worker != worker && queue.IsAlternative(other.Worker, message));
     }
 
     private List<WorkerSlots> FindCandidates(WorkQueue queue)
@@ -226,12 +337,13 @@ internal sealed class WorkDispatcher
     {
         MessageContent? content = _outbox.Open(message);
         (Worker worker, long timeLeft) = (slots.Worker, message.Id.Expires - _context.Now);
-        queue.Ready.Remove(message);
+        queue.RemoveReady(message);
         if (content is null || HasReachedLimit(message))
             _outbox.Finish(message, content is null ? Outcome.Unreadable : message.Outcome with { State = QueueState.Dead });
         if (message.State != QueueState.Waiting || timeLeft <= 0)
             return;
         byte[] body = _context.Cipher.Seal(message.Key with { To = worker.Id }, worker.PublicKey, content!.Encode().Span);
+        queue.OnAssigned(worker, isFirstAttempt: message.Outcome.Attempts == 0, Now);
         (message.Worker, message.NotBefore, message.IsSuspended) = (worker.Id, default, false);
         _outbox.Note(message, message.Outcome.Attempts + 1, message.Outcome.Reason);
         worker.Add(_assigned[message] = new(message, queue, slots, Now), Now);
@@ -279,10 +391,17 @@ internal sealed class WorkDispatcher
         OutgoingMessage message = assignment.Message;
         Release(assignment);
         assignment.Slots.Window = 1;
+        if (reason != Actors.Decline.Postponed)
+            assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
         message.NotBefore = RetryTime.After(_context.Now, delay);
         _outbox.Note(message, message.Outcome.Attempts, reason);
         if (HasReachedLimit(message))
+        {
+            // The next message gets its attempts without delay, as it would behind a named one.
+            assignment.Queue.OnProgress(assignment.Worker);
             _outbox.Finish(message, message.Outcome with { State = QueueState.Dead });
+        }
+
         MakeReady(message, delay);
     }
 

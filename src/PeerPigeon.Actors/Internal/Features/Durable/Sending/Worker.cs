@@ -87,7 +87,6 @@ internal sealed class Worker(PeerId id, string publicKey)
     private void Count(Assignment assignment, int sign)
     {
         assignment.Slots.Load += sign;
-        assignment.Queue.Assigned += sign;
         _bytesOnLine += assignment.HasArrived ? 0 : sign * assignment.Message.Size;
     }
 
@@ -120,43 +119,10 @@ internal sealed class WorkerSlots(Worker worker)
         for (int free = HasRoom ? Window - Load : 0; free > 0 && _waiting.TryDequeue(out WorkQueue? queue);)
         {
             _isWaiting.Remove(queue);
-            free -= queue.Ready.Count > 0 ? 1 : 0;
+            free -= queue.HasReady ? 1 : 0;
             yield return queue;
         }
     }
-}
-
-/// <summary>The work with one selection and topic that is ready to be assigned.</summary>
-internal sealed class WorkQueue(To to, string topic)
-{
-    // An announced pattern may be wider than the worker's handlers, or its receiver may not take durable messages.
-    private readonly Dictionary<PeerIdentity, (long Version, int Count, TimeSpan Until)> _declined = [];
-
-    public To To => to;
-
-    public string Topic => topic;
-
-    public SortedSet<OutgoingMessage> Ready { get; } = new(OutgoingMessage.InOrder);
-
-    /// <summary>Null until they have been looked up again.</summary>
-    public List<WorkerSlots>? Candidates { get; set; }
-
-    public int Assigned { get; set; }
-
-    public bool IsDue { get; set; }
-
-    public TimeSpan AvailableAt(Worker worker) => DeclinesOf(worker).Until is var until && until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
-
-    public void OnAccepted(PeerId worker) => _declined.Remove(worker);
-
-    public void OnDeclined(Worker worker, TimeSpan now, TimeSpan? avoidFor)
-    {
-        if (DeclinesOf(worker) is var (_, count, until) && until <= now)
-            _declined[worker.Id] = (worker.Version, count + 1, now + (avoidFor ?? Worker.Avoidance(count + 1)));
-    }
-
-    private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker) =>
-        _declined.GetValueOrDefault(worker.Id) is var declines && declines.Version == worker.Version ? declines : default;
 }
 
 /// <summary>A message that a worker has been given.</summary>

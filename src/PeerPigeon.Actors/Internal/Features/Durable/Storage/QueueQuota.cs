@@ -43,6 +43,11 @@ internal sealed class QueueQuota(DocumentSettings settings, Func<To, string> des
     /// <summary>Whether only the removal of messages to the same addressee would make room.</summary>
     public bool IsAtAddresseeLimit(PeerId from, To to, long size) => FindLimit(from, to, size) == Limit.Addressee;
 
+    /// <summary>Whether a message would take the total, its sender or its addressee beyond a fraction of their quota.</summary>
+    public bool Exceeds(int divisor, PeerId from, To to, long size) => _bytes + size > settings.QueueBytes / divisor
+        || (settings.QueueSenderBytes > 0 && _senders.GetValueOrDefault(from) + size > settings.QueueSenderBytes / divisor)
+        || (settings.QueueAddresseeBytes > 0 && _addressees.GetValueOrDefault(to) + size > settings.QueueAddresseeBytes / divisor);
+
     /// <summary>Names the quota that refuses a message, and who uses it.</summary>
     public string Explain(PeerId from, To to, long size) => FindLimit(from, to, size) switch
     {

@@ -3,26 +3,29 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Waits until other members have this peer's waiting messages on their disks.</summary>
+/// <remarks>Work has no copies, so it must have finished.</remarks>
 internal sealed class CopyWaits
 {
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
+    private readonly WorkDispatcher _dispatcher;
     private readonly Func<PeerId, bool> _isWritingDocuments;
     private readonly List<Wait> _waits = [];
     private bool _isScheduled;
 
-    public CopyWaits(QueueContext context, Forwarder forwarder, Func<PeerId, bool> isWritingDocuments)
+    public CopyWaits(QueueContext context, Forwarder forwarder, WorkDispatcher dispatcher, Func<PeerId, bool> isWritingDocuments)
     {
-        (_context, _forwarder, _isWritingDocuments) = (context, forwarder, isWritingDocuments);
+        (_context, _forwarder, _dispatcher, _isWritingDocuments) = (context, forwarder, dispatcher, isWritingDocuments);
         forwarder.Progressed += Review;
+        dispatcher.Progressed += Review;
         context.Members.Changed += () => _waits.ForEach(Deposit);
     }
 
     /// <summary>Calls back with null when the copies exist, or with the error.</summary>
     public void Begin(int members, TimeSpan within, Action<MeshProtocol.Refused?> then)
     {
-        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], then);
-        if (wait.Flows.Count == 0)
+        Wait wait = new(members, [.. _forwarder.OwnMessages.Select(flow => (flow.Key, flow.Last))], [.. _dispatcher.Newest], then);
+        if (wait.Flows.Count == 0 && wait.Work.Count == 0)
         {
             then(null);
             return;
@@ -42,12 +45,18 @@ internal sealed class CopyWaits
         _context.Clock.Next(() =>
         {
             _isScheduled = false;
-            foreach (Wait wait in _waits.ToArray().Where(wait => wait.Flows.TrueForAll(flow => CopiesOf(flow.Key, flow.Last) >= wait.Members)))
+            foreach (Wait wait in _waits.ToArray().Where(IsComplete))
                 End(wait, refused: null);
         });
     }
 
     public void End(MeshProtocol.Refused refused) => Array.ForEach([.. _waits], wait => End(wait, refused));
+
+    private bool IsComplete(Wait wait) =>
+        WaitingWork(wait) is null && wait.Flows.TrueForAll(flow => CopiesOf(flow.Key, flow.Last) >= wait.Members);
+
+    private To? WaitingWork(Wait wait) =>
+        wait.Work.Where(work => _dispatcher.WaitsUpTo(work.Queue, work.Last)).Select(work => (To?)work.Queue).FirstOrDefault();
 
     private void Deposit(Wait wait) => wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.DepositAll());
 
@@ -59,8 +68,18 @@ internal sealed class CopyWaits
 
     private MeshProtocol.Refused? TimedOut(Wait wait, TimeSpan within)
     {
+        if (IsComplete(wait))
+            return null;
+        if (WaitingWork(wait) is { } queue)
+        {
+            return new(
+                MeshErrors.NotAcknowledged,
+                $"work for '{queue.Label}' is still waiting after {within.TotalSeconds:0.###} s, and only this peer has it, because work has no "
+                + "custodians; wait until a worker has handled it, or enqueue to a name. The messages are kept");
+        }
+
         (PeerId to, int copies) = wait.Flows.Select(flow => (flow.Key.To, Copies: CopiesOf(flow.Key, flow.Last))).MinBy(flow => flow.Copies);
-        return copies >= wait.Members ? null : new(
+        return new(
             MeshErrors.NotAcknowledged,
             $"{copies} of {wait.Members} other members confirmed storing the durable messages for {_context.View.LabelOf(to)} within "
             + $"{within.TotalSeconds:0.###} s; only the addressee and up to {QueueMembers.Custodians} custodians can confirm, which need a state "
@@ -74,11 +93,14 @@ internal sealed class CopyWaits
             wait.Then(refused);
     }
 
-    private sealed class Wait(int members, List<(FlowKey Key, QueueItem Last)> flows, Action<MeshProtocol.Refused?> then)
+    private sealed class Wait(
+        int members, List<(FlowKey Key, QueueItem Last)> flows, List<(To Queue, DurableId Last)> work, Action<MeshProtocol.Refused?> then)
     {
         public int Members => members;
 
         public List<(FlowKey Key, QueueItem Last)> Flows => flows;
+
+        public List<(To Queue, DurableId Last)> Work => work;
 
         public Action<MeshProtocol.Refused?> Then => then;
     }

@@ -9,6 +9,7 @@ internal sealed class Forwarder
     private readonly Dictionary<FlowKey, ItemFlow> _flows = [];
     private readonly Dictionary<ItemKey, QueueItem> _items = [];
     private readonly Dictionary<long, Transfer> _rounds = [];
+    private readonly HashSet<PeerId> _warnedOfTimeLimit = [];
     private long _lastRound;
     private bool _hadLinks = true;
 
@@ -72,6 +73,21 @@ internal sealed class Forwarder
     {
         if (_rounds.TryGetValue(answer.Round, out Transfer? transfer) && transfer.Target == member)
             transfer.OnAnswer(answer);
+    }
+
+    /// <summary>An addressee has lost messages, or wants those that it has deferred.</summary>
+    public void OnResend(PeerId addressee)
+    {
+        FindFlow(new(_context.Self, addressee, IsNotices: false))?.ResendToAddressee();
+        foreach (ItemFlow flow in _flows.Values.Where(flow => flow.Key.To == addressee))
+            flow.OfferDeferred();
+    }
+
+    /// <summary>Warns once if an addressee that has stored a message with a time limit is too old to enforce it.</summary>
+    public void CheckTimeLimits(PeerId addressee)
+    {
+        if (_context.Members.IsV040(addressee) && _warnedOfTimeLimit.Add(addressee))
+            MeshLog.TimeLimitIgnored.To(_context.Log, _context.View.LabelOf(addressee));
     }
 
     public void OnSessionLost(PeerId member) =>

@@ -175,6 +175,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         Review();
     }
 
+    public void OfferDeferred() => _direct?.OfferDeferred();
+
     public void OnStored(Transfer transfer, QueueItem item)
     {
         if (transfer.IsDirect && _untaken.Remove(item))

@@ -7,8 +7,10 @@ namespace PeerPigeon.Actors;
 /// <param name="held">Takes items for other members.</param>
 /// <param name="inbox">Takes messages and cancellations for this peer.</param>
 /// <param name="outbox">Takes receipts for this peer.</param>
+/// <param name="dispatcher">Takes the receipts of work that another worker may be able to read.</param>
 /// <param name="isBlocked">Whether the operator has blocked a member.</param>
-internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableInbox inbox, DurableOutbox outbox, Func<PeerId, bool> isBlocked)
+internal sealed class OfferIntake(
+    QueueContext context, HeldItems held, DurableInbox inbox, DurableOutbox outbox, WorkDispatcher dispatcher, Func<PeerId, bool> isBlocked)
 {
     private readonly TwoGenerationDictionary<(PeerIdentity Member, FlowKey Flow), Round> _rounds = new(16_384);
 
@@ -43,11 +45,12 @@ internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableI
             : Accept(member, offer, age);
         if (isNext)
             round!.Next = result is OfferAnswer.Full or OfferAnswer.Later ? -1 : round.Next + 1;
-        (long id, long index, ItemKey item) = (offer.Round, offer.Index, offer.Key);
+        (long id, long index, ItemKey item, bool mayDefer) = (offer.Round, offer.Index, offer.Key, offer.MayDefer);
         context.Journal.AfterCommit(() =>
         {
-            (OfferAnswer answer, QueueState state) =
-                result is OfferAnswer.Stored or OfferAnswer.Done ? Confirm(member, item, result) : (result, default);
+            (OfferAnswer answer, QueueState state) = result is OfferAnswer.Stored or OfferAnswer.Done or OfferAnswer.Deferred
+                ? Confirm(member, item, result, mayDefer)
+                : (result, default);
             context.Send(member, new QueuePacket.Answer(id, index, answer, state), channel);
         });
     }
@@ -65,17 +68,17 @@ internal sealed class OfferIntake(QueueContext context, HeldItems held, DurableI
             return OfferAnswer.Wanted;
         if (context.Cipher.Open(offer.Key, offer.Body) is not { } content)
             context.Mesh.Counters.Drop(DropReason.InvalidContent);
-        else if (offer.Key.Kind == ItemKind.Receipt)
-            outbox.OnReceipt(offer.Key, content);
-        else
+        else if (offer.Key.Kind == ItemKind.Cancellation)
             inbox.OnCancellation(offer.Key);
+        else if (!dispatcher.TryPassOn(offer.Key, content))
+            outbox.OnReceipt(offer.Key, content);
         return OfferAnswer.Done;
     }
 
-    private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result) =>
+    private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) =>
         key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
         : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
-        : inbox.Confirm(member, key, result);
+        : inbox.Confirm(member, key, result, mayDefer);
 
     private sealed record Round(long Id, long Failures)
     {

@@ -24,6 +24,14 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
     /// <summary>The public key of the addressee, for an own message.</summary>
     public string? AddresseeKey { get; init; }
 
+    /// <summary>The topic of an own message.</summary>
+    public string? Topic { get; set; }
+
+    /// <summary>The terms of an own message.</summary>
+    public DeliveryTerms Terms { get; set; }
+
+    public bool MayBeStrict => (Terms & (DeliveryTerms.Strict | DeliveryTerms.Unknown)) != 0;
+
     /// <summary>This peer's signature, once an own item has gone to a custodian.</summary>
     public byte[]? Signature { get; set; }
 

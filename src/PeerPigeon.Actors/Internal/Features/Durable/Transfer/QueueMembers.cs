@@ -53,6 +53,9 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Binary) == true
         && context.Mesh.CompressesOn((memory.Links.Find(peer) ?? memory.OnDemandLinks.GetValueOrDefault(peer))?.Link);
 
+    /// <summary>Whether a member is known to run version 0.4.0.</summary>
+    public bool IsV040(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Binary) == false;
+
     public string? NameOf(PeerId peer) => context.Managed?.Access.NameOf(peer)
         ?? (peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name);
 

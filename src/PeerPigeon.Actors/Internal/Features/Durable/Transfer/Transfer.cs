@@ -19,6 +19,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private readonly Queue<(QueueItem Item, bool NeedsOffer)> _unsent = [];
     private readonly Queue<QueueItem> _wanted = [];
     private readonly Queue<(QueueItem Item, int Bytes)> _pending = [];      // without bytes, it was an offer
+    private readonly DeferredItems _deferred = new();
     private readonly object _delayTimer = new();
     private long _round, _sent, _bytes;
     private int _offers;
@@ -26,7 +27,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private TimeSpan _storedAt;
     private TimeSpan? _failingSince, _pausedUntil;
     private QueueItem? _checked;
-    private bool _isPumping, _isStopped, _isOutOfOrder;
+    private bool _isPumping, _isStopped, _needsRestart;
 
     public PeerId Target => target;
 
@@ -45,9 +46,9 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private TimeSpan Now => context.Clock.Monotonic;
 
     /// <summary>Whether the member has stored an item that this transfer was given.</summary>
-    public bool Has(QueueItem item) => !_missing.Contains(item);
+    public bool Has(QueueItem item) => !_missing.Contains(item) && !_deferred.Contains(item);
 
-    public bool HasAllUpTo(QueueItem last) => _missing.Min is not { } first || QueueItem.InOrder.Compare(first, last) > 0;
+    public bool HasAllUpTo(QueueItem last) => IsAfter(_missing.Min, last) && IsAfter(_deferred.First, last);
 
     /// <summary>Starts with these items, and forgets what the member has confirmed.</summary>
     public void Start(IEnumerable<QueueItem> items, TimeSpan delay = default)
@@ -68,11 +69,24 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         }
 
         _unsent.Enqueue((item, item.IsOld));
-        _isOutOfOrder |= !isLast;
+        _needsRestart |= !isLast;
         PumpSoon();
     }
 
-    public void Remove(QueueItem item) => _missing.Remove(item);
+    public void Remove(QueueItem item)
+    {
+        _missing.Remove(item);
+        if (_deferred.Remove(item))
+            OfferDeferred();
+    }
+
+    public void OfferDeferred()
+    {
+        if (_deferred.First is null)
+            return;
+        _needsRestart = true;
+        PumpSoon();
+    }
 
     /// <summary>Something has changed, so a refused item is retried.</summary>
     public void Resume()
@@ -110,7 +124,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
         (_bytes, _offers, _activeAt) = (_bytes - sent.Bytes, _offers - (sent.Bytes == 0 ? 1 : 0), Now);
         PumpSoon();
-        if (sent.Item == _checked && answer.Result is not (OfferAnswer.Stored or OfferAnswer.Skipped))
+        if (sent.Item == _checked && answer.Result is not (OfferAnswer.Stored or OfferAnswer.Skipped)
+            && !(answer.Result == OfferAnswer.Deferred && _deferred.Contains(sent.Item)))
         {
             flow.Resend(this);
             return;
@@ -123,10 +138,18 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
         switch (answer.Result)
         {
-            case OfferAnswer.Stored or OfferAnswer.Skipped when sent.Item == _checked: _checked = null; break;
+            case OfferAnswer.Stored or OfferAnswer.Skipped or OfferAnswer.Deferred when sent.Item == _checked: _checked = null; break;
             case OfferAnswer.Wanted when sent.Bytes == 0: _wanted.Enqueue(sent.Item); break;
             case OfferAnswer.Skipped when IsDirect: _missing.Remove(sent.Item); break;
+            case OfferAnswer.Deferred when IsDirect && !flow.Key.IsNotices:
+                if (_missing.Remove(sent.Item))
+                    _deferred.Add(sent.Item);
+                if (_missing.Count == 0)
+                    _failingSince = null;
+                break;
             case OfferAnswer.Stored:
+                if (IsDirect && sent.Item.Terms.HasFlag(DeliveryTerms.TimeLimit))
+                    forwarder.CheckTimeLimits(target);
                 (_failingSince, _storedAt, _quietSince) = (null, Now, Now);
                 if (_missing.Remove(sent.Item))
                     flow.OnStored(this, sent.Item);
@@ -150,6 +173,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         context.Clock.Cancel(_delayTimer);
     }
 
+    private static bool IsAfter(QueueItem? first, QueueItem last) => first is null || QueueItem.InOrder.Compare(first, last) > 0;
+
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     private static TimeSpan Clamp(TimeSpan delay, TimeSpan min, TimeSpan max) => Later(delay < max ? delay : max, min);
@@ -166,10 +191,11 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     {
         forwarder.EndRound(_round);
         (_round, _sent, _bytes, _offers, _checked) = (forwarder.BeginRound(this), 0, 0, 0, null);
+        _missing.UnionWith(_deferred.TakeAll());
         _pending.Clear();
         _wanted.Clear();
         _unsent.Clear();
-        _isOutOfOrder = false;
+        _needsRestart = false;
         _pausedUntil = delay > TimeSpan.Zero ? Now + delay : null;
         if (_pausedUntil is { } until)
         {
@@ -197,7 +223,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         _isPumping = false;
         if (_isStopped || _pausedUntil is not null)
             return;
-        if (_isOutOfOrder)
+        if (_needsRestart)
             Restart(TimeSpan.Zero);
         TimeSpan delay = IsDirect || _unsent.Count == 0 ? TimeSpan.Zero : flow.CustodianDelay;
         if (delay > TimeSpan.Zero)
@@ -228,6 +254,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     private void Send(QueueItem item, bool withBody)
     {
+        if (item != _checked && _deferred.First is not null && _missing.Contains(item) && _deferred.TryHold(item))
+            _missing.Remove(item);
         long timeLeft = item.TimeLeft(context);
         if ((item != _checked && !_missing.Contains(item)) || timeLeft <= 0 || (withBody ? forwarder.BodyOf(item, IsDirect) : []) is not { } body)
             return;
@@ -235,7 +263,10 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             _activeAt = Now;
         _pending.Enqueue((item, body.Length));
         (_bytes, _offers, item.WasSent) = (_bytes + body.Length, _offers + (withBody ? 0 : 1), true);
-        QueuePacket.Offer offer = new(_round, _sent++, item.Key, TimeSpan.FromMilliseconds(timeLeft), item.Size, body);
+        QueuePacket.Offer offer = new(_round, _sent++, item.Key, TimeSpan.FromMilliseconds(timeLeft), item.Size, body)
+        {
+            MayDefer = IsDirect && !item.Key.IsNotice,
+        };
         if (body.Length >= Compression.MinBytes && IsDirect && item.AddresseeKey is { } addressee && context.Members.MayCompressFor(target)
             && context.Cipher.Unseal(item.Key, body, addressee) is { } unsealed)
             offer = offer with { Body = unsealed, IsUnsealed = true };

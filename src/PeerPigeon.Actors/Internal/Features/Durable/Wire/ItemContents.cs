@@ -21,6 +21,11 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
 
     public bool IsStrict { get; init; }
 
+    /// <summary>The <see cref="CallOptions.WorkTimeout"/>, if the sender has set one.</summary>
+    public TimeSpan? TimeLimit => MessageMetadata.TimeLimitOf(Payload);
+
+    public DeliveryTerms Terms => (IsStrict ? DeliveryTerms.Strict : 0) | (TimeLimit is null ? 0 : DeliveryTerms.TimeLimit);
+
     /// <summary>The sender's key. It is a reserved header, because version 0.4.0 would read a further field as part of the value.</summary>
     public string? DeduplicationKey => MessageMetadata.KeyOf(Payload);
 
@@ -56,6 +61,18 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
         Payload.Write(output);
         return output.WrittenMemory;
     }
+}
+
+/// <summary>What the sender must know of a message's content without reading it. The values are stored.</summary>
+[Flags]
+internal enum DeliveryTerms
+{
+    None = 0,
+    Strict = 1,
+    TimeLimit = 2,
+
+    /// <summary>The message was enqueued by version 0.4.0 or earlier.</summary>
+    Unknown = 4,
 }
 
 /// <summary>How a message has ended. It is the content of a receipt.</summary>

@@ -24,6 +24,9 @@ internal enum OfferAnswer
 
     /// <summary>The item has expired by the addressee's clock. The holder keeps it, and continues with the next one.</summary>
     Skipped,
+
+    /// <summary>The topic is blocked at the addressee, which has kept only the message's place. It sends a resend packet when it wants it.</summary>
+    Deferred,
 }
 
 /// <summary>The status that a worker reports for an assignment. The values are on the wire.</summary>
@@ -65,10 +68,10 @@ internal abstract record QueuePacket
             1 or 10 => new Offer(
                 fields.ReadNumber(), fields.ReadNumber(), ItemKey.Read(ref fields), fields.ReadTime(), fields.ReadCount(), fields.ReadBlock())
             {
-                IsUnsealed = type == 10,
+                IsUnsealed = type == 10, MayDefer = !fields.Remaining.IsEmpty && fields.ReadFlag(),
             },
             2 => new Answer(
-                fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Skipped), ReadState(ref fields)),
+                fields.ReadNumber(), fields.ReadNumber(), (OfferAnswer)fields.ReadNumber((long)OfferAnswer.Deferred), ReadState(ref fields)),
             3 => new Release(ItemKey.Read(ref fields)),
             4 => new Progress(DurableId.Read(ref fields), fields.ReadCount(), Outcome.ReadReason(ref fields)),
             5 => new Query(ReadIds(ref fields)),
@@ -118,6 +121,9 @@ internal abstract record QueuePacket
         /// <summary>Whether the body is in the form of <see cref="ItemCipher.Unseal"/>. Only from an author to its addressee.</summary>
         public bool IsUnsealed { get; init; }
 
+        /// <summary>Whether the holder understands <see cref="OfferAnswer.Deferred"/>. Version 0.4.0 does not.</summary>
+        public bool MayDefer { get; init; }
+
         protected override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(IsUnsealed ? 10 : 1);
@@ -127,6 +133,8 @@ internal abstract record QueuePacket
             output.WriteTime(TimeLeft);
             output.WriteNumber(Size);
             output.WriteBlock(Body.Span);
+            if (MayDefer)
+                output.WriteFlag(true);
         }
     }
 
@@ -177,7 +185,7 @@ internal abstract record QueuePacket
         protected override void Write(ArrayBufferWriter<byte> output) => WriteIds(output, 6, Ids);
     }
 
-    /// <summary>To the sender: the addressee has lost a message that it had stored.</summary>
+    /// <summary>To a holder: the addressee has lost a message that it had stored, or wants those that it has deferred.</summary>
     public sealed record Resend : QueuePacket
     {
         protected override void Write(ArrayBufferWriter<byte> output) => output.WriteNumber(9);

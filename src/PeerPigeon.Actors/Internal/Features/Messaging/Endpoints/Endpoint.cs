@@ -17,10 +17,14 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
 
     public virtual TopicInterest Interest => new(Pattern, Version);
 
+    /// <summary>How many durable messages it takes in one call.</summary>
+    public virtual int BatchSize => 1;
+
     /// <summary>When the endpoint was registered. The registry sets it.</summary>
     public TimeSpan? StartedAt { get; set; }
 
     /// <summary>Passes a durable message, or a handler's publication, to the application, and reports how that ended. It never fails.</summary>
+    /// <remarks>A durable message that the application has started is reported when that returns, also after a cancellation.</remarks>
     public abstract Task<SessionMessage.Reply> DeliverAsync(Delivery delivery, CancellationToken cancel);
 
     /// <summary>Hands back the shared work that has not started.</summary>
@@ -44,6 +48,12 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
 
     /// <summary>Set by the application before it completes a request or a durable message.</summary>
     public Decline? Decline { get; set; }
+
+    /// <summary>In the first message of a batch, all of its messages.</summary>
+    public Delivery[]? Batch { get; set; }
+
+    /// <summary>For a message of a batch that could not be deserialized, its result in place of the batch's.</summary>
+    public SessionMessage.Reply? OwnReply { get; set; }
 
     /// <summary>Receives the outcome of a durable message from a subscription's reader.</summary>
     public TaskCompletionSource<SessionMessage.Reply>? Completion { get; set; }

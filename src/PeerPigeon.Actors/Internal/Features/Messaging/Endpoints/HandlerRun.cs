@@ -33,6 +33,14 @@ internal abstract class HandlerRun(RequestHandler handler, Delivery delivery)
     /// <summary>Whether it was admitted, and has no outcome yet.</summary>
     public bool IsPending { get; set; }
 
+    /// <summary>Whether it was cancelled after it had got a slot.</summary>
+    public bool IsAbandoned { get; set; }
+
     /// <summary>Receives the outcome, once and under the handler's lock.</summary>
     public abstract void Complete(SessionMessage.Reply reply);
+
+    /// <summary>Receives the handler's own result, if the run was cancelled after it had got a slot.</summary>
+    public virtual void CompleteLate(SessionMessage.Reply reply)
+    {
+    }
 }

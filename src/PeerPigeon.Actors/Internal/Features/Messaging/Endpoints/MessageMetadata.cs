@@ -14,6 +14,8 @@ internal static class MessageMetadata
 {
     private const string BaggageHeader = "peerpigeon-baggage", KeyHeader = "peerpigeon-deduplication-key", CreatedHeader = "peerpigeon-created-at";
 
+    private const string TimeLimitHeader = "peerpigeon-time-limit";
+
     // The sizes that W3C Baggage requires a platform to propagate.
     private const int MaxBaggageItems = 64, MaxBaggageBytes = 8192;
 
@@ -26,6 +28,8 @@ internal static class MessageMetadata
         ImmutableSortedDictionary<string, string> headers = Strip(options.SortedHeaders);
         if (isDurable)
             headers = AddIfValid(AddIfValid(headers, KeyHeader, options.DeduplicationKey), CreatedHeader, Format(options.CreatedAt));
+        if (isDurable && options.TimeLimit is { } limit)
+            headers = AddIfValid(headers, TimeLimitHeader, Math.Ceiling(limit.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
 
         // Baggage often identifies users or tenants, and anyone can subscribe in "global".
         bool mayReachStrangers = home.IsGlobal || (options.InGlobal && !isDurable);
@@ -34,7 +38,7 @@ internal static class MessageMetadata
 
     /// <summary>The application's own headers.</summary>
     public static ImmutableSortedDictionary<string, string> Strip(ImmutableSortedDictionary<string, string> headers) =>
-        headers.IsEmpty ? headers : headers.Remove(BaggageHeader).Remove(KeyHeader).Remove(CreatedHeader);
+        headers.IsEmpty ? headers : headers.Remove(TimeLimitHeader).Remove(BaggageHeader).Remove(KeyHeader).Remove(CreatedHeader);
 
     public static string? KeyOf(Delivery delivery) => delivery.MessageId is null ? null : KeyOf(delivery.Payload);
 
@@ -45,6 +49,12 @@ internal static class MessageMetadata
         long.TryParse(payload.Headers.GetValueOrDefault(CreatedHeader), NumberStyles.None, CultureInfo.InvariantCulture, out long time)
         && time <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+            : null;
+
+    /// <summary>The time limit of each attempt; null if the message has none, or the header is malformed.</summary>
+    public static TimeSpan? TimeLimitOf(TopicPayload payload) =>
+        int.TryParse(payload.Headers.GetValueOrDefault(TimeLimitHeader), NumberStyles.None, CultureInfo.InvariantCulture, out int limit) && limit > 0
+            ? TimeSpan.FromMilliseconds(limit)
             : null;
 
     /// <summary>The encoded baggage of a message. That of a stranger is ignored, because this peer's own calls would pass it on.</summary>

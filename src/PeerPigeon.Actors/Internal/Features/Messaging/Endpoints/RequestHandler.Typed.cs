@@ -8,6 +8,8 @@ namespace PeerPigeon.Actors;
 internal abstract class RequestHandler<TRequest>(MessagingView view, string pattern, ReceiveOptions options)
     : RequestHandler(view.Endpoints, pattern, options)
 {
+    protected PayloadSerializer Serializer => view.Serializer.Or(Options.Serializer);
+
     /// <summary>Runs the application's code.</summary>
     /// <returns>The result of <see cref="ReplyTo"/>.</returns>
     protected abstract ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<TRequest> message, CancellationToken cancel);
@@ -16,7 +18,7 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
     protected ReadOnlyMemory<byte> ReplyTo(TopicMessage<TRequest> message, object? result) =>
         message.TimeLeft is null || message.Handle.Delivery?.Decline is not null ? default : Payloads.Serialize(result, Serializer);
 
-    protected sealed override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
+    protected override async Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel)
     {
         using Activity? span = ConsumerSpans.Start(delivery);
         long? started = MessagingMeters.StartProcessing();
@@ -41,9 +43,7 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
             MeshActivities.SetError(span, error);
             if (request is not null)
                 MeshLog.RequestHandlerThrew.To(delivery.Context.Log, error, delivery.Payload.Topic, delivery.Sender);
-            return new(
-                0, request is null ? ReplyStatus.BadContent : ReplyStatus.Failed, Labels.Escape(error.GetType().ToString(), 256),
-                BodyOf(error.Message));
+            return ReplyOf(error, request is null ? ReplyStatus.BadContent : ReplyStatus.Failed);
         }
         finally
         {
@@ -51,7 +51,8 @@ internal abstract class RequestHandler<TRequest>(MessagingView view, string patt
         }
     }
 
-    private PayloadSerializer Serializer => view.Serializer.Or(Options.Serializer);
+    protected static SessionMessage.Reply ReplyOf(Exception error, ReplyStatus status) =>
+        new(0, status, Labels.Escape(error.GetType().ToString(), 256), BodyOf(error.Message));
 
     private static byte[] BodyOf(string text) => Encoding.UTF8.GetBytes(Labels.Escape(text, ProtocolLimits.MaxTextLength));
 }

@@ -61,6 +61,7 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             Refuse(run, ReplyStatus.Cancelled);
             if (!run.IsPending)
                 return;
+            run.IsAbandoned = true;
             Finish(run, new(0, ReplyStatus.Cancelled));
         }
 
@@ -153,6 +154,8 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
             _usedSlots--;
             if (run.IsPending)
                 Finish(run, reply);
+            else
+                run.CompleteLate(reply);
             LaunchNext();
         }
     }
@@ -196,6 +199,12 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
     {
         public TaskCompletionSource<SessionMessage.Reply> Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public override void Complete(SessionMessage.Reply reply) => Outcome.SetResult(reply);
+        public override void Complete(SessionMessage.Reply reply)
+        {
+            if (!IsAbandoned || Delivery.IsPublication)
+                Outcome.SetResult(reply);
+        }
+
+        public override void CompleteLate(SessionMessage.Reply reply) => Outcome.TrySetResult(reply);
     }
 }

@@ -7,7 +7,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
 {
     private readonly Lock _gate = new();
     private readonly Queue<(Delivery Delivery, long MissedBefore)> _queue = [];
-    private readonly List<Delivery> _durable = [];      // at most one for each sender; never skipped
+    private readonly List<Delivery> _durable = [];      // never skipped
     private TaskCompletionSource<bool>? _readable;
     private long _bytes;
     private long _missedAtHead;
@@ -77,8 +77,10 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             _ =>
             {
                 lock (_gate)
-                    _durable.Remove(delivery);
-                delivery.Completion.TrySetResult(new(0, ReplyStatus.Cancelled));
+                {
+                    if (_durable.Remove(delivery))
+                        delivery.Completion.TrySetResult(new(0, ReplyStatus.Cancelled));
+                }
             },
             null);
         return await delivery.Completion.Task;

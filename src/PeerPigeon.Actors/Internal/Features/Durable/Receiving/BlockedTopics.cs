@@ -1,0 +1,35 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Sums up the topics whose durable messages are not getting through at this peer.</summary>
+internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner)
+{
+    /// <summary>How long a topic may lack a receiver without a warning, as it does while the application starts.</summary>
+    public static readonly TimeSpan StartupTime = TimeSpan.FromMinutes(1);
+
+    private const int MaxListed = 1000;
+
+    /// <summary>Describes the oldest block that needs an operator; null if there is none.</summary>
+    public static string? WarningOf(IReadOnlyList<BlockedTopic> blocked) =>
+        blocked.FirstOrDefault(topic => topic.Reason != BlockedReason.Postponed && !IsStarting(topic)) is { } first
+            ? $"{first.Waiting} durable messages on '{first.Topic}' are blocked: " + first.Reason switch
+            {
+                BlockedReason.NoReceiver => "the topic has no receiver; register one, or cancel the messages at their senders",
+                BlockedReason.Failing => $"its receiver keeps failing ({first.LastError ?? "the process stopped"}); fix it, or cancel the message",
+                _ => $"{RetryPolicy.LongRunReason}; cancel the message at its sender, or restart this peer",
+            }
+            : null;
+
+    /// <summary>Whether the warning can change merely because time passes.</summary>
+    public bool MayAge(IReadOnlyList<BlockedTopic> blocked) => runner.HasFailures || blocked.Any(IsStarting);
+
+    public BlockedTopic[] Measure() =>
+    [
+        .. inbox.Blocked.Concat(runner.FindBlocked()).GroupBy(topic => (Topics.Normalize(topic.Topic), topic.Reason))
+            .Select(same => same.MaxBy(topic => topic.OldestAge)! with { Waiting = same.Sum(topic => topic.Waiting) })
+            .OrderByDescending(topic => topic.OldestAge).ThenBy(topic => topic.Topic, StringComparer.Ordinal).Take(MaxListed),
+    ];
+
+    private static bool IsStarting(BlockedTopic topic) => topic.Reason == BlockedReason.NoReceiver && topic.OldestAge < StartupTime;
+}

@@ -1,0 +1,147 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The work with one selection and topic. It chooses the next message for a worker.</summary>
+/// <param name="to">The selection.</param>
+/// <param name="topic">The topic.</param>
+/// <param name="order">The waiting work of the selection, on all topics.</param>
+internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessage> order)
+{
+    // How many messages a worker that has failed them may pass. A broken worker spoils an attempt of no more than these.
+    private const int Lookahead = 16;
+
+    private const int ProbeLookahead = 1024;
+
+    // An announced pattern may be wider than the worker's handlers, or its receiver may not take durable messages.
+    private readonly Dictionary<PeerIdentity, (long Version, int Count, TimeSpan Until)> _declined = [];
+
+    // First attempts back off separately, so a few messages that always fail do not delay new ones.
+    private readonly Dictionary<PeerIdentity, (Worker Worker, long Version, FailureStreak Fresh, FailureStreak All)> _streaks = [];
+
+    // The messages that are ready to be assigned.
+    private readonly SortedSet<OutgoingMessage> _fresh = new(OutgoingMessage.InOrder), _failed = new(OutgoingMessage.InOrder);
+
+    public To To => to;
+
+    public string Topic => topic;
+
+    public MessageOrder<OutgoingMessage> Order => order;
+
+    public bool HasReady => _fresh.Count + _failed.Count > 0;
+
+    /// <summary>The messages that some workers could not deserialize.</summary>
+    public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<PeerId> Workers)> Unreadable { get; } = [];
+
+    /// <summary>Null until they have been looked up again.</summary>
+    public List<WorkerSlots>? Candidates { get; set; }
+
+    /// <summary>The number of its messages that are ready, assigned or delayed.</summary>
+    public int Waiting { get; set; }
+
+    public bool IsDue { get; set; }
+
+    public void AddReady(OutgoingMessage message)
+    {
+        RemoveReady(message);
+        (message.Outcome.Attempts == 0 ? _fresh : _failed).Add(message);
+    }
+
+    public bool RemoveReady(OutgoingMessage message) => _fresh.Remove(message) || _failed.Remove(message);
+
+    /// <summary>The next message for a worker. One that keeps failing gets a single message after each backoff.</summary>
+    public OutgoingMessage? NextFor(Worker worker, TimeSpan now, Func<OutgoingMessage, bool> suits)
+    {
+        (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
+
+        // Probes vary, because the messages at the front may be the reason for the failures.
+        IEnumerable<OutgoingMessage> failed = all is not { IsBackingOff: true } ? _failed.Take(Lookahead)
+            : all.Until > now ? []
+            : all.Probes % 2 == 0 ? _failed.Take(Lookahead)
+            : _failed.Reverse().Take(ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(_failed.Take(Lookahead));
+        IEnumerable<OutgoingMessage> untried = fresh is not { IsBackingOff: true } ? _fresh.Take(Lookahead)
+            : fresh.Until > now ? []
+            : _fresh.Reverse().Take(Lookahead).Concat(_fresh.Take(Lookahead));
+        return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && !IsUnreadable(message, worker) && suits(message));
+    }
+
+    /// <summary>Whether a message that has failed elsewhere has a better chance at this worker.</summary>
+    public bool IsAlternative(Worker worker, OutgoingMessage message) =>
+        StreaksOf(worker).All is not { IsBackingOff: true } && !IsUnreadable(message, worker);
+
+    public TimeSpan AvailableAt(Worker worker) => DeclinesOf(worker).Until is var until && until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
+
+    /// <summary>The times at which a worker may get more than it does now.</summary>
+    public TimeSpan[] WakeTimesOf(Worker worker) =>
+        StreaksOf(worker) is ({ } fresh, { } all) ? [AvailableAt(worker), fresh.Until, all.Until] : [AvailableAt(worker)];
+
+    /// <summary>Whether a worker has repeatedly had no receiver for this work.</summary>
+    public bool IsRefusedBy(Worker worker) => DeclinesOf(worker).Count > RetryPolicy.PersistentFailures;
+
+    public void OnAssigned(Worker worker, bool isFirstAttempt, TimeSpan now) =>
+        (isFirstAttempt ? StreaksOf(worker).Fresh : StreaksOf(worker).All)?.OnAssigned(now);
+
+    public void OnAccepted(PeerId worker) => _declined.Remove(worker);
+
+    /// <param name="worker">The worker.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="busyFor">For how long to avoid a worker that is merely busy; otherwise null.</param>
+    public void OnDeclined(Worker worker, TimeSpan now, TimeSpan? busyFor)
+    {
+        if (DeclinesOf(worker) is var (_, count, until) && until <= now)
+            _declined[worker.Id] = (worker.Version, busyFor is null ? count + 1 : 0, now + (busyFor ?? Worker.Avoidance(count + 1)));
+    }
+
+    public void OnFailed(Assignment assignment, bool isFirstAttempt, TimeSpan now)
+    {
+        Worker worker = assignment.Worker;
+        if (StreaksOf(worker).All is null)
+            _streaks[worker.Id] = (worker, worker.Version, new(), new());
+        (_, _, FailureStreak fresh, FailureStreak all) = _streaks[worker.Id];
+        all.OnFailed(assignment.SentAt, now);
+        if (isFirstAttempt)
+            fresh.OnFailed(assignment.SentAt, now);
+    }
+
+    /// <summary>A message has ended at a worker, which therefore gets its full window again.</summary>
+    public void OnProgress(Worker worker) => _streaks.Remove(worker.Id);
+
+    private bool IsUnreadable(OutgoingMessage message, Worker worker) =>
+        Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains(worker.Id);
+
+    // A worker that has restarted or changed its receivers starts afresh.
+    private (FailureStreak? Fresh, FailureStreak? All) StreaksOf(Worker worker) =>
+        _streaks.TryGetValue(worker.Id, out var streaks) && streaks.Worker == worker && streaks.Version == worker.Version
+            ? (streaks.Fresh, streaks.All)
+            : default;
+
+    private (long Version, int Count, TimeSpan Until) DeclinesOf(Worker worker) =>
+        _declined.GetValueOrDefault(worker.Id) is var declines && declines.Version == worker.Version ? declines : default;
+
+    /// <summary>Consecutive failures of a queue at one worker, as in a circuit breaker.</summary>
+    private sealed class FailureStreak
+    {
+        private int _failures, _rounds;
+        private TimeSpan _failedAt;
+
+        public bool IsBackingOff => _rounds > 0;
+
+        public TimeSpan Until { get; private set; }
+
+        public int Probes { get; private set; }
+
+        public void OnAssigned(TimeSpan now)
+        {
+            if (IsBackingOff)
+                (Until, Probes) = (now + RetryPolicy.Backoff(_rounds), Probes + 1);
+        }
+
+        // Messages that were running together have failed for one reason, and double the delay once.
+        public void OnFailed(TimeSpan sentAt, TimeSpan now)
+        {
+            if (++_failures < RetryPolicy.PersistentFailures || (IsBackingOff && sentAt <= _failedAt))
+                return;
+            (_failedAt, Until) = (now, now + RetryPolicy.Backoff(++_rounds));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using System.Diagnostics;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The handler that <c>HandleBatch</c> registers. A request is a batch of one, with an empty reply.</summary>
+internal sealed class BatchHandler<T>(
+    MessagingView view, string pattern, ReceiveOptions options, Func<IReadOnlyList<TopicMessage<T>>, CancellationToken, Task> handler)
+    : RequestHandler<T>(view, pattern, options)
+{
+    public override int BatchSize => Options.MaxBatchSize;
+
+    protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel)
+    {
+        await handler([message], cancel);
+        return ReplyTo(message, null);
+    }
+
+    protected override Task<SessionMessage.Reply> InvokeAsync(Delivery delivery, TimeSpan? timeLeft, CancellationToken cancel) =>
+        delivery.Batch is { } batch ? InvokeBatchAsync(batch, cancel) : base.InvokeAsync(delivery, timeLeft, cancel);
+
+    private async Task<SessionMessage.Reply> InvokeBatchAsync(Delivery[] batch, CancellationToken cancel)
+    {
+        using Activity? span = ConsumerSpans.Start(batch[0]);
+        long? started = MessagingMeters.StartProcessing();
+        List<TopicMessage<T>> messages = new(batch.Length);
+        foreach (Delivery delivery in batch)
+        {
+            try
+            {
+                messages.Add(delivery.Read<T>(Serializer).In(span));
+            }
+            catch (Exception error)
+            {
+                delivery.OwnReply = ReplyOf(error, ReplyStatus.BadContent);
+            }
+        }
+
+        SessionMessage.Reply reply = new(0, ReplyStatus.Ok);
+        string? errorType = null;
+        try
+        {
+            if (messages.Count > 0)
+                await handler(messages, cancel);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            (reply, errorType) = (new(0, ReplyStatus.Cancelled), MeshErrors.Cancelled);
+        }
+        catch (Exception error)
+        {
+            (reply, errorType) = (ReplyOf(error, ReplyStatus.Failed), MessagingMeters.TypeOf(error));
+            MeshActivities.SetError(span, error);
+            MeshLog.RequestHandlerThrew.To(batch[0].Context.Log, error, batch[0].Payload.Topic, batch[0].Sender);
+        }
+
+        // A handler may stop at a message that it postpones, so its return does not confirm the later ones.
+        Decline? postponed = null;
+        foreach (Delivery delivery in batch)
+        {
+            delivery.Decline ??= delivery.OwnReply is null ? postponed : null;
+            postponed = delivery.Decline is { RetryAfter: not null } ? delivery.Decline : postponed;
+            MessagingMeters.EndProcessing(started, this, delivery, isRequest: false, delivery.OwnReply?.ErrorType ?? errorType);
+        }
+
+        return reply;
+    }
+}
