@@ -20,7 +20,7 @@ internal static class FleetProject
         ];
         return feed.BuildAsync(
             Name, "Microsoft.NET.Sdk.Web", files.Select(file => (Path.GetFileName(file), File.ReadAllText(file))),
-            ("PeerPigeon.AspNetCore", null), Pinned(EntityFramework));
+            ("PeerPigeon.AspNetCore", null), ("PeerPigeon.EntityFrameworkCore", null), Pinned(EntityFramework));
     }
 
     /// <summary>A package with the version that the repository has restored.</summary>

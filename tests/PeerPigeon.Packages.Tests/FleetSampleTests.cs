@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Xml.Linq;
 using PeerPigeon.Cli.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -32,18 +31,8 @@ public sealed class FleetSampleTests(Feed feed, ITestOutputHelper output) : IAsy
     [RoutersFact]
     public async Task Fleet_runs_on_packages_behind_NATs()
     {
-        const string Token = "0123456789abcdef0123456789abcdef", EntityFramework = "Microsoft.EntityFrameworkCore.Sqlite";
-        string sample = Repository.PathOf("docs/samples/Fleet");
-        string[] files =
-        [
-            .. Directory.GetFiles(sample, "*.cs"), .. Directory.GetFiles($"{sample}/Office"), .. Directory.GetFiles($"{sample}/Shop"),
-            $"{sample}/appsettings.json", $"{sample}/policy.json",
-        ];
-        string version = XDocument.Load(Repository.PathOf("Directory.Packages.props")).Descendants("PackageVersion")
-            .Single(package => package.Attribute("Include")!.Value == EntityFramework).Attribute("Version")!.Value;
-        string assembly = await feed.BuildAsync(
-            "fleet", "Microsoft.NET.Sdk.Web", files.Select(file => (Path.GetFileName(file), File.ReadAllText(file))),
-            ("PeerPigeon.AspNetCore", null), (EntityFramework, version));
+        const string Token = "0123456789abcdef0123456789abcdef";
+        string assembly = await FleetProject.BuildAsync(feed);
         string directory = Path.GetDirectoryName(assembly)!, pigeon = Path.Combine(directory, "tool", "pigeon");
         await feed.InstallToolAsync("PeerPigeon.Cli", Path.GetDirectoryName(pigeon)!);
         string hub = $"{_lab.AddressOf("hub")}:3000";

@@ -54,6 +54,16 @@ public sealed class PackageTests(Feed feed)
     }
 
     [Fact]
+    public async Task Outbox_and_inbox_in_the_package_readme_run()
+    {
+        const string Package = "PeerPigeon.EntityFrameworkCore";
+        string assembly = await feed.BuildAsync(
+            "page-outbox", Web, [("Program.cs", Code(Package))], (Package, null), FleetProject.Pinned("Microsoft.EntityFrameworkCore.Sqlite"));
+
+        Assert.Contains("booked 1041", await Feed.DotnetAsync(Path.GetDirectoryName(assembly)!, assembly), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Test_in_the_test_kit_readme_passes()
     {
         string assembly = await feed.BuildAsync(

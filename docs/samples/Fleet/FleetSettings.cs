@@ -17,10 +17,7 @@ internal sealed class FleetSettings
     /// <summary>The directory of the database and the updates. The default is beside the mesh's state directory.</summary>
     public string DataPath { get; set; } = "";
 
-    /// <summary>How long a sale's message waits for an office before the outbox sends a new one.</summary>
-    public TimeSpan MessageLifetime { get; set; } = TimeSpan.FromDays(7);
-
-    /// <summary>How long a background job waits after a failure.</summary>
+    /// <summary>How long the outbox and the download wait after a failure.</summary>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(10);
 
     public string UpdatesPath => Path.Combine(DataPath, "updates");

@@ -18,7 +18,7 @@ internal static class LogPage
     {
         GeneratedPage page = new("Log event reference", "MeshLog, HubLog and the LoggerMessage methods, with their comments");
         page.Add("Ids and names are stable, but messages may change. The [guide](../telemetry.md#logs) shows how to collect logs.");
-        foreach (IGrouping<string, LogEvent> area in Read().GroupBy(entry => entry.Id switch { < 2000 => "Peer", < 2100 => "Hub", _ => "Hub cluster" }))
+        foreach (IGrouping<string, LogEvent> area in Read().GroupBy(AreaOf))
         {
             page.Add($"## {area.Key}");
             page.AddTable(["Id", "Name", "Level", "Cause and message", "What to do"], area.Select(entry => new[]
@@ -41,6 +41,9 @@ internal static class LogPage
         })
         .OfType<LogEvent>()
         .OrderBy(entry => entry.Id)];
+
+    private static string AreaOf(LogEvent entry) =>
+        entry.Id switch { < 2000 => "Peer", < 2100 => "Hub", < 2200 => "Hub cluster", _ => "Outbox and inbox" };
 
     private static LogEvent? EventOf(SyntaxNode member, string name)
     {

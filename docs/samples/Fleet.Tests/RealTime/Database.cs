@@ -12,7 +12,8 @@ internal sealed class Database(string path)
         Query("SELECT Shop, Receipt, Amount FROM Bookings", row => new Sale(row.GetString(0), row.GetString(1), row.GetDecimal(2)));
 
     /// <summary>The receipts that wait in a shop's outbox.</summary>
-    public List<string> ReadOutbox() => Query("SELECT Receipt FROM Sales WHERE NOT IsBooked", row => row.GetString(0));
+    public List<string> ReadOutbox() =>
+        Query("SELECT Receipt FROM Sales WHERE OutboxId IN (SELECT Id FROM PeerPigeonOutbox)", row => row.GetString(0));
 
     public List<T> Query<T>(string sql, Func<SqliteDataReader, T> read)
     {

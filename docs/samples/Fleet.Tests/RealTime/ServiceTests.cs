@@ -45,31 +45,28 @@ public sealed class ServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sale_is_booked_although_its_messages_expire_and_are_rejected()
+    public async Task Rejected_sale_is_reported_and_is_booked_after_a_retry()
     {
-        _chain.Settings["Fleet:MessageLifetime"] = "00:00:03";
         TestMachine office = await _chain.AddOfficeAsync();
         TestMachine shop = await _chain.AddShopAsync();
         await _chain.WaitUntilAsync(() => shop.Mesh.Roster.GetSnapshot().Policy is not null);
+        using HttpClient staff = shop.CreateClient();
 
         // The exact topic takes precedence over the sample's pattern.
         await using (office.Mesh.Handle<object, bool>("sales.shop-1", Reject))
         {
-            using (_chain.World.Disconnect(shop))
-            {
-                await SellAsync(shop, "1041", 9.99m);
-                await WaitForMessageAsync(QueueState.Expired);
-            }
-
-            await WaitForMessageAsync(QueueState.Rejected);
-            Assert.Empty(_chain.Ledger.ReadBookings());
+            await SellAsync(shop, "1041", 9.99m);
+            await _chain.World.WaitUntilAsync(IsReportedAsync, Chain.HangGuard);
+            Assert.Contains("\"isBooked\":false", await staff.GetStringAsync("sales"), StringComparison.Ordinal);
         }
 
+        Assert.Equal("1", await (await staff.PostAsync("outbox/retry", content: null)).Content.ReadAsStringAsync());
         await WaitUntilBookedAsync(shop);
         Assert.Equal([new("shop-1", "1041", 9.99m)], _chain.Ledger.ReadBookings());
+        Assert.Contains("\"isBooked\":true", await staff.GetStringAsync("sales"), StringComparison.Ordinal);
 
-        Task WaitForMessageAsync(QueueState state) =>
-            _chain.World.WaitUntilAsync(async () => (await shop.Mesh.Queue.ListAsync(new() { State = state })).Count > 0, Chain.HangGuard);
+        async Task<bool> IsReportedAsync() =>
+            (await (await staff.GetAsync("health")).Content.ReadAsStringAsync()).Contains("rejected: a bad deployment", StringComparison.Ordinal);
 
         static Task<bool> Reject(object sale, TopicMessage<object> message, CancellationToken cancel)
         {

@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.FileProviders;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore;
+using PeerPigeon.EntityFrameworkCore;
 
 namespace Fleet;
 
@@ -15,17 +16,11 @@ internal static class OfficeSetup
     {
         ConfigurationManager configuration = builder.Configuration;
         builder.Services.AddSqlite<Ledger>(configuration.GetConnectionString("Ledger") ?? settings.ConnectionString("ledger.db"));
-        builder.Services.AddHostedService<NetworkSetup>();
+        builder.Services.AddMeshInbox<Ledger>().AddHostedService<NetworkSetup>();
         if (settings.SaleVersion == 1)
-        {
-            builder.Services.AddMeshHandler("sales.*", (TopicMessage<SaleV1> sale, Ledger ledger, CancellationToken cancel) =>
-                ledger.BookAsync(new(ShopOf(sale), sale.Value.Receipt, sale.Value.Amount, Cashier: null), cancel));
-        }
+            builder.Services.AddSalesHandler<SaleV1>((shop, sale) => new(shop, sale.Receipt, sale.Amount, Cashier: null));
         else
-        {
-            builder.Services.AddMeshHandler("sales.*", (TopicMessage<SaleV2> sale, Ledger ledger, CancellationToken cancel) =>
-                ledger.BookAsync(new(ShopOf(sale), sale.Value.Receipt, sale.Value.Amount, sale.Value.Cashier), cancel));
-        }
+            builder.Services.AddSalesHandler<SaleV2>((shop, sale) => new(shop, sale.Receipt, sale.Amount, sale.Cashier));
 
         // ListenOnMesh replaces the URLs, so the operator's URL becomes an endpoint of Kestrel.
         builder.WebHost.ListenOnMesh("updates");
@@ -49,6 +44,12 @@ internal static class OfficeSetup
         local.MapGet("/sales", (Ledger ledger) => ledger.Bookings.AsNoTracking().OrderBy(sale => sale.Shop).ThenBy(sale => sale.Receipt));
         local.MapPut("/update", PublishUpdateAsync).WithMetadata(new DisableRequestSizeLimitAttribute());
     }
+
+    // SQLite has one writer, and every other handler would block a thread while it waits.
+    private static void AddSalesHandler<TSale>(this IServiceCollection services, Func<string, TSale, Booking> read) => services.AddMeshHandler(
+        "sales.*", new ReceiveOptions { MaxConcurrency = 1 },
+        (TopicMessage<TSale> sale, Ledger ledger, MeshInbox<Ledger> inbox, CancellationToken cancel) =>
+            inbox.HandleAsync(ledger, sale, token => ledger.BookAsync(read(ShopOf(sale), sale.Value), token), cancel));
 
     // In a managed network the sender's name is proven, so a shop cannot book sales for another.
     private static string ShopOf<T>(TopicMessage<T> sale) => sale.FromName ?? throw new InvalidOperationException($"{sale.From} has no name");

@@ -1,10 +1,10 @@
 using Microsoft.EntityFrameworkCore;
+using PeerPigeon.EntityFrameworkCore;
 
 namespace Fleet;
 
-/// <summary>A sale of this shop. Until it is booked, it is also an entry of the outbox.</summary>
+/// <summary>A sale of this shop.</summary>
 [Index(nameof(Receipt), IsUnique = true)]
-[Index(nameof(IsBooked), nameof(TimesSent))]
 internal sealed class JournalEntry
 {
     public long Id { get; init; }
@@ -15,16 +15,16 @@ internal sealed class JournalEntry
 
     public string? Cashier { get; init; }
 
-    /// <summary>The durable message that carries the sale, or null if one has to be sent.</summary>
-    public string? MessageId { get; set; }
-
-    public int TimesSent { get; set; }
-
-    public bool IsBooked { get; set; }
+    /// <summary>Its message, which stays in the outbox until an office has booked the sale.</summary>
+    public required Guid OutboxId { get; init; }
 }
 
 /// <summary>The database of one shop.</summary>
 internal sealed class Journal(DbContextOptions<Journal> options) : DbContext(options)
 {
     public DbSet<JournalEntry> Sales => Set<JournalEntry>();
+
+    public DbSet<OutboxMessage> Outbox => Set<OutboxMessage>();
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddMeshOutbox();
 }

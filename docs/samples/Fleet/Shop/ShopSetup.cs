@@ -1,6 +1,8 @@
+using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.EntityFrameworkCore;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore;
+using PeerPigeon.EntityFrameworkCore;
 
 namespace Fleet;
 
@@ -10,7 +12,8 @@ internal static class ShopSetup
     public static void AddShop(this WebApplicationBuilder builder, FleetSettings settings)
     {
         builder.Services.AddSqlite<Journal>(settings.ConnectionString("shop.db"));
-        builder.Services.AddHostedService<Outbox>().AddHostedService<UpdateDownloader>();
+        builder.Services.AddMeshOutbox<Journal>(outbox => outbox.RetryDelay = settings.RetryDelay).AddHostedService<UpdateDownloader>();
+        builder.Services.AddHealthChecks().AddPeerPigeon().AddMeshOutbox<Journal>();
 
         // The role selects the server. The URL's host only has to be one of the office's AllowedHosts.
         builder.Services.AddHttpClient("office", http => http.BaseAddress = new("http://localhost")).UseMesh("updates", To.Role("office"));
@@ -20,12 +23,23 @@ internal static class ShopSetup
     {
         app.CreateStorage<Journal>(settings);
         app.MapPost("/sales", SellAsync);
-        app.MapGet("/sales", (Journal journal) => journal.Sales.AsNoTracking().OrderBy(sale => sale.Receipt));
+        app.MapGet("/sales", (Journal journal) => journal.Sales.OrderBy(sale => sale.Receipt).Select(sale => new
+        {
+            sale.Receipt, sale.Amount, sale.Cashier, IsBooked = !journal.Outbox.Any(message => message.Id == sale.OutboxId),
+        }));
+        app.MapPost("/outbox/retry", (Journal journal, MeshOutbox<Journal> outbox, bool renew = false) => outbox.RetryAllAsync(journal, renew));
+        app.MapHealthChecks("/health", new HealthCheckOptions
+        {
+            ResponseWriter = (http, report) => http.Response.WriteAsync(
+                string.Concat(report.Entries.Select(check => $"{check.Key}: {check.Value.Status}: {check.Value.Description}\n")),
+                http.RequestAborted),
+        });
         app.MapGet("/update", () => Directory.EnumerateFiles(settings.UpdatesPath).Where(file => !Path.HasExtension(file)).Select(Path.GetFileName));
     }
 
-    // The sale is on the disk before the till gets its answer. A till that gets none repeats the request.
-    private static async Task<IResult> SellAsync(SaleV2 sale, Journal journal, CancellationToken cancel)
+    // The sale and its message are on the disk before the till gets its answer. A till that gets none repeats the request.
+    private static async Task<IResult> SellAsync(
+        SaleV2 sale, Journal journal, MeshOutbox<Journal> outbox, IPeerPigeonMesh mesh, FleetSettings settings, CancellationToken cancel)
     {
         if (sale is not { Receipt.Length: > 0 and <= 100, Cashier: null or { Length: <= 100 } } || sale.Amount == 0)
         {
@@ -36,7 +50,9 @@ internal static class ShopSetup
 
         if (await journal.Sales.SingleOrDefaultAsync(entry => entry.Receipt == sale.Receipt, cancel) is not { } known)
         {
-            journal.Sales.Add(new() { Receipt = sale.Receipt, Amount = sale.Amount, Cashier = sale.Cashier });
+            object message = settings.SaleVersion == 1 ? new SaleV1(sale.Receipt, sale.Amount) : sale;
+            Guid id = outbox.Add(journal, To.Role("office"), $"sales.{mesh.GetStatus().Name}", message);
+            journal.Sales.Add(new() { Receipt = sale.Receipt, Amount = sale.Amount, Cashier = sale.Cashier, OutboxId = id });
             await journal.SaveChangesAsync(cancel);
         }
         else if (known.Amount != sale.Amount)

@@ -5,25 +5,47 @@ using PeerPigeon.Actors;
 namespace Fleet;
 
 /// <summary>Downloads the current update from any office. After an outage or a restart, it continues where it was interrupted.</summary>
-internal sealed class UpdateDownloader(
-    IPeerPigeonMesh mesh, IHttpClientFactory clients, IServiceScopeFactory scopes, FleetSettings settings, ILogger<UpdateDownloader> logger)
-    : Job(scopes, settings, logger)
+internal sealed class UpdateDownloader(IPeerPigeonMesh mesh, IHttpClientFactory clients, FleetSettings settings, ILogger<UpdateDownloader> logger)
+    : BackgroundService
 {
-    protected override async Task RunAsync(IServiceProvider services, CancellationToken stop)
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    // A failure is logged and retried, because it must not stop the tills.
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (true)
+        {
+            TimeSpan delay = Interval;
+            try
+            {
+                await UpdateAsync(stoppingToken);
+            }
+            catch (Exception error)
+            {
+                stoppingToken.ThrowIfCancellationRequested();
+                delay = settings.RetryDelay;
+                logger.LogWarning(error, "The update failed, and is tried again in {Delay}", delay);
+            }
+
+            await Task.Delay(delay, stoppingToken);
+        }
+    }
+
+    private async Task UpdateAsync(CancellationToken stop)
     {
         // This reads the shop's own copy of the document, so it costs no traffic.
         await mesh.Roster.WaitUntilAdmittedAsync(stop);
         if (await mesh.Storage.GetAsync<Update>(Update.DocumentName, new() { Space = DocumentSpace.Shared }, stop) is not { } update)
             return;
 
-        string complete = Path.Combine(Settings.UpdatesPath, update.GetFileName()), partial = $"{complete}.partial";
+        string complete = Path.Combine(settings.UpdatesPath, update.GetFileName()), partial = $"{complete}.partial";
         if (!File.Exists(complete))
         {
             await DownloadAsync(update, partial, stop);
             File.Move(partial, complete);
         }
 
-        foreach (string outdated in Directory.GetFiles(Settings.UpdatesPath).Where(file => file != complete))
+        foreach (string outdated in Directory.GetFiles(settings.UpdatesPath).Where(file => file != complete))
             File.Delete(outdated);
     }
 

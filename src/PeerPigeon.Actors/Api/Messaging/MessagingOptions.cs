@@ -94,6 +94,9 @@ public sealed record CallOptions
     /// <summary>For a durable message that has waited in a database's outbox, when it was saved there.</summary>
     internal DateTimeOffset? CreatedAt { get; init; }
 
+    /// <summary>The key that the receiver of such a message sees. It stays the same when a retry changes <see cref="DeduplicationKey"/>.</summary>
+    internal string? ReceiverKey { get; init; }
+
     /// <summary>The network for which such a message was saved. Enqueueing fails in any other home network.</summary>
     internal NetworkName? Network { get; init; }
 }

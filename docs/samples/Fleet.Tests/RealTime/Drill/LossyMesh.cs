@@ -9,21 +9,28 @@ namespace Fleet.RealTime.Drill;
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
 internal class LossyMesh : DispatchProxy
 {
-    private IPeerPigeonMesh _mesh = null!;
-    private EnqueuedMessage? _dropped;
+    private const string DroppedId = "dropped";
 
-    public static void Install(IServiceCollection services) => services.AddSingleton(provider =>
-    {
-        IPeerPigeonMesh proxy = Create<IPeerPigeonMesh, LossyMesh>();
-        ((LossyMesh)proxy)._mesh = provider.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName);
-        return proxy;
-    });
+    private object _target = null!;
+    private bool _hasDropped;
+
+    public static void Install(IServiceCollection services) =>
+        services.AddSingleton(provider => Wrap(provider.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName)));
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
     {
-        nameof(IPeerPigeonMesh.EnqueueAsync) when _dropped is null =>
-            Task.FromResult(_dropped = new("dropped", _mesh.PeerId, DateTimeOffset.MaxValue)),
-        nameof(IPeerPigeonMesh.WaitForReceiptAsync) when args![0] as string == _dropped?.MessageId => Task.CompletedTask,
-        _ => targetMethod.Invoke(_mesh, BindingFlags.DoNotWrapExceptions, binder: null, args, culture: null),
+        nameof(IPeerPigeonMesh.EnqueueAsync) when !Interlocked.Exchange(ref _hasDropped, true) =>
+            Task.FromResult(new EnqueuedMessage(DroppedId, default, DateTimeOffset.MaxValue)),
+        $"get_{nameof(IPeerPigeonMesh.Queue)}" => Wrap(((IPeerPigeonMesh)_target).Queue),
+        nameof(IMeshQueue.GetAsync) when args is [DroppedId, ..] => Task.FromResult(new QueuedMessage(DroppedId, "", "", QueueState.Handled)),
+        _ => targetMethod.Invoke(_target, BindingFlags.DoNotWrapExceptions, binder: null, args, culture: null),
     };
+
+    private static T Wrap<T>(T target)
+        where T : class
+    {
+        T proxy = Create<T, LossyMesh>();
+        ((LossyMesh)(object)proxy)._target = target;
+        return proxy;
+    }
 }

@@ -193,7 +193,7 @@ internal sealed class OutboxReports
             { State: QueueState.Dead, Reason: DurableOutbox.ClockAdvanced } => new(
                 MeshErrors.Dead, $"the message is overdue{reason}; check the clock, and retry or purge the dead letter"),
             { State: QueueState.Dead } => new(
-                MeshErrors.Dead, $"the message reached its attempt limit at {receiver}{reason}; retry or purge the dead letter"),
+                MeshErrors.Dead, $"the message reached an attempt or age limit at {receiver}{reason}; retry or purge the dead letter"),
             { Reason: DurableOutbox.OwnCopyDamaged } => new(
                 MeshErrors.BadContent, $"{outcome.Reason}; it still arrives if another member has a copy, and otherwise must be enqueued again"),
             { Cause: RejectionCause.NoState } => AddressBook.NoState(receiver),

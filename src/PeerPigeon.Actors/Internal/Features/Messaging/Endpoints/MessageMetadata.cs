@@ -27,7 +27,11 @@ internal static class MessageMetadata
     {
         ImmutableSortedDictionary<string, string> headers = Strip(options.SortedHeaders);
         if (isDurable)
-            headers = AddIfValid(AddIfValid(headers, KeyHeader, options.DeduplicationKey), CreatedHeader, Format(options.CreatedAt));
+        {
+            headers = AddIfValid(headers, KeyHeader, options.ReceiverKey ?? options.DeduplicationKey);
+            headers = AddIfValid(headers, CreatedHeader, Format(options.CreatedAt));
+        }
+
         if (isDurable && options.TimeLimit is { } limit)
             headers = AddIfValid(headers, TimeLimitHeader, Math.Ceiling(limit.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
 

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The log events of the outbox and the inbox.</summary>
+internal static partial class DatabaseLog
+{
+    /// <summary>The outbox cannot use its database or its mesh.</summary>
+    /// <remarks>Check that the database is up, has room and has the tables. The outbox keeps trying, and loses nothing.</remarks>
+    [LoggerMessage(2200, LogLevel.Warning, "The outbox has failed, and tries again in {Delay}")]
+    public static partial void OutboxFailed(this ILogger logger, Exception error, TimeSpan delay);
+
+    /// <summary>The mesh refuses a message for now, for example because its addressee is unknown or the quota is full.</summary>
+    /// <remarks>Follow the remedy in the error, or discard the message. Later messages to the addressee may wait behind it.</remarks>
+    [LoggerMessage(2201, LogLevel.Warning, "Outbox message {Id} on '{Topic}' cannot be enqueued yet: {Error}")]
+    public static partial void OutboxMessageDeferred(this ILogger logger, Guid id, string topic, string error);
+
+    /// <summary>A message was rejected, is a dead letter, or has an invalid row. The row is kept.</summary>
+    /// <remarks>Remove the cause, and call <c>MeshOutbox.RetryAsync</c> or <c>RetryAllAsync</c>. <c>DiscardAsync</c> gives it up.</remarks>
+    [LoggerMessage(2202, LogLevel.Warning, "Outbox message {Id} on '{Topic}' has failed: {Error}")]
+    public static partial void OutboxMessageFailed(this ILogger logger, Guid id, string topic, string error);
+
+    /// <summary>A row was deleted because its message was discarded or cancelled.</summary>
+    [LoggerMessage(2203, LogLevel.Information, "Outbox message {Id} on '{Topic}' was discarded")]
+    public static partial void OutboxMessageDiscarded(this ILogger logger, Guid id, string topic);
+
+    /// <summary>The outbox has rows that were saved in another home network, or with another network key.</summary>
+    /// <remarks>Run an instance in that network, or discard them. They are never sent in this one.</remarks>
+    [LoggerMessage(2204, LogLevel.Warning, "{Count} outbox messages belong to another network than '{Network}', and are not sent")]
+    public static partial void OutboxOfOtherNetwork(this ILogger logger, int count, string network);
+
+    /// <summary>The inbox cannot delete its old keys.</summary>
+    /// <remarks>Check that the database is up, has room and has the tables. The keys are kept until the next attempt.</remarks>
+    [LoggerMessage(2205, LogLevel.Warning, "The inbox cannot delete its old keys")]
+    public static partial void InboxCleanupFailed(this ILogger logger, Exception error);
+}

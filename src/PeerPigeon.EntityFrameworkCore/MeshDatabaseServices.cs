@@ -1,0 +1,51 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Registers the outbox and the inbox of a <see cref="DbContext"/>. Each context type has its own options.</summary>
+public static class MeshDatabaseServices
+{
+    /// <summary>Adds <see cref="MeshOutbox{TContext}"/>, and the hosted service that sends its messages.</summary>
+    /// <typeparam name="TContext">A registered context whose model has called <see cref="MeshModelExtensions.AddMeshOutbox"/>.</typeparam>
+    public static IServiceCollection AddMeshOutbox<TContext>(this IServiceCollection services, Action<MeshOutboxOptions>? configure = null)
+        where TContext : DbContext
+    {
+        services.Configure(NameOf<TContext>(), configure ?? (_ => { })).TryAddSingleton(provider =>
+        {
+            MeshOutboxOptions options = provider.GetRequiredService<IOptionsMonitor<MeshOutboxOptions>>().Get(NameOf<TContext>());
+            var mesh = (PeerPigeonMesh)provider.GetRequiredService<MeshRegistry>().Get(options.MeshName);
+
+            // The application may have decorated the default mesh.
+            return new MeshOutbox<TContext>(
+                options.MeshName == MeshRegistry.DefaultName ? provider.GetRequiredService<IPeerPigeonMesh>() : mesh,
+                mesh.View.Serializer, options, TimeOf(provider));
+        });
+        return services.AddHostedService<OutboxService<TContext>>();
+    }
+
+    /// <summary>Adds <see cref="MeshInbox{TContext}"/>, and the hosted service that deletes its old keys.</summary>
+    /// <typeparam name="TContext">A registered context whose model has called <see cref="MeshModelExtensions.AddMeshInbox"/>.</typeparam>
+    public static IServiceCollection AddMeshInbox<TContext>(this IServiceCollection services, Action<MeshInboxOptions>? configure = null)
+        where TContext : DbContext
+    {
+        services.Configure(NameOf<TContext>(), configure ?? (_ => { })).TryAddSingleton(provider => new MeshInbox<TContext>(
+            new(provider.GetRequiredService<IOptionsMonitor<MeshInboxOptions>>().Get(NameOf<TContext>()).Retention, TimeOf(provider))));
+        return services.AddHostedService<InboxService<TContext>>();
+    }
+
+    /// <summary>
+    /// Adds a check that is degraded while the outbox has messages that have failed, cannot be enqueued, or belong to another network.
+    /// </summary>
+    /// <param name="builder">The host's health checks.</param>
+    /// <param name="name">The name of the check.</param>
+    public static IHealthChecksBuilder AddMeshOutbox<TContext>(this IHealthChecksBuilder builder, string name = "peerpigeon-outbox")
+        where TContext : DbContext => builder.AddCheck<OutboxHealthCheck<TContext>>(name);
+
+    private static string NameOf<TContext>() => typeof(TContext).ToString();
+
+    private static TimeProvider TimeOf(IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
+}

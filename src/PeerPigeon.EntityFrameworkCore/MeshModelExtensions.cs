@@ -1,0 +1,56 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Adds the tables of the outbox and the inbox to a model. Call these methods in <c>OnModelCreating</c>, and then add a migration.</summary>
+public static class MeshModelExtensions
+{
+    // SQLite cannot compare a DateTimeOffset, and every provider keeps a number exactly.
+    private static readonly ValueConverter<DateTimeOffset, long> UnixMilliseconds =
+        new(time => time.ToUnixTimeMilliseconds(), number => DateTimeOffset.FromUnixTimeMilliseconds(number));
+
+    /// <summary>Adds the tables <c>PeerPigeonOutbox</c> and <c>PeerPigeonOutboxLease</c>.</summary>
+    /// <param name="model">The model of the context that saves the messages.</param>
+    /// <param name="schema">The schema of the tables, or null for the model's default.</param>
+    public static ModelBuilder AddMeshOutbox(this ModelBuilder model, string? schema = null)
+    {
+        ArgumentNullException.ThrowIfNull(model);
+        return model
+            .Entity<OutboxMessage>(table =>
+            {
+                table.ToTable("PeerPigeonOutbox", schema).HasKey(row => row.Sequence);
+                table.HasIndex(row => row.Id).IsUnique();
+                table.HasIndex(row => new { row.Network, row.State, row.Sequence });
+                table.Property(row => row.Network).HasMaxLength(NetworkName.MaxLength);
+                table.Property(row => row.CreatedAt).HasConversion(UnixMilliseconds);
+                table.Property(row => row.Options);
+            })
+            .Entity<LeaseRow>(table =>
+            {
+                table.ToTable("PeerPigeonOutboxLease", schema).HasKey(row => row.Network);
+                table.Property(row => row.Network).HasMaxLength(NetworkName.MaxLength);
+            });
+    }
+
+    /// <summary>Adds the tables <c>PeerPigeonInbox</c> and <c>PeerPigeonInboxHorizon</c>.</summary>
+    /// <param name="model">The model of the context that saves the effects of the messages.</param>
+    /// <param name="schema">The schema of the tables, or null for the model's default.</param>
+    public static ModelBuilder AddMeshInbox(this ModelBuilder model, string? schema = null)
+    {
+        ArgumentNullException.ThrowIfNull(model);
+        return model
+            .Entity<InboxKey>(table =>
+            {
+                table.ToTable("PeerPigeonInbox", schema).HasIndex(row => row.CreatedAt);
+                table.Property(row => row.Id).ValueGeneratedNever();
+                table.Property(row => row.CreatedAt).HasConversion(UnixMilliseconds);
+            })
+            .Entity<InboxHorizon>(table =>
+            {
+                table.ToTable("PeerPigeonInboxHorizon", schema).Property(row => row.Id).ValueGeneratedNever();
+                table.Property(row => row.DeletedThrough).HasConversion(UnixMilliseconds);
+            });
+    }
+}

@@ -1,0 +1,137 @@
+using System.Threading.Channels;
+using Microsoft.EntityFrameworkCore;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Saves durable messages in the application's database, in the same transaction as its own rows. It is thread-safe.</summary>
+/// <remarks>
+/// A hosted service sends each saved message until it is handled, and only then deletes its row. A message never expires, and can arrive twice,
+/// so receive it with <see cref="MeshInbox{TContext}"/>.
+/// </remarks>
+/// <typeparam name="TContext">The context that has the outbox.</typeparam>
+public sealed class MeshOutbox<TContext>
+    where TContext : DbContext
+{
+    // Room for the deduplication key and the creation time. The mesh would silently leave them out of full headers.
+    private static readonly KeyValuePair<string, string>[] ReservedHeaders = [new("key", new(' ', 125)), new("created", new(' ', 121))];
+
+    private readonly MeshSerializer _serializer;
+
+    internal MeshOutbox(IPeerPigeonMesh mesh, MeshSerializer serializer, MeshOutboxOptions options, TimeProvider time) =>
+        (Mesh, _serializer, Options, Time) = (mesh, serializer, options, time);
+
+    internal IPeerPigeonMesh Mesh { get; }
+
+    internal MeshOutboxOptions Options { get; }
+
+    internal TimeProvider Time { get; }
+
+    /// <summary>Holds an item while the relay may have new work.</summary>
+    internal Channel<bool> Signal { get; } =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    /// <summary>Adds a message for the current home network to a context. The next <c>SaveChanges</c> stores it with the other changes.</summary>
+    /// <param name="db">The context that has the changes which the message reports.</param>
+    /// <param name="to">As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>. It is resolved when the message is sent.</param>
+    /// <param name="topic">Tokens separated by dots.</param>
+    /// <param name="value">The value, of at most 1 MiB. It is serialized at once, so it cannot contain a key that the database generates.</param>
+    /// <param name="options">As in <see cref="IPeerPigeonMesh.EnqueueAsync"/>, but without a deduplication key.</param>
+    /// <returns>The <see cref="OutboxMessage.Id"/> of the message.</returns>
+    /// <exception cref="MeshException">The topic is not valid, or the value cannot be serialized or is too large.</exception>
+    /// <exception cref="ArgumentException">The options have a deduplication key, or more than 126 headers or 16,128 bytes of them.</exception>
+    public Guid Add<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
+        Add(db, StoredAddressee.Format(to, to.IsAll), topic, value, options);
+
+    /// <summary>Adds a message for every member of a selection, as <see cref="IPeerPigeonMesh.EnqueueAllAsync"/> sends it.</summary>
+    /// <remarks>Its row stays until all have handled it. A retry sends it to all members that match then.</remarks>
+    /// <inheritdoc cref="Add{T}(TContext, To, string, T, CallOptions)" />
+    public Guid AddForAll<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
+        Add(db, StoredAddressee.Format(to, isForAll: !to.IsSingle), topic, value, options);
+
+    /// <summary>Sends a failed message again. It changes the database at once, without <c>SaveChanges</c>.</summary>
+    /// <param name="db">Any instance of the context.</param>
+    /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
+    /// <param name="renew">
+    /// Sets its creation time to now, so that an inbox no longer finds it too old. If it did run long ago, it may run again.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the update.</param>
+    /// <returns>False if there is no such message, or it has not failed.</returns>
+    public async Task<bool> RetryAsync(TContext db, Guid id, bool renew = false, CancellationToken cancellationToken = default) =>
+        await RetryAsync(RowsOf(db).Where(row => row.Id == id), renew, cancellationToken) > 0;
+
+    /// <summary>Sends all failed messages again, in their order.</summary>
+    /// <returns>The number of those messages.</returns>
+    /// <inheritdoc cref="RetryAsync(TContext, Guid, bool, CancellationToken)" />
+    public Task<int> RetryAllAsync(TContext db, bool renew = false, CancellationToken cancellationToken = default) =>
+        RetryAsync(RowsOf(db), renew, cancellationToken);
+
+    /// <summary>Gives up a message: the outbox cancels it, and deletes its row. One that is already on its way may still be handled.</summary>
+    /// <param name="db">Any instance of the context. The database changes at once, without <c>SaveChanges</c>.</param>
+    /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
+    /// <param name="cancellationToken">Cancels the update.</param>
+    /// <returns>False if there is no such message.</returns>
+    public async Task<bool> DiscardAsync(TContext db, Guid id, CancellationToken cancellationToken = default)
+    {
+        IQueryable<OutboxMessage> message = RowsOf(db).Where(row => row.Id == id);
+        string network = Mesh.OriginalNetworkName.WireName;
+
+        // No relay may ever come for a row of another network.
+        bool isFound = await message.Where(row => row.Network != network).ExecuteDeleteAsync(cancellationToken) > 0
+            || await message.ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Discarding), cancellationToken) > 0;
+        Wake();
+        return isFound;
+    }
+
+    internal void Wake() => Signal.Writer.TryWrite(true);
+
+    private static DbSet<OutboxMessage> RowsOf(TContext db) => (db ?? throw new ArgumentNullException(nameof(db))).Set<OutboxMessage>();
+
+    private Guid Add(TContext db, string addressee, string topic, object? value, CallOptions? options)
+    {
+        ArgumentNullException.ThrowIfNull(db);
+        ArgumentNullException.ThrowIfNull(topic);
+        options ??= CallOptions.Default;
+        if (options.DeduplicationKey is not null)
+            throw new ArgumentException("the outbox gives each message its own DeduplicationKey; move yours to a header", nameof(options));
+        if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
+            throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
+
+        TopicPayload payload = Payloads.Create(topic, value, _serializer.Or(options.Serializer));
+        OutboxMessage row = new()
+        {
+            Id = Guid.NewGuid(),
+            Network = Mesh.OriginalNetworkName.WireName,
+            Addressee = addressee,
+            Topic = Topics.Normalize(topic),
+            Payload = payload.Bytes.ToArray(),
+            CreatedAt = Time.GetUtcNow(),
+            Options = StoredOptions.Of(options, payload).ToJson(),
+        };
+        db.Add(row);
+
+        // Removing the handler first subscribes it only once, however many messages the context gets.
+        db.SavedChanges -= OnSaved;
+        db.SavedChanges += OnSaved;
+        return row.Id;
+    }
+
+    private async Task<int> RetryAsync(IQueryable<OutboxMessage> rows, bool renew, CancellationToken cancel)
+    {
+        DateTimeOffset now = Time.GetUtcNow();
+        int count = await rows.Where(row => row.State == OutboxState.Failed).ExecuteUpdateAsync(
+            set =>
+            {
+                set.SetProperty(row => row.State, OutboxState.Retrying).SetProperty(row => row.Error, (string?)null)
+                    .SetProperty(row => row.Retries, row => row.Retries + 1);
+                if (renew)
+                    set.SetProperty(row => row.CreatedAt, now);
+            },
+            cancel);
+        Wake();
+        return count;
+    }
+
+    private void OnSaved(object? sender, SavedChangesEventArgs saved) => Wake();
+}

@@ -1,0 +1,28 @@
+using System.Runtime.CompilerServices;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Options for the outbox of one context. Each duration is between one millisecond and one day.</summary>
+public sealed class MeshOutboxOptions
+{
+    /// <summary>The mesh that sends the messages, if the host has several.</summary>
+    public string MeshName { get; set => field = value ?? throw new ArgumentNullException(nameof(value)); } = MeshRegistry.DefaultName;
+
+    /// <summary>How often the outbox looks for receipts, and for rows of other instances or explicit transactions. The default is 1 second.</summary>
+    public TimeSpan PollInterval { get; set => field = Check(value); } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long the outbox waits after the mesh has refused a message, or the database has failed. The default is 10 seconds.</summary>
+    public TimeSpan RetryDelay { get; set => field = Check(value); } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long the sending instance may be silent before another one on the same database takes over. The default is 30 seconds. Keep it at
+    /// least three times as long as <see cref="PollInterval"/>.
+    /// </summary>
+    public TimeSpan LeaseTimeout { get; set => field = Check(value); } = TimeSpan.FromSeconds(30);
+
+    private static TimeSpan Check(TimeSpan value, [CallerMemberName] string name = "") =>
+        value >= TimeSpan.FromMilliseconds(1) && value <= TimeSpan.FromDays(1)
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, $"{name} must be between one millisecond and one day");
+}

@@ -1,0 +1,37 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Reports the rows that need an operator. It reads only the table, so every instance gives the same answer.</summary>
+internal sealed class OutboxHealthCheck<TContext>(MeshOutbox<TContext> outbox, TContext db) : IHealthCheck
+    where TContext : DbContext
+{
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        string network = outbox.Mesh.OriginalNetworkName.WireName;
+        IQueryable<OutboxMessage> all = db.Set<OutboxMessage>(), own = all.Where(row => row.Network == network);
+        int total = await own.CountAsync(cancellationToken);
+        int failed = await own.CountAsync(row => row.State == OutboxState.Failed, cancellationToken);
+        int deferred = await own.CountAsync(row => row.State == OutboxState.Pending && row.Error != null, cancellationToken);
+        int foreign = await all.CountAsync(row => row.Network != network, cancellationToken);
+        Dictionary<string, object> data = new(StringComparer.Ordinal)
+        {
+            ["outbox.messages"] = total, ["outbox.failed"] = failed, ["outbox.deferred"] = deferred, ["outbox.otherNetworks"] = foreign,
+        };
+
+        List<string> problems = [];
+        if (failed > 0)
+            problems.Add($"{failed} outbox messages have failed; retry or discard them. The first: {await FirstErrorAsync(OutboxState.Failed)}");
+        if (deferred > 0)
+            problems.Add($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}");
+        if (foreign > 0)
+            problems.Add($"{foreign} outbox messages belong to another network; return there, or discard them");
+        return problems.Count > 0
+            ? HealthCheckResult.Degraded(string.Join('\n', problems), data: data)
+            : HealthCheckResult.Healthy($"{total} outbox messages are waiting", data);
+
+        Task<string?> FirstErrorAsync(OutboxState state) => own.Where(row => row.State == state && row.Error != null)
+            .OrderBy(row => row.Sequence).Select(row => row.Error).FirstOrDefaultAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,12 @@
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The deduplication key of a row. Unlike an application's key, it is unique among all senders.</summary>
+internal static class OutboxKey
+{
+    private const string Prefix = "outbox/";
+
+    public static string Of(Guid id) => $"{Prefix}{id:D}";
+
+    public static bool Matches(string key) =>
+        key.StartsWith(Prefix, StringComparison.Ordinal) && Guid.TryParseExact(key.AsSpan(Prefix.Length), "D", out _);
+}

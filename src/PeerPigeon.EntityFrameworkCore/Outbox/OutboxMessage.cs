@@ -1,0 +1,65 @@
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>A row of the outbox. Query it like any entity, but change it only through <see cref="MeshOutbox{TContext}"/>.</summary>
+public class OutboxMessage
+{
+    /// <summary>For Entity Framework Core and its proxies.</summary>
+    protected internal OutboxMessage()
+    {
+    }
+
+    /// <summary>The order in which the rows were inserted.</summary>
+    public long Sequence { get; internal set; }
+
+    /// <summary>Identifies the message, also after a restore. The receiver finds it in the deduplication key, after <c>outbox/</c>.</summary>
+    public Guid Id { get; internal set; }
+
+    /// <summary>The only network in which it is sent. For a private or managed network, this is the derived name that hubs see.</summary>
+    public string Network { get; internal set; } = "";
+
+    /// <summary>The addressee, such as <c>name:office</c>, <c>any:role:office</c> or <c>all:role:shop</c>.</summary>
+    public string Addressee { get; internal set; } = "";
+
+    /// <summary>The topic.</summary>
+    public string Topic { get; internal set; } = "";
+
+    /// <summary>The serialized value.</summary>
+    public byte[] Payload { get; internal set; } = [];
+
+    /// <summary>When it was added or renewed.</summary>
+    public DateTimeOffset CreatedAt { get; internal set; }
+
+    /// <summary>How far it has come.</summary>
+    public OutboxState State { get; internal set; }
+
+    /// <summary>How often it has been retried through the outbox.</summary>
+    public int Retries { get; internal set; }
+
+    /// <summary>Its id in the queue of the peer that has last enqueued it; otherwise null.</summary>
+    public string? MessageId { get; internal set; }
+
+    /// <summary>Why it has failed, or cannot be enqueued yet; otherwise null.</summary>
+    public string? Error { get; internal set; }
+
+    /// <summary>The JSON of <see cref="StoredOptions"/>.</summary>
+    internal string Options { get; set; } = "";
+}
+
+/// <summary>The state of a row of the outbox. A handled message has no row. The values are stored.</summary>
+public enum OutboxState
+{
+    /// <summary>It waits to be enqueued.</summary>
+    Pending = 0,
+
+    /// <summary>The mesh has it, and it waits for its receipt.</summary>
+    Enqueued = 1,
+
+    /// <summary>It was rejected, is a dead letter, or is invalid. It waits to be retried or discarded.</summary>
+    Failed = 2,
+
+    /// <summary>It has been retried, and is about to become pending.</summary>
+    Retrying = 3,
+
+    /// <summary>It has been discarded, and is about to be cancelled and deleted.</summary>
+    Discarding = 4,
+}

@@ -1,0 +1,184 @@
+using Microsoft.Extensions.Logging;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Passes the rows of one network to the mesh, and brings them into line with the outcomes of their messages.</summary>
+/// <remarks>
+/// The table is the record of what has to be sent, and the mesh's queue is only a copy. A relay starts by enqueueing every waiting row again, in
+/// order. Their keys make that harmless if the queue has them, and it repairs a queue that was lost, restored or another instance's.
+/// </remarks>
+internal sealed class OutboxRelay(
+    IPeerPigeonMesh mesh, NetworkName network, MeshOutboxOptions options, TimeProvider time, ILogger logger, Action wake) : IAsyncDisposable
+{
+    private const int MaxBatches = 256;
+    private const long MaxBytes = 16 * 1024 * 1024;
+
+    private readonly CancellationTokenSource _ending = new();
+
+    // Each addressee has its own batch, because the search for an unknown one can take seconds.
+    private readonly Dictionary<string, (OutboxBatch Batch, Task Run)> _running = new(StringComparer.Ordinal);
+
+    // When each was deferred. Without a topic, the whole addressee is.
+    private readonly Dictionary<(string Addressee, string? Topic), long> _deferred = [];
+    private bool _isReset;
+    private long _checkedThrough = long.MinValue;
+    private long? _checkedAt;
+
+    /// <summary>Does a bounded amount of work, so that the lease is renewed in time. It can be repeated after an exception.</summary>
+    /// <returns>Whether more work is ready.</returns>
+    public async Task<bool> StepAsync(OutboxTable table, CancellationToken cancel)
+    {
+        if (!_isReset && await table.ResetSomeAsync(cancel))
+            return true;
+        _isReset = true;
+        await RecordBatchesAsync(table, cancel);
+        return await ApplyRequestsAsync(table, cancel) | await StartBatchesAsync(table, cancel) | await CheckOutcomesAsync(table, cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ending.CancelAsync();
+        await Task.WhenAll(_running.Values.Select(running => running.Run));
+        _ending.Dispose();
+    }
+
+    private static string? CodeOf(string? error) => error?.Split(':', 2)[0];
+
+    private async Task<bool> StartBatchesAsync(OutboxTable table, CancellationToken cancel)
+    {
+        foreach (((string, string?) key, long since) in _deferred)
+        {
+            if (time.GetElapsedTime(since) >= options.RetryDelay)
+                _deferred.Remove(key);
+        }
+
+        long room = MaxBytes - _running.Values.Sum(running => running.Batch.Bytes);
+        if (room <= 0 || _running.Count >= MaxBatches)
+            return false;
+
+        List<OutboxMessage> rows = await table.ReadPendingAsync(
+            [.. _running.Keys, .. _deferred.Keys.Where(key => key.Topic is null).Select(key => key.Addressee)],
+            [.. _deferred.Keys.Where(key => key.Topic is not null).Select(key => OutboxTable.TopicOf(key.Addressee, key.Topic!))],
+            room, cancel);
+        foreach (IGrouping<string, OutboxMessage> group in rows.GroupBy(row => row.Addressee, StringComparer.Ordinal))
+        {
+            OutboxBatch batch = new([.. group], followsDeferredTopic: _deferred.Keys.Any(key => key.Addressee == group.Key));
+            Task run = batch.RunAsync(mesh, network, _ending.Token);
+            run.GetAwaiter().OnCompleted(wake);
+            _running.Add(group.Key, (batch, run));
+        }
+
+        return rows.Count == OutboxTable.PageSize;
+    }
+
+    private async Task RecordBatchesAsync(OutboxTable table, CancellationToken cancel)
+    {
+        (string Addressee, OutboxBatch Batch)[] ended =
+            [.. _running.Where(one => one.Value.Run.IsCompleted).Select(one => (one.Key, one.Value.Batch))];
+        await UpdateAsync(table, [.. ended.SelectMany(one => one.Batch.Changes)], cancel);
+        long now = time.GetTimestamp();
+        foreach ((string addressee, OutboxBatch batch) in ended)
+        {
+            _running.Remove(addressee);
+            foreach (string topic in batch.DeferredTopics)
+                _deferred[(addressee, topic)] = now;
+            if (batch.IsDeferred)
+                _deferred[(addressee, null)] = now;
+        }
+    }
+
+    // A running batch may be about to enqueue a discarded row, so the requests for its addressee wait.
+    private async Task<bool> ApplyRequestsAsync(OutboxTable table, CancellationToken cancel)
+    {
+        List<RowHead> rows = await table.ReadRequestedAsync([.. _running.Keys], cancel);
+        await Task.WhenAll(rows.Where(row => row.MessageId is not null).Select(row => WithdrawAsync(row, cancel)));
+        await DiscardAsync(table, rows.Where(row => row.State == OutboxState.Discarding), cancel);
+        await UpdateAsync(
+            table, [.. rows.Where(row => row.State == OutboxState.Retrying).Select(row => new RowChange(row, OutboxState.Pending, row.MessageId))],
+            cancel);
+        return rows.Count == OutboxTable.PageSize;
+    }
+
+    // A retry is a new message with the content of the row, so the failed one is purged for it too.
+    private async Task WithdrawAsync(RowHead row, CancellationToken cancel)
+    {
+        try
+        {
+            if (row.State == OutboxState.Discarding)
+                await mesh.Queue.CancelAsync(row.MessageId!, cancel);
+            await mesh.Queue.PurgeAsync(row.MessageId!, cancel);
+        }
+        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.Conflict)
+        {
+            // This peer keeps nothing of it that could be purged.
+        }
+    }
+
+    // One page in each interval keeps a large backlog cheap. While pages have outcomes, the next one follows at once.
+    private async Task<bool> CheckOutcomesAsync(OutboxTable table, CancellationToken cancel)
+    {
+        if (_checkedAt is { } last && time.GetElapsedTime(last) < options.PollInterval / 2)
+            return false;
+        List<RowHead> rows = await table.ReadSentAsync(_checkedThrough, cancel);
+        (RowHead Row, QueuedMessage? Message)[] found = await Task.WhenAll(rows.Select(async row => (row, await FindAsync(row.MessageId!, cancel))));
+
+        // After a switch, the answers came from the queue of another network, which knows none of these messages.
+        if (mesh.OriginalNetworkName != network)
+            return true;
+        List<Guid> handled = [.. found.Where(one => one.Message?.State == QueueState.Handled).Select(one => one.Row.Id)];
+        await table.DeleteAsync(handled, cancel);
+        await DiscardAsync(table, found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row), cancel);
+        await UpdateAsync(table, [.. found.Select(one => ChangeOf(one.Row, one.Message)).OfType<RowChange>()], cancel);
+
+        bool isFull = rows.Count == OutboxTable.PageSize, continues = isFull && handled.Count > 0;
+        (_checkedThrough, _checkedAt) = (isFull ? rows[^1].Sequence : long.MinValue, continues ? null : time.GetTimestamp());
+        return continues;
+    }
+
+    private static RowChange? ChangeOf(RowHead row, QueuedMessage? message) => (row.State, message) switch
+    {
+        (OutboxState.Enqueued, null or { State: QueueState.Expired } or { State: QueueState.Rejected, Reason: DurableOutbox.OwnCopyDamaged }) =>
+            new(row, OutboxState.Pending, row.MessageId),
+        (OutboxState.Enqueued, { State: QueueState.Rejected }) => Fail(row, MeshErrors.Rejected, message),
+        (OutboxState.Enqueued, { State: QueueState.Dead }) => Fail(row, MeshErrors.Dead, message),
+        (OutboxState.Failed, { State: QueueState.Waiting }) => new(row, OutboxState.Enqueued, row.MessageId),
+        (OutboxState.Failed, null) => new(row, OutboxState.Failed, MessageId: null, row.Error),
+        _ => null,
+    };
+
+    private static RowChange Fail(RowHead row, string code, QueuedMessage message) =>
+        new(row, OutboxState.Failed, row.MessageId, $"{code}: {message.Reason}");
+
+    private async Task<QueuedMessage?> FindAsync(string messageId, CancellationToken cancel)
+    {
+        try
+        {
+            return await mesh.Queue.GetAsync(messageId, cancel);
+        }
+        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.NetworkChanged)
+        {
+            return null;
+        }
+    }
+
+    private async Task DiscardAsync(OutboxTable table, IEnumerable<RowHead> rows, CancellationToken cancel)
+    {
+        List<RowHead> discarded = [.. rows];
+        await table.DeleteAsync(discarded.ConvertAll(row => row.Id), cancel);
+        discarded.ForEach(row => logger.OutboxMessageDiscarded(row.Id, row.Topic));
+    }
+
+    private async Task UpdateAsync(OutboxTable table, RowChange[] changes, CancellationToken cancel)
+    {
+        await table.UpdateAsync(changes, cancel);
+        foreach ((RowHead row, OutboxState state, _, string? error) in changes)
+        {
+            if (state == OutboxState.Failed && row.State != state)
+                logger.OutboxMessageFailed(row.Id, row.Topic, error!);
+            else if (error is not null && CodeOf(error) != CodeOf(row.Error))
+                logger.OutboxMessageDeferred(row.Id, row.Topic, error);
+        }
+    }
+}

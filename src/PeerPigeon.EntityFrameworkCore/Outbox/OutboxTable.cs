@@ -1,0 +1,88 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The relay's queries and updates. They see only the rows of one network.</summary>
+internal sealed class OutboxTable(DbContext db, NetworkName network)
+{
+    public const int PageSize = 200;
+
+    private readonly string _network = network.WireName;
+
+    public IQueryable<OutboxMessage> Rows => db.Set<OutboxMessage>().AsNoTracking().Where(row => row.Network == _network);
+
+    /// <summary>The text by which <see cref="ReadPendingAsync"/> skips one topic of an addressee.</summary>
+    public static string TopicOf(string addressee, string topic) => $"{addressee} {topic}";
+
+    /// <summary>Makes enqueued rows pending again.</summary>
+    /// <returns>Whether more may be left.</returns>
+    public async Task<bool> ResetSomeAsync(CancellationToken cancel) =>
+        await Rows.Where(row => row.State == OutboxState.Enqueued).OrderBy(row => row.Sequence).Take(Tables.MaxRowsPerStatement)
+            .ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Pending), cancel) == Tables.MaxRowsPerStatement;
+
+    /// <summary>Reads the first pending rows, until their payloads reach a size.</summary>
+    /// <remarks>There is no cursor, because a transaction can commit after one that has later sequence numbers.</remarks>
+    public async Task<List<OutboxMessage>> ReadPendingAsync(string[] skippedAddressees, string[] skippedTopics, long bytes, CancellationToken cancel)
+    {
+        IQueryable<OutboxMessage> pending = Rows.Where(row => row.State == OutboxState.Pending).OrderBy(row => row.Sequence);
+        List<long> chosen = [];
+        foreach (var row in await pending
+            .Where(row => !skippedAddressees.Contains(row.Addressee) && !skippedTopics.Contains(row.Addressee + " " + row.Topic))
+            .Select(row => new { row.Sequence, row.Payload.Length }).Take(PageSize).ToListAsync(cancel))
+        {
+            chosen.Add(row.Sequence);
+            if ((bytes -= row.Length) <= 0)
+                break;
+        }
+
+        return chosen.Count == 0 ? [] : await pending.Where(row => chosen.Contains(row.Sequence)).ToListAsync(cancel);
+    }
+
+    /// <summary>Reads a page of the rows that the application has retried or discarded.</summary>
+    public Task<List<RowHead>> ReadRequestedAsync(string[] skippedAddressees, CancellationToken cancel) => ReadHeadsAsync(
+        Rows.Where(row => (row.State == OutboxState.Retrying || row.State == OutboxState.Discarding) && !skippedAddressees.Contains(row.Addressee)),
+        cancel);
+
+    /// <summary>Reads a page of the rows whose message the mesh should know.</summary>
+    public Task<List<RowHead>> ReadSentAsync(long after, CancellationToken cancel) => ReadHeadsAsync(
+        Rows.Where(row => row.Sequence > after && (row.State == OutboxState.Enqueued || (row.State == OutboxState.Failed && row.MessageId != null))),
+        cancel);
+
+    /// <summary>Applies changes in one transaction. None of them overwrites a retry or a discard that came after its row was read.</summary>
+    public Task UpdateAsync(IReadOnlyCollection<RowChange> changes, CancellationToken cancel) => changes.Count == 0
+        ? Task.CompletedTask
+        : db.Database.CreateExecutionStrategy().ExecuteAsync(
+            async token =>
+            {
+                await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(token);
+                foreach ((RowHead read, OutboxState state, string? messageId, string? error) in changes)
+                {
+                    (Guid id, OutboxState before) = (read.Id, read.State);
+                    await db.Set<OutboxMessage>().Where(row => row.Id == id).ExecuteUpdateAsync(
+                        set => set.SetProperty(row => row.State, row => row.State == before ? state : row.State)
+                            .SetProperty(row => row.MessageId, messageId).SetProperty(row => row.Error, error),
+                        token);
+                }
+
+                await transaction.CommitAsync(token);
+            },
+            cancel);
+
+    /// <summary>Deletes rows by their ids, because a restored database reuses sequence numbers.</summary>
+    public Task DeleteAsync(List<Guid> ids, CancellationToken cancel) =>
+        ids.Count == 0 ? Task.CompletedTask : db.Set<OutboxMessage>().Where(row => ids.Contains(row.Id)).ExecuteDeleteAsync(cancel);
+
+    private static Task<List<RowHead>> ReadHeadsAsync(IQueryable<OutboxMessage> rows, CancellationToken cancel) => rows.OrderBy(row => row.Sequence)
+        .Take(PageSize).Select(row => new RowHead(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error)).ToListAsync(cancel);
+}
+
+/// <summary>A row without its content.</summary>
+internal sealed record RowHead(long Sequence, Guid Id, string Topic, OutboxState State, string? MessageId, string? Error)
+{
+    public static RowHead Of(OutboxMessage row) => new(row.Sequence, row.Id, row.Topic, row.State, row.MessageId, row.Error);
+}
+
+/// <summary>The new values of a row.</summary>
+internal sealed record RowChange(RowHead Row, OutboxState State, string? MessageId, string? Error = null);

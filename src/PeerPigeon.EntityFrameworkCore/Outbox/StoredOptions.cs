@@ -1,0 +1,52 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>The options and the trace context of a row. They share one JSON column, so that a new option needs no migration.</summary>
+internal sealed partial record StoredOptions(
+    IReadOnlyDictionary<string, string>? Headers, int? MaxAttempts, bool StrictOrder, bool AcceptChangedId, TimeSpan? WorkTimeout,
+    string? TraceParent, string? TraceState)
+{
+    public static StoredOptions Of(CallOptions options, TopicPayload payload) => new(
+        options.Headers.Count > 0 ? options.Headers : null, options.MaxAttempts, options.StrictOrder, options.AcceptChangedId, options.TimeLimit,
+        payload.TraceParent.Length > 0 ? payload.TraceParent : null, payload.TraceState.Length > 0 ? payload.TraceState : null);
+
+    /// <exception cref="JsonException">The text is malformed.</exception>
+    public static StoredOptions Parse(string json) =>
+        JsonSerializer.Deserialize(json, Json.Default.StoredOptions) ?? throw new JsonException("the options are null");
+
+    public string ToJson() => JsonSerializer.Serialize(this, Json.Default.StoredOptions);
+
+    /// <exception cref="ArgumentException">A value is not valid.</exception>
+    public CallOptions ToCallOptions(OutboxMessage row, NetworkName network) => Initial() with
+    {
+        Headers = Headers ?? MessageHeaders.None,
+        MaxAttempts = MaxAttempts,
+        StrictOrder = StrictOrder,
+        AcceptChangedId = AcceptChangedId,
+        Serializer = PayloadSerializer.Raw,
+
+        // With the key of the failed message, the mesh might take a retry for a repetition.
+        DeduplicationKey = $"{OutboxKey.Of(row.Id)}/{row.Retries.ToString(CultureInfo.InvariantCulture)}",
+        ReceiverKey = OutboxKey.Of(row.Id),
+        CreatedAt = row.CreatedAt,
+        Network = network,
+    };
+
+    /// <summary>Continues the trace in which the message was added.</summary>
+    public Activity? StartSpan() => ActivityContext.TryParse(TraceParent, TraceState, out ActivityContext parent)
+        ? MeshActivities.Source.StartActivity("peerpigeon.outbox", ActivityKind.Internal, parent)
+        : null;
+
+    // Setting the timeout, even to its default, would also limit the handler of a named message.
+    private CallOptions Initial() => WorkTimeout is { } limit ? new() { WorkTimeout = limit } : CallOptions.Default;
+
+    [JsonSerializable(typeof(StoredOptions))]
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault)]
+    private sealed partial class Json : JsonSerializerContext;
+}

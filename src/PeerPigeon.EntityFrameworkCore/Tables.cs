@@ -1,0 +1,46 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace PeerPigeon.EntityFrameworkCore;
+
+/// <summary>Database operations that the outbox and the inbox share. They use no SQL of a particular provider.</summary>
+internal static class Tables
+{
+    /// <summary>The most rows that one statement changes, so that it never blocks the application's writes for long.</summary>
+    public const int MaxRowsPerStatement = 1000;
+
+    /// <summary>Keeps a host from starting with a model that lacks the tables.</summary>
+    public static void RequireInModel<TContext, TRow>(IServiceScopeFactory scopes, string method)
+        where TContext : DbContext
+    {
+        using IServiceScope scope = scopes.CreateScope();
+        if (scope.ServiceProvider.GetRequiredService<TContext>().Model.FindEntityType(typeof(TRow)) is null)
+        {
+            throw new InvalidOperationException(
+                $"the model of {typeof(TContext).Name} lacks the tables; call modelBuilder.{method}() in OnModelCreating, and add a migration");
+        }
+    }
+
+    /// <summary>Inserts a row outside a transaction. It returns false if another instance has just inserted <paramref name="existing"/>.</summary>
+    public static async Task<bool> TryInsertAsync<TRow>(this DbContext db, TRow row, IQueryable<TRow> existing, CancellationToken cancel)
+        where TRow : class
+    {
+        EntityEntry entry = db.Add(row);
+        try
+        {
+            await db.SaveChangesAsync(cancel);
+            return true;
+        }
+        catch (DbUpdateException)
+        {
+            if (!await existing.AnyAsync(cancel))
+                throw;
+            return false;
+        }
+        finally
+        {
+            entry.State = EntityState.Detached;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.EntityFrameworkCore.Tests;
+
+/// <summary>A fixture for sites and their databases. The databases are outside the machines, so they survive every crash.</summary>
+public abstract class DatabaseSpec(Postgres postgres) : IAsyncLifetime, IClassFixture<Postgres>
+{
+    // Generous enough for a busy machine; only a hang takes this long.
+    protected static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
+
+    private readonly List<Site> _sites = [];
+    private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-ef-").FullName;
+    private RealTimeWorld? _world;
+
+    protected RealTimeWorld World => _world ??= new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        if (_world is not null)
+            await _world.DisposeAsync();
+        foreach (string file in Directory.GetFiles(_directory, "*.db"))
+        {
+            await using SqliteConnection pooled = new($"Data Source={file}");
+            SqliteConnection.ClearPool(pooled);
+        }
+
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    protected async Task<Database> NewDatabaseAsync(Provider provider = Provider.Sqlite)
+    {
+        string file = Path.Combine(_directory, $"{Guid.NewGuid()}.db");
+        Database database = new(provider, provider == Provider.Sqlite ? $"Data Source={file}" : await postgres.NewDatabaseAsync());
+        await using Store db = database.Open();
+        await db.Database.EnsureCreatedAsync();
+        return database;
+    }
+
+    /// <summary>Adds a site that has not started yet.</summary>
+    protected Site AddSite(string name, Database database)
+    {
+        Site site = new(World.AddMachine(name), database);
+        site.Machine.Settings["PeerPigeon:NetworkName"] = "chain";
+        site.Machine.Settings["PeerPigeon:AllowGlobalFallback"] = "false";
+        _sites.Add(site);
+        return site;
+    }
+
+    protected async Task<Site> StartSiteAsync(string name, Provider provider = Provider.Sqlite, Database? database = null)
+    {
+        Site site = AddSite(name, database ?? await NewDatabaseAsync(provider));
+        await site.StartAsync();
+        return site;
+    }
+
+    protected async Task UntilAsync(Func<bool> condition)
+    {
+        try
+        {
+            await World.WaitUntilAsync(condition, HangGuard);
+        }
+        catch (TimeoutException)
+        {
+            Assert.Fail(string.Join('\n', _sites.SelectMany(site => site.Warnings.TakeLast(10).Select(warning => warning.Text)
+                .Concat(site.Database.Outbox.Take(10).Select(row => $"{site.Machine.Name} {row.Sequence} {row.State} {row.Error}")))));
+        }
+    }
+
+    protected Task UntilStatesAsync(Site site, params OutboxState[] states) =>
+        UntilAsync(() => site.Database.Outbox.Select(row => row.State).SequenceEqual(states));
+
+    protected Task UntilEmptyAsync(Site site) => UntilAsync(() => !site.Database.Use(db => db.Set<OutboxMessage>().Any()));
+}

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using PeerPigeon.Actors;
+using PeerPigeon.TestKit;
+
+namespace PeerPigeon.EntityFrameworkCore.Tests;
+
+/// <summary>A host with an outbox, and with a handler that books the numbers on <c>sales.*</c> through an inbox.</summary>
+public sealed class Site(TestMachine machine, Database database) : ILoggerProvider, ILogger
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    public TestMachine Machine => machine;
+
+    public Database Database => database;
+
+    public IPeerPigeonMesh Mesh => machine.Mesh;
+
+    public To Address => To.Name(machine.Name);
+
+    public MeshOutbox<Store> Outbox => machine.Services.GetRequiredService<MeshOutbox<Store>>();
+
+    public Clock Clock { get; } = new();
+
+    public TimeSpan LeaseTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Runs inside the effect, after the booking has been saved.</summary>
+    public Action<TopicMessage<int>>? OnBooking { get; set; }
+
+    /// <summary>Every delivery, including repetitions.</summary>
+    public ConcurrentQueue<TopicMessage<int>> Received { get; } = [];
+
+    public ConcurrentQueue<(int Id, string Text)> Warnings { get; } = [];
+
+    public async Task StartAsync()
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        machine.Attach(builder);
+        builder.Logging.AddProvider(this);
+        builder.Services.AddSingleton<TimeProvider>(Clock).AddPeerPigeon(builder.Configuration).AddDbContext<Store>(database.Configure)
+            .AddMeshInbox<Store>()
+            .AddMeshOutbox<Store>(outbox => (outbox.PollInterval, outbox.RetryDelay, outbox.LeaseTimeout) = (Interval, 2 * Interval, LeaseTimeout))
+            .AddMeshHandler("sales.*", BookAsync)
+            .AddHealthChecks().AddMeshOutbox<Store>();
+        await builder.Build().StartAsync();
+    }
+
+    /// <summary>Saves one message for each number, in one transaction.</summary>
+    public Guid[] Send(To to, IEnumerable<int> numbers, string topic = "sales.a", CallOptions? options = null) => database.Use(db =>
+    {
+        Guid[] ids = [.. numbers.Select(number => Outbox.Add(db, to, topic, number, options))];
+        db.SaveChanges();
+        return ids;
+    });
+
+    public async Task<T> OperateAsync<T>(Func<MeshOutbox<Store>, Store, Task<T>> action)
+    {
+        await using Store db = database.Open();
+        return await action(Outbox, db);
+    }
+
+    public async Task<HealthReportEntry> CheckHealthAsync() =>
+        (await machine.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["peerpigeon-outbox"];
+
+    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (logLevel >= LogLevel.Warning)
+            Warnings.Enqueue((eventId.Id, $"{formatter(state, exception)} {exception?.Message}"));
+    }
+
+    void IDisposable.Dispose()
+    {
+    }
+
+    private Task<bool> BookAsync(TopicMessage<int> sale, Store db, MeshInbox<Store> inbox, CancellationToken cancel)
+    {
+        Received.Enqueue(sale);
+        return inbox.HandleAsync(
+            db, sale,
+            async token =>
+            {
+                db.Add(new Booking(sale.Value));
+                await db.SaveChangesAsync(token);
+                OnBooking?.Invoke(sale);
+            },
+            cancel);
+    }
+}
+
+/// <summary>The system's clock with an error.</summary>
+public sealed class Clock : TimeProvider
+{
+    public TimeSpan Error { get; set; }
+
+    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Error;
+}
