@@ -88,11 +88,9 @@ public sealed class GarbageCollectionTests : DocumentBench
         peers[0].Crash();
         Assert.Single(Names(peers[1]));
 
-        peers[1].ClockSkew = Day / 2;
-        World.Advance(2 * Minute);
+        World.Advance(Day / 2);
         Assert.Equal((0, 1), (Names(peers[1]).Length, peers[1].Disk.Entries.Count));
-        peers[1].ClockSkew = 2 * Day;
-        World.Advance(2 * Minute);
+        World.Advance((Day / 2) + (15 * Minute));
 
         Assert.Empty(peers[1].Disk.Entries);
     }

@@ -69,7 +69,7 @@ internal sealed class BucketStore
                 _horizon.OnCaughtUp();
         };
         Sync.ClockReported += agreed.OnClock;
-        (_retired, _nameNote) = (new(context, _table, writers), new(context, _table, writers));
+        (_retired, _nameNote) = (new(context, _table, writers, agreed), new(context, _table, writers));
         _retired.Ended += Sync.Resync;
         Pruning = new(mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares, new(_table, _names, writers, _writes, _shared));
         Dropped = Bucket.IsKept ? null
@@ -169,6 +169,7 @@ internal sealed class BucketStore
     /// <exception cref="MeshException">It is refused.</exception>
     public void Execute(ICommand command, IActorRef replyTo)
     {
+        _expiry.ApplyClock();
         switch (command)
         {
             case AwaitCatchUp m: Sync.CatchUp.Wait(replyTo, m.Within); break;

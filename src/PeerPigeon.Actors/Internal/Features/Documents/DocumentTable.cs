@@ -147,11 +147,11 @@ internal sealed class DocumentTable
         return RecordVerdict.Accept;
     }
 
-    /// <summary>Hides a version whose time to live is over.</summary>
-    public void Expire(EntryHead head)
+    /// <summary>Hides a version whose time to live is over, or shows it again after the clock was set back.</summary>
+    public void SetExpired(EntryHead head, bool isExpired)
     {
         EntryHead? before = Shown(head.Place);
-        head.IsExpired = true;
+        head.IsExpired = isExpired;
         Relist(before, Shown(head.Place));
     }
 

@@ -98,7 +98,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     private bool IsSharedCopy(EntryHead head) => !head.Traits.HasFlag(EntryTraits.Owned) && head.Kind != DocumentKind.Note && !pending.Contains(head);
 
     private bool IsPurgeable(EntryHead head) =>
-        table.Replica.IsHalfFull && (head.IsDeleted ? writers.Run.Now : agreed.Now) is { } now && IsOlderThan(head, now - Kept);
+        table.Replica.IsHalfFull && (head.IsDeleted ? agreed.Confirmed : agreed.Now) is { } now && IsOlderThan(head, now - Kept);
 
     private void Advance(long forgotten)
     {

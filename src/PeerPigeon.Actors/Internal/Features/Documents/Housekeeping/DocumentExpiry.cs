@@ -4,20 +4,25 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Expires documents whose time to live has passed.</summary>
 /// <remarks>
-/// Every member hides an expired document by its own clock, and its writer deletes it. If the writer is gone, members drop it a day later. A version
-/// that has replaced a longer-lived one must be deleted instead, or that one could return. Any member does so, if the clocks of others agree.
+/// Every member hides an expired document by its own clock, and shows it again if that is set back. All other steps are irreversible, so they wait
+/// for more evidence (<see cref="TimeUntil"/>). The writer deletes the document. If the writer is gone, members drop it a day later. A version that
+/// has replaced a longer-lived one must be deleted instead, or that one could return. Any member does so, if the clocks of others agree.
 /// </remarks>
 internal sealed class DocumentExpiry
 {
     private const long KeptMilliseconds = 24 * 60 * 60 * 1000, RetryMilliseconds = 60 * 60 * 1000, MaxDelay = 60_000;
+
+    // A peer without other members trusts its clock sooner if it needs the room.
+    private static readonly TimeSpan SteadyWhenShort = TimeSpan.FromHours(1);
 
     private readonly MeshContext _mesh;
     private readonly DocumentTable _table;
     private readonly Writers _writers;
     private readonly AgreedTime _agreed;
     private readonly IActorClock _clock;
-    private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];
-    private readonly Dictionary<EntryHead, long> _dueAt = [];
+    private readonly SortedSet<(long Expires, ulong Place, ulong Id)> _valid = [], _hidden = [];
+    private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];      // the next step of each hidden version, in monotonic time
+    private readonly Dictionary<EntryHead, Progress> _progress = [];
     private bool _isStopped;
 
     public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, AgreedTime agreed, IActorClock clock)
@@ -25,11 +30,14 @@ internal sealed class DocumentExpiry
         (_mesh, _table, _writers, _agreed, _clock) = (mesh, table, writers, agreed, clock);
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
+        agreed.Known += OnTimeKnown;
     }
+
+    private long Monotonic => (long)_clock.Monotonic.TotalMilliseconds;
 
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
     public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires, IsOutlived: var isOutlived }
-        ? !isOutlived && _writers.Run.Now >= expires + KeptMilliseconds
+        ? !isOutlived && _agreed.Confirmed >= expires + KeptMilliseconds
         : IsOutdatedQueueEntry(head);
 
     /// <summary>Drops old durable messages and receipts that lost their time to live on the way through a member of version 0.2.0.</summary>
@@ -39,47 +47,107 @@ internal sealed class DocumentExpiry
             _table.Replica.Drop(old);
     }
 
+    /// <summary>Makes what is hidden match the wall clock, which may have been set since the last timer.</summary>
+    public void ApplyClock()
+    {
+        if (!_isStopped && UpdateVisibility())
+            Schedule();
+    }
+
     public void End() => _isStopped = true;
 
-    private bool IsOutdatedQueueEntry(EntryHead head) => QueueKey.Of(head) is { } key && _writers.Run.Now >= key.Id.RetainedUntil + KeptMilliseconds;
+    private static (long, ulong, ulong) KeyOf(EntryHead head) => (head.Causality!.Expires, head.Place, head.Id);
+
+    private EntryHead HeadOf((long, ulong Place, ulong Id) key) => _table.Entries.At(key.Place).First(held => held.Id == key.Id);
+
+    private bool IsOutdatedQueueEntry(EntryHead head) => QueueKey.Of(head) is { } key && _agreed.Confirmed >= key.Id.RetainedUntil + KeptMilliseconds;
 
     private void OnAdded(EntryHead head)
     {
         if (head is not { Kind: DocumentKind.Document, Causality.Expires: > 0 and var expires })
             return;
         head.IsExpired = _writers.Run.Now >= expires;
-        SetDue(head, expires);
-        if (_due.Min.Id == head.Id)
+        _progress[head] = new(Monotonic);
+        _valid.Add(KeyOf(head));
+        if (_valid.Min.Id == head.Id)
             Schedule();
     }
 
     private void OnDropped(EntryHead head)
     {
-        if (_dueAt.Remove(head, out long due))
-            _due.Remove((due, head.Place, head.Id));
+        if (!_progress.Remove(head, out Progress? progress))
+            return;
+        _valid.Remove(KeyOf(head));
+        _hidden.Remove(KeyOf(head));
+        _due.Remove((progress.Due, head.Place, head.Id));
     }
 
-    private void SetDue(EntryHead head, long due) => _due.Add((_dueAt[head] = due, head.Place, head.Id));
+    private void OnTimeKnown()
+    {
+        foreach ((long, ulong, ulong) key in _due.ToArray())
+            SetDue(HeadOf(key), delay: 0);
+        Schedule();
+    }
+
+    private void SetDue(EntryHead head, long delay)
+    {
+        Progress progress = _progress[head];
+        _due.Remove((progress.Due, head.Place, head.Id));
+        _due.Add((progress.Due = Monotonic + Math.Min(delay, RetryMilliseconds), head.Place, head.Id));
+    }
 
     // The delay is capped, because the wall clock may be adjusted meanwhile.
-    private void Schedule() => _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(_due.Min.Due - _writers.Run.Now, 0, MaxDelay)), ExpireAll);
+    private void Schedule()
+    {
+        if (_isStopped || _progress.Count == 0)
+            return;
+        long delay = Math.Min(
+            _valid.Count > 0 ? _valid.Min.Expires - _writers.Run.Now : MaxDelay, _due.Count > 0 ? _due.Min.Due - Monotonic : MaxDelay);
+        _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(delay, 0, MaxDelay)), ExpireAll);
+    }
+
+    private bool UpdateVisibility()
+    {
+        (long now, bool hasChanged) = (_writers.Run.Now, false);
+        for (; _hidden.Count > 0 && _hidden.Max.Expires > now; hasChanged = true)
+            Show(HeadOf(_hidden.Max));
+        for (; _valid.Count > 0 && _valid.Min.Expires <= now; hasChanged = true)
+            Hide(HeadOf(_valid.Min));
+        return hasChanged;
+    }
+
+    private void Hide(EntryHead head)
+    {
+        _valid.Remove(KeyOf(head));
+        _hidden.Add(KeyOf(head));
+        SetDue(head, delay: 0);
+        _table.SetExpired(head, isExpired: true);
+    }
+
+    private void Show(EntryHead head)
+    {
+        _hidden.Remove(KeyOf(head));
+        _due.Remove((_progress[head].Due, head.Place, head.Id));
+        _valid.Add(KeyOf(head));
+        _progress[head].IsConfirmed = false;
+        _table.SetExpired(head, isExpired: false);
+    }
 
     private void ExpireAll()
     {
-        while (!_isStopped && _due.Count > 0 && _due.Min is var next && next.Due <= _writers.Run.Now)
+        if (!_isStopped)
+            UpdateVisibility();
+        while (!_isStopped && _due.Count > 0 && _due.Min is var next && next.Due <= Monotonic)
         {
             _due.Remove(next);
-            EntryHead head = _table.Entries.At(next.Place).First(held => held.Id == next.Id);
-            if (next.Due <= head.Causality!.Expires)
+            EntryHead head = HeadOf(next);
+            if (_progress[head].IsConfirmed)
+                Remove(head);
+            else
                 Expire(head);
-            else if (!MustBeDeleted(head))
-                _table.Replica.Drop(head);
-            else if (head.Owner is null || head.Writer.SameBytes(_mesh.Self))
-                DeleteIfAgreed(head);
         }
 
-        if (!_isStopped && _due.Count > 0)
-            Schedule();
+        Schedule();
     }
 
     // Version 0.2.0 returns a document without its expiry, and so does a copy that was made for it.
@@ -88,18 +156,37 @@ internal sealed class DocumentExpiry
 
     private void Expire(EntryHead head)
     {
+        long expires = head.Causality!.Expires, wait = TimeUntil(expires, head);
+        SetDue(head, Math.Max(wait, 0));
+        _progress[head].IsConfirmed = wait <= 0;
+        // Deleting a durable message would record it as handled.
+        if (wait <= 0 && head.Writer.SameBytes(_mesh.Self) && QueueKey.Of(head) is not { IsReceipt: false })
+            TryDelete(head, Math.Max(expires, _agreed.Confirmed ?? 0));
+    }
+
+    private void Remove(EntryHead head)
+    {
         // Members delete at different times, so that usually only one has to.
         long spread = MustBeDeleted(head) ? (long)((head.Id ^ _writers.Run.Replica) % KeptMilliseconds) : 0;
-        SetDue(head, head.Causality!.Expires + KeptMilliseconds + spread);
-        _table.Expire(head);
-        // Deleting a durable message would record it as handled.
-        if (head.Writer.SameBytes(_mesh.Self) && QueueKey.Of(head) is not { IsReceipt: false })
-            TryDelete(head, _writers.Run.Now);
+        if (TimeUntil(head.Causality!.Expires + KeptMilliseconds + spread, head) is > 0 and var wait)
+            SetDue(head, wait);
+        else if (!MustBeDeleted(head))
+            _table.Replica.Drop(head);
+        else if (head.Owner is null || head.Writer.SameBytes(_mesh.Self))
+            DeleteIfAgreed(head);
+    }
+
+    // A time has surely come if the clocks agree, or if this peer has held the version for as long as it was to live until then.
+    private long TimeUntil(long time, EntryHead head)
+    {
+        long now = _writers.Run.Now, byAge = time - head.Time - (Monotonic - _progress[head].AddedAt);
+        long? confirmed = _agreed.Confirmed ?? (_table.Replica.IsHalfFull && _agreed.IsSteadyFor(SteadyWhenShort) ? now : null);
+        return Math.Max(time - now, Math.Min(byAge, time - confirmed ?? byAge));
     }
 
     private void DeleteIfAgreed(EntryHead head)
     {
-        SetDue(head, _writers.Run.Now + RetryMilliseconds);
+        SetDue(head, RetryMilliseconds);
         if (_agreed.Now is { } now)
             TryDelete(head, now - KeptMilliseconds);
     }
@@ -120,5 +207,15 @@ internal sealed class DocumentExpiry
         {
             // The document is already hidden, and is dropped or deleted later.
         }
+    }
+
+    private sealed class Progress(long addedAt)
+    {
+        public long AddedAt => addedAt;
+
+        public long Due { get; set; }
+
+        /// <summary>Whether more than this peer's clock says that it has expired.</summary>
+        public bool IsConfirmed { get; set; }
     }
 }

@@ -15,6 +15,7 @@ internal sealed class RetiredOwners
     private readonly StorageContext _context;
     private readonly DocumentTable _table;
     private readonly Writers _writers;
+    private readonly AgreedTime _agreed;
     private readonly Dictionary<EntryHead, RetirementNote> _obeyed = [];
     private readonly Dictionary<PeerIdentity, long> _returned = [];
     private readonly HashSet<EntryHead> _notes = [];
@@ -22,9 +23,9 @@ internal sealed class RetiredOwners
     private long _ownRetiredAt = -1, _oldestOwnPrivate = long.MaxValue;
     private bool _isDue, _isAnswering, _mustSweep, _hasEnded;
 
-    public RetiredOwners(StorageContext context, DocumentTable table, Writers writers)
+    public RetiredOwners(StorageContext context, DocumentTable table, Writers writers, AgreedTime agreed)
     {
-        (_context, _table, _writers) = (context, table, writers);
+        (_context, _table, _writers, _agreed) = (context, table, writers, agreed);
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
     }
@@ -89,13 +90,18 @@ internal sealed class RetiredOwners
     /// <summary>Drops expired notes, and repeats an answer that could not be written.</summary>
     public void RunMaintenance()
     {
-        Array.ForEach([.. _notes.Where(IsOutdated)], _table.Replica.Drop);
+        Array.ForEach([.. _notes.Where(IsSurelyOutdated)], _table.Replica.Drop);
         _lastWrites = null;
         Review();
     }
 
     private bool IsOutdated(EntryHead note) =>
         Math.Abs((double)_writers.Run.Now - note.Time) >= _context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+
+    // The agreed time is the earliest clock, so it proves only that a note is old, not that it is from the future.
+    private bool IsSurelyOutdated(EntryHead note) => IsOutdated(note) && (note.Time > _writers.Run.Now
+        ? _agreed.IsSteady
+        : _agreed.Confirmed - note.Time >= _context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
     private void OnAdded(EntryHead head)
     {

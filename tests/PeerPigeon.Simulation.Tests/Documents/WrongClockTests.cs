@@ -1,0 +1,67 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.Simulation.Tests.Documents;
+
+/// <summary>A clock that is briefly ahead hides expiring documents, and does nothing else to them.</summary>
+public sealed class WrongClockTests : DocumentBench
+{
+    private static readonly TimeSpan Lifetime = TimeSpan.FromHours(8);
+
+    [Theory]
+    [InlineData(2, 1, 12, false)]      // a reader
+    [InlineData(2, 1, 24 * 30, true)]
+    [InlineData(2, 0, 12, false)]      // the writer
+    [InlineData(2, 0, 24 * 30, true)]
+    [InlineData(1, 0, 24 * 30, false)]      // the writer, with no other clock to ask
+    [InlineData(1, 0, 24 * 30, true)]
+    public void Document_is_back_as_soon_as_the_clock_is_corrected(int members, int wrong, int hoursAhead, bool restarts)
+    {
+        SimulatedPeer[] peers = Members(members);
+        StoreOffer(peers[0]);
+
+        peers[wrong].ClockSkew = TimeSpan.FromHours(hoursAhead);
+        if (restarts)
+            Restart(peers[wrong]);
+        World.Advance(120 * Minute);
+        Assert.Null(Read(peers[wrong], "offer"));
+        peers[wrong].ClockSkew = TimeSpan.Zero;
+
+        Assert.All(peers, peer => Assert.Equal("2 for 1", Read(peer, "offer")));
+        World.Advance(Lifetime + (10 * Minute));
+        Assert.All(peers, peer => Assert.Empty(peer.Disk.VersionsOf("family:offer")));
+    }
+
+    [Fact]
+    public void Document_that_arrives_while_the_clock_is_ahead_is_kept()
+    {
+        SimulatedPeer[] peers = Members(2);
+        Store(peers[0], "first", 1);
+        World.Advance(Minute);
+        peers[1].ClockSkew = 30 * Day;
+        StoreOffer(peers[0]);
+        peers[0].Crash();
+        peers[1].ClockSkew = TimeSpan.Zero;
+
+        Assert.Equal("2 for 1", Read(peers[1], "offer"));
+    }
+
+    [Fact]
+    public void Lone_peer_deletes_a_long_lived_document_once_its_clock_has_been_steady_for_a_day()
+    {
+        SimulatedPeer peer = Members(1)[0];
+        Run(() => peer.Mesh.Storage.StoreAsync("offer", 1, new() { Space = DocumentSpace.Shared, TimeToLive = 30 * Day }));
+        peer.ClockSkew = 31 * Day;
+        Restart(peer);
+
+        World.Advance(Day / 2);
+        Assert.Single(peer.Disk.VersionsOf("family:offer"));
+        World.Advance((Day / 2) + (90 * Minute));
+        Assert.Empty(peer.Disk.VersionsOf("family:offer"));
+    }
+
+    private void StoreOffer(SimulatedPeer peer)
+    {
+        Run(() => peer.Mesh.Storage.StoreAsync("offer", "2 for 1", new() { Space = DocumentSpace.Shared, TimeToLive = Lifetime }));
+        World.Advance(Minute);
+    }
+}
