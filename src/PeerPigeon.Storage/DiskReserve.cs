@@ -15,6 +15,8 @@ internal sealed class DiskReserve(string path)
     /// <summary>The free bytes on its disk; unlimited if the system does not report them.</summary>
     public long Available => DiskSpace.AvailableIn(Path.GetDirectoryName(path)!) ?? long.MaxValue / 2;
 
+    public static string PathOf(string database) => $"{database}.reserve";
+
     /// <summary>Allocates the whole reserve, so that other writes cannot use the space that deletions need.</summary>
     /// <param name="credit">Returns the bytes that are free inside the database. They make up for what cannot be allocated.</param>
     /// <exception cref="IOException">There is not enough free space.</exception>

@@ -16,14 +16,17 @@ internal sealed class DocumentFile : IDisposable
     private readonly long _maxPages;
     private readonly SqliteCommand _read;
 
-    private DocumentFile(SqliteConnection connection, string file, SqliteRecordOptions options)
+    private DocumentFile(SqliteDatabase database, string file, SqliteRecordOptions options)
     {
-        (_connection, _reserve, _maxPages) = (connection, new($"{file}.reserve"), options.MaxFileBytes / SqliteFileOpener.PageBytes);
-        _shrinker = new(connection, _reserve, $"{file}-wal");
+        (Database, _connection) = (database, database.Connection);
+        (_reserve, _maxPages) = (new(DiskReserve.PathOf(file)), options.MaxFileBytes / SqliteFileOpener.PageBytes);
+        _shrinker = new(database, _reserve, LogFile.PathOf(file));
         _shrinker.OnOpened();
-        Queue = new(connection);
+        Queue = new(_connection);
         _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
     }
+
+    public SqliteDatabase Database { get; }
 
     public QueueTables Queue { get; }
 
@@ -31,8 +34,8 @@ internal sealed class DocumentFile : IDisposable
     public double Fill => (double)(_connection.Pragma("page_count") - _connection.Pragma("freelist_count")) / _maxPages;
 
     /// <inheritdoc cref="SqliteFileOpener.Open" />
-    public static DocumentFile Open(string file, SqliteRecordOptions options, out string? warning) =>
-        new(SqliteFileOpener.Open(file, DocumentLayout.Current, options, out warning), file, options);
+    public static DocumentFile Open(string file, SqliteRecordOptions options, LossReport losses) =>
+        new(SqliteFileOpener.Open(file, DocumentLayout.Current, options, losses), file, options);
 
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes) =>
@@ -43,12 +46,12 @@ internal sealed class DocumentFile : IDisposable
     {
         if (mayUseReserve)
         {
-            CommitWithReserve(commit);
+            CommitWithReserve(() => Database.Write(commit));
         }
         else
         {
             _reserve.Fill(credit: () => _shrinker.FreeBytes);
-            commit();
+            Database.Write(commit);
         }
 
         _shrinker.Shrink();
@@ -106,7 +109,7 @@ internal sealed class DocumentFile : IDisposable
         {
             using SqliteCommand delete = Delete();
             (delete.Parameters[0].Value, delete.Parameters[1].Value) = (network.WireName, unchecked((long)number));
-            delete.ExecuteNonQuery();
+            Database.Write(() => delete.ExecuteNonQuery());
         }
 
         return entry;
@@ -134,7 +137,7 @@ internal sealed class DocumentFile : IDisposable
     {
         _read.Dispose();
         Queue.Dispose();
-        _connection.Dispose();
+        Database.Dispose();
     }
 
     private void CommitWithReserve(Action commit)
@@ -146,7 +149,7 @@ internal sealed class DocumentFile : IDisposable
         {
             do
             {
-                _connection.TryCheckpoint();
+                Database.TryCheckpoint();
                 if (TryCommit(commit))
                     return;
             }

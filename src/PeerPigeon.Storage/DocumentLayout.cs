@@ -16,8 +16,15 @@ internal static class DocumentLayout
         + "head_checksum INTEGER NOT NULL, written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, checksum INTEGER NOT NULL, "
         + "entry BLOB NOT NULL, UNIQUE (network, number))";
 
-    public static SqliteLayout Current { get; } =
-        new(ApplicationId: 0x50504443, Version: 2, "documents", Table) { Migrate = DocumentMigration.Run, Shrinks = true };      // "PPDC"
+    private static readonly SqliteTable Entries = new(
+        "entries", "network, number, pending, head, head_checksum, written, proof, signer, checksum, entry",
+        row => row is [string, long number, long, byte[], long, long, long proof, string or null, long checksum, byte[] entry]
+            && ChecksumOf(number, proof, row[7] as string, entry) == checksum);
+
+    public static SqliteLayout Current { get; } = new(ApplicationId: 0x50504443, Version: 2, "documents and durable messages", Table)      // "PPDC"
+    {
+        Tables = [Entries, .. QueueTables.Tables, DocumentMigration.Table], Migrate = DocumentMigration.Run, Shrinks = true,
+    };
 
     public static long ChecksumOf(long number, long proof, string? signer, byte[] content)
     {

@@ -7,10 +7,10 @@ namespace PeerPigeon.Storage;
 /// It uses SQLite's incremental vacuum, which needs almost no disk space. A file of an earlier version has to be converted first, by a full vacuum
 /// that needs room for its live data. Until there is that much, writes reuse its free pages.
 /// </remarks>
-/// <param name="connection">The open file.</param>
+/// <param name="database">The open file.</param>
 /// <param name="reserve">Lends its space, since shrinking returns more than it takes.</param>
 /// <param name="log">The path of the write-ahead log, whose space a vacuum reuses.</param>
-internal sealed class FileShrinker(SqliteConnection connection, DiskReserve reserve, string log)
+internal sealed class FileShrinker(SqliteDatabase database, DiskReserve reserve, string log)
 {
     /// <summary>The value of <c>PRAGMA auto_vacuum</c>.</summary>
     public const int Incremental = 2;
@@ -22,11 +22,13 @@ internal sealed class FileShrinker(SqliteConnection connection, DiskReserve rese
     private long _convertBelow = long.MaxValue;      // after a failed conversion, the live bytes at which to try again
 
     /// <summary>The bytes of the file's free pages.</summary>
-    public long FreeBytes => connection.Pragma("freelist_count") * SqliteFileOpener.PageBytes;
+    public long FreeBytes => Connection.Pragma("freelist_count") * SqliteFileOpener.PageBytes;
 
-    private long FileBytes => connection.Pragma("page_count") * SqliteFileOpener.PageBytes;
+    private SqliteConnection Connection => database.Connection;
 
-    private bool IsIncremental => connection.Pragma("auto_vacuum") == Incremental;
+    private long FileBytes => Connection.Pragma("page_count") * SqliteFileOpener.PageBytes;
+
+    private bool IsIncremental => Connection.Pragma("auto_vacuum") == Incremental;
 
     /// <summary>Converts the file while the disk has room for that, and completes a shrink that a crash has interrupted.</summary>
     public void OnOpened()
@@ -39,7 +41,8 @@ internal sealed class FileShrinker(SqliteConnection connection, DiskReserve rese
     /// <summary>Shrinks the file if enough of it is free. It never throws: the next call tries again.</summary>
     public void Shrink() => Try(() =>
     {
-        if (FreeBytes is var free && (free < MinFreeBytes || free < FileBytes / MinFreeShare))
+        long free = FreeBytes;
+        if (free < MinFreeBytes || free < FileBytes / MinFreeShare || database.HasSnapshot)
             return;
         if (!IsIncremental)
         {
@@ -49,15 +52,15 @@ internal sealed class FileShrinker(SqliteConnection connection, DiskReserve rese
 
         for (long steps = (free / SqliteFileOpener.PageBytes / PagesPerStep) + 1; steps > 0; steps--)
         {
-            connection.TryCheckpoint();
-            while (!Try(() => connection.Execute($"PRAGMA incremental_vacuum({PagesPerStep})")))
+            database.TryCheckpoint();
+            while (!Try(() => Connection.Execute($"PRAGMA incremental_vacuum({PagesPerStep})")))
             {
                 if (reserve.Available >= MinFreeBytes * 2 || !reserve.ReleasePiece())
                     return;
             }
         }
 
-        connection.TryCheckpoint();      // the file is truncated when the log is merged
+        database.TryCheckpoint();      // the file is truncated when the log is merged
     });
 
     private static bool Try(Action action)
@@ -81,7 +84,7 @@ internal sealed class FileShrinker(SqliteConnection connection, DiskReserve rese
         if (live >= _convertBelow || needed > reserve.Available + (mayUseReserve ? reserve.Held : 0))
             return;
         _convertBelow = live / 2;
-        connection.TryCheckpoint();
+        database.TryCheckpoint();
         while (reserve.Available < needed && reserve.ReleasePiece())
         {
             // The next write allocates the reserve again.
@@ -89,11 +92,12 @@ internal sealed class FileShrinker(SqliteConnection connection, DiskReserve rese
 
         try
         {
-            connection.Execute($"PRAGMA temp_store = {(live <= MaxInMemory ? "MEMORY" : "FILE")}; PRAGMA auto_vacuum = {Incremental}; VACUUM");
+            Connection.Execute($"PRAGMA temp_store = {(live <= MaxInMemory ? "MEMORY" : "FILE")}; PRAGMA auto_vacuum = {Incremental}; VACUUM");
         }
         finally
         {
-            connection.Execute("PRAGMA temp_store = DEFAULT; PRAGMA wal_checkpoint(TRUNCATE)");
+            Connection.Execute("PRAGMA temp_store = DEFAULT");
+            database.TryCheckpoint(truncate: true);
         }
     }
 }

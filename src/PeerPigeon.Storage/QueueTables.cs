@@ -10,19 +10,19 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
 {
     private const string Heads = "queue_heads", Bodies = "queue_bodies";
     private const string Columns = "network TEXT NOT NULL, number INTEGER NOT NULL, checksum INTEGER NOT NULL, content BLOB NOT NULL";
+    private const string ColumnNames = "network, number, checksum, content";
+
+    private const string Create = $"CREATE TABLE IF NOT EXISTS {Heads} ({Columns}, PRIMARY KEY (network, number)) WITHOUT ROWID; "
+        + $"CREATE TABLE IF NOT EXISTS {Bodies} ({Columns}, UNIQUE (network, number))";
 
     private readonly Table _heads = new(connection, Heads), _bodies = new(connection, Bodies);
 
-    private bool Exist
-    {
-        get
-        {
-            if (field)
-                return true;
-            using SqliteCommand exists = connection.Command($"SELECT 1 FROM sqlite_schema WHERE name = '{Bodies}'");
-            return field = exists.ExecuteScalar() is not null;
-        }
-    }
+    public static IReadOnlyList<SqliteTable> Tables { get; } =
+    [
+        new(Heads, ColumnNames, IsValid) { CreateOnDemand = Create, HasRowid = false }, new(Bodies, ColumnNames, IsValid) { CreateOnDemand = Create },
+    ];
+
+    private bool Exist => field || (field = connection.HasTable(Bodies));
 
     public IReadOnlyList<NetworkName> ListNetworks() => Exist ? connection.ListNetworks(Heads) : [];
 
@@ -47,11 +47,7 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
         bool exist = Exist;
         using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
         if (!exist)
-        {
-            connection.Execute($"CREATE TABLE {Heads} ({Columns}, PRIMARY KEY (network, number)) WITHOUT ROWID");
-            connection.Execute($"CREATE TABLE {Bodies} ({Columns}, UNIQUE (network, number))");
-        }
-
+            connection.Execute(Create);
         foreach (QueueRow change in changes)
         {
             _heads.Write(transaction, network, change.Number, change.Head ?? []);
@@ -67,6 +63,9 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
         _heads.Dispose();
         _bodies.Dispose();
     }
+
+    private static bool IsValid(object?[] row) =>
+        row is [string, long number, long checksum, byte[] content] && DocumentLayout.ChecksumOf(number, content) == checksum;
 
     private static byte[]? ContentOf(SqliteDataReader row) =>
         row.GetValue(2) is byte[] content && DocumentLayout.ChecksumOf(row.GetInt64(0), content) == row.GetInt64(1) ? content : null;

@@ -18,7 +18,10 @@ internal sealed class RecordFile : IDisposable
         "records",
         "CREATE TABLE records (network TEXT NOT NULL, slot INTEGER NOT NULL, key TEXT NOT NULL, expires INTEGER NOT NULL, "
         + "proof INTEGER NOT NULL, signer TEXT, record BLOB NOT NULL, PRIMARY KEY (network, slot, key))",
-        "CREATE INDEX expiry ON records (expires)");
+        "CREATE INDEX expiry ON records (expires)")
+    {
+        Tables = [new("records", "network, slot, key, expires, proof, signer, record", IsValid)],
+    };
 
     /// <summary>Parts of a network's ring by which rows are found; a store's slice is a range of them.</summary>
     private const int Slots = 65_536;
@@ -27,9 +30,9 @@ internal sealed class RecordFile : IDisposable
     private readonly SqliteCommand _put;
     private readonly SqliteCommand _delete;
 
-    private RecordFile(SqliteConnection connection)
+    private RecordFile(SqliteDatabase database)
     {
-        _connection = connection;
+        (Database, _connection) = (database, database.Connection);
         _put = _connection.Command(
             "INSERT INTO records VALUES ($network, $slot, $key, $expires, $proof, $signer, $record) ON CONFLICT (network, slot, key) "
             + "DO UPDATE SET expires = excluded.expires, proof = excluded.proof, signer = excluded.signer, record = excluded.record",
@@ -37,19 +40,21 @@ internal sealed class RecordFile : IDisposable
         _delete = _connection.Command("DELETE FROM records WHERE network = $network AND slot = $slot AND key = $key", "$network", "$slot", "$key");
     }
 
+    public SqliteDatabase Database { get; }
+
     /// <inheritdoc cref="SqliteFileOpener.Open" />
-    public static RecordFile Open(string file, SqliteRecordOptions options, out string? warning) =>
-        new(SqliteFileOpener.Open(file, Layout, options, out warning));
+    public static RecordFile Open(string file, SqliteRecordOptions options, LossReport losses) =>
+        new(SqliteFileOpener.Open(file, Layout, options, losses));
 
     /// <summary>Writes all changes in one transaction. Deletions run first, to make room for the inserts.</summary>
-    public void Write(IReadOnlyList<RecordChange> changes)
+    public void Write(IReadOnlyList<RecordChange> changes) => Database.Write(() =>
     {
         using SqliteTransaction transaction = _connection.BeginTransaction(deferred: false);
         _put.Transaction = _delete.Transaction = transaction;
         foreach (RecordChange change in changes.Where(change => change.Record is null).Concat(changes.Where(change => change.Record is not null)))
             Write(change);
         transaction.Commit();
-    }
+    });
 
     /// <summary>Loads the records of one slice of a network's ring. Unreadable rows are skipped and counted.</summary>
     public List<ProvenRecord> Load(NetworkName network, int slice, int slices, out int unreadable)
@@ -66,8 +71,7 @@ internal sealed class RecordFile : IDisposable
         while (rows.Read())
         {
             PeerId? signer = !rows.IsDBNull(1) && PeerId.TryParse(rows.GetString(1), out PeerId id) ? id : null;
-            if (RawJson.TryParse(rows.GetFieldValue<byte[]>(2), ProtocolLimits.Default, out RawJson json, out _)
-                && DhtRecord.TryRead(json, out DhtRecord? record, out _))
+            if (Parse(rows.GetFieldValue<byte[]>(2)) is { } record)
                 records.Add(new(record, new((ProofLevel)rows.GetInt32(0), signer)));
             else
                 unreadable++;
@@ -81,15 +85,24 @@ internal sealed class RecordFile : IDisposable
     {
         using SqliteCommand command = _connection.Command("DELETE FROM records WHERE expires <= $now", "$now");
         command.Parameters[0].Value = now.ToUnixTimeMilliseconds();
-        command.ExecuteNonQuery();
+        Database.Write(() => command.ExecuteNonQuery());
     }
 
     public void Dispose()
     {
         _put.Dispose();
         _delete.Dispose();
-        _connection.Dispose();
+        Database.Dispose();
     }
+
+    private static DhtRecord? Parse(byte[] utf8) =>
+        RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson json, out _) && DhtRecord.TryRead(json, out DhtRecord? record, out _)
+            ? record
+            : null;
+
+    // A row has no checksum, but its key repeats a part of the record.
+    private static bool IsValid(object?[] row) => row is [string network, long slot, string key, long, long, string or null, byte[] utf8]
+        && Parse(utf8)?.Key is { } parsed && (parsed.Network.WireName, parsed.Position.Slice(Slots), parsed.Stored) == (network, slot, key);
 
     private void Write(RecordChange change)
     {

@@ -9,6 +9,7 @@ internal sealed class RecordWriter
     private readonly object _gate = new();      // a monitor: the thread waits on it for work
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _path;
+    private readonly TimeSpan _idleDelay;
     private List<PendingChanges> _ready = [];
     private List<Action<RecordFile>> _reads = [];
     private bool _isClosing;
@@ -16,7 +17,7 @@ internal sealed class RecordWriter
     private long _commits, _failures, _written;
     private volatile string? _fault;
 
-    public RecordWriter(string path) => _path = path;
+    public RecordWriter(string path, TimeSpan idleDelay) => (_path, _idleDelay) = (path, idleDelay);
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _fault;
@@ -28,9 +29,9 @@ internal sealed class RecordWriter
     public long Written => Interlocked.Read(ref _written);
 
     /// <summary>Starts the thread, which opens the file.</summary>
-    public Task<string?> StartAsync(Func<(RecordFile File, string? Warning)> open)
+    public Task StartAsync(Func<RecordFile> open)
     {
-        var opened = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var opened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(() => Run(open, opened)) { IsBackground = true, Name = "pigeon-records" }.Start();
         return opened.Task;
     }
@@ -76,13 +77,13 @@ internal sealed class RecordWriter
 
     public RecordStorageException Closed() => new($"'{_path}' is closed");
 
-    private void Run(Func<(RecordFile File, string? Warning)> open, TaskCompletionSource<string?> opened)
+    private void Run(Func<RecordFile> open, TaskCompletionSource opened)
     {
         RecordFile file;
         try
         {
-            (file, string? warning) = open();
-            opened.SetResult(warning);
+            file = open();
+            opened.SetResult();
         }
         catch (Exception error)
         {
@@ -93,8 +94,10 @@ internal sealed class RecordWriter
             return;
         }
 
-        while (TryNext(out List<PendingChanges> ready, out List<Action<RecordFile>> reads))
+        while (TryNext(file.Database.HasChanges ? _idleDelay : Timeout.InfiniteTimeSpan, out var ready, out var reads))
         {
+            if (ready.Count + reads.Count == 0)
+                file.Database.OnIdle();
             if (ready.Count > 0)
                 Write(file, ready);
             foreach (Action<RecordFile> read in reads)
@@ -118,15 +121,16 @@ internal sealed class RecordWriter
         }
     }
 
-    private bool TryNext(out List<PendingChanges> ready, out List<Action<RecordFile>> reads)
+    // Returns empty lists after the timeout, and false when the writer is closing and has nothing left to do.
+    private bool TryNext(TimeSpan timeout, out List<PendingChanges> ready, out List<Action<RecordFile>> reads)
     {
         lock (_gate)
         {
-            while (_ready.Count + _reads.Count == 0 && !_isClosing)
-                Monitor.Wait(_gate);
+            if (_ready.Count + _reads.Count == 0 && !_isClosing)
+                Monitor.Wait(_gate, timeout);
             (ready, _ready) = (_ready, []);
             (reads, _reads) = (_reads, []);
-            return ready.Count + reads.Count > 0;
+            return ready.Count + reads.Count > 0 || !_isClosing;
         }
     }
 

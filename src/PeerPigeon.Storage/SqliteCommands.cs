@@ -40,17 +40,10 @@ internal static class SqliteCommands
         return found;
     }
 
-    /// <summary>Merges the log into the file, so that the next commits reuse the log instead of growing it. A full disk may prevent that.</summary>
-    public static void TryCheckpoint(this SqliteConnection connection)
+    public static bool HasTable(this SqliteConnection connection, string table)
     {
-        try
-        {
-            connection.Pragma("wal_checkpoint(RESTART)");
-        }
-        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
-        {
-            // The log stays valid, and the caller's next commit reports the lack of space.
-        }
+        using SqliteCommand exists = connection.Command($"SELECT 1 FROM sqlite_schema WHERE name = '{table}'");
+        return exists.ExecuteScalar() is not null;
     }
 
     /// <summary>Runs a pragma, optionally setting its value, and returns its numeric result; 0 if it has none.</summary>

@@ -20,14 +20,17 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     private readonly Lock _fileLock = new();
     private readonly string _path;
     private readonly SqliteRecordOptions _options;
-    private readonly Action<string> _warn;
+    private readonly ITimer _idle;
     private DocumentFile? _file;
-    private bool _isClosed, _hasWarnedOfDamage;
+    private bool _isClosed;
     private int _commits;
     private volatile string? _fault, _shortage;
 
-    private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn) =>
-        (_path, _options, _warn) = (path, options, warn);
+    private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn)
+    {
+        (_path, _options, Losses) = (path, options, new(path, warn));
+        _idle = TimeProvider.System.CreateTimer(_ => OnIdle(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _fault;
@@ -35,10 +38,13 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     /// <summary>A warning that the file or its disk is nearly full; otherwise null.</summary>
     internal string? Shortage => _shortage;
 
+    /// <inheritdoc cref="LossReport" />
+    internal LossReport Losses { get; }
+
     /// <summary>Creates the storage. The file is opened on first use.</summary>
     /// <param name="file">The path of the file. Its directory must exist.</param>
     /// <param name="options">Flushing and bounds.</param>
-    /// <param name="warn">Receives warnings, such as that the file was damaged and where it was moved.</param>
+    /// <param name="warn">Receives warnings, such as that the file was damaged and where the original is kept.</param>
     public static SqliteDocumentStorage Of(string file, SqliteRecordOptions options, Action<string> warn)
     {
         ArgumentException.ThrowIfNullOrEmpty(file);
@@ -73,8 +79,13 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
 
     async ValueTask<IReadOnlyList<NetworkName>> IQueueStorage.ListQueuesAsync() => await UseAsync(file => Reading(file.Queue.ListNetworks));
 
-    async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) =>
-        await UseAsync(file => Reading(() => file.Queue.Load(network)));
+    async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) => await UseAsync(file => Reading(() =>
+    {
+        IReadOnlyList<QueueRow> rows = file.Queue.Load(network);
+        if (rows.Where(row => row.Head is []).ToArray() is { Length: > 0 } damaged)
+            DropDamagedHeads(file, network, damaged);
+        return rows;
+    }));
 
     byte[]? IQueueStorage.ReadQueueBody(NetworkName network, long number) => ReadNow(file => file.Queue.ReadBody(network, number));
 
@@ -105,6 +116,8 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
             lock (_fileLock)
             {
                 _isClosed = true;
+                _idle.Dispose();
+                Losses.Flush();
                 _file?.Dispose();
                 _file = null;
             }
@@ -115,12 +128,17 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
     }
 
+    /// <summary>Takes a snapshot behind all commits requested so far.</summary>
+    /// <exception cref="RecordStorageException">The file cannot be read, or is closed.</exception>
+    internal Task<DatabaseSnapshot> TakeSnapshotAsync() => UseAsync(file => Reading(file.Database.TakeSnapshot));
+
     private async ValueTask<string?> CommitAsync(Action<DocumentFile> write, int rows)
     {
         try
         {
             return _fault = await UseAsync(file =>
             {
+                _idle.Change(_options.IdleDelay, Timeout.InfiniteTimeSpan);
                 write(file);
                 if (_shortage is not null || ++_commits % CommitsPerSpaceCheck == 0 || rows > CommitsPerSpaceCheck)
                     _shortage = FindShortage(file);
@@ -151,6 +169,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
         finally
         {
+            storage._idle.Dispose();
             storage._file?.Dispose();
         }
     }
@@ -202,9 +221,35 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     private void OnDamaged(int rows)
     {
         StorageMetrics.CountUnreadable(rows);
-        if (rows > 0 && !_hasWarnedOfDamage)
-            _warn($"'{_path}' has damaged rows, which are dropped and fetched again from other members; check the disk");
-        _hasWarnedOfDamage |= rows > 0;
+        if (rows > 0)
+            Losses.Add($"'{_path}' has damaged rows, which are dropped and fetched again from other members; what only this peer had may be lost");
+    }
+
+    // The mesh deletes only those of its home network. The others would be reported again at every start.
+    private void DropDamagedHeads(DocumentFile file, NetworkName network, QueueRow[] damaged)
+    {
+        Losses.Add($"'{_path}' has damaged rows of durable messages ({damaged.Length}), which are dropped; those messages may be lost");
+        try
+        {
+            file.Write(() => file.Queue.Commit(network, damaged), mayUseReserve: true);
+        }
+        catch (Exception error) when (error is SqliteException or IOException)
+        {
+            // The other rows must still load.
+        }
+    }
+
+    private void OnIdle()
+    {
+        lock (_fileLock)
+        {
+            if (_file is not { Database: var database })
+                return;
+            database.OnIdle();
+            Losses.Flush();
+            if (database.HasChanges)
+                _idle.Change(_options.IdleDelay, Timeout.InfiniteTimeSpan);      // a backup is being read
+        }
     }
 
     private string? FindShortage(DocumentFile file)
@@ -228,9 +273,16 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
             throw new RecordStorageException($"'{_path}' is closed");
         if (_file is not null)
             return _file;
-        _file = DocumentFile.Open(_path, _options, out string? warning);
-        if (warning is not null)
-            _warn(warning);
-        return _file;
+        try
+        {
+            _file = DocumentFile.Open(_path, _options, Losses);
+            _fault = null;
+            return _file;
+        }
+        catch (RecordStorageException error)
+        {
+            _fault = error.Message;
+            throw;
+        }
     }
 }

@@ -1,72 +1,162 @@
-using System.Globalization;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>Opens a PeerPigeon SQLite file: creates or migrates it, checks its integrity, and moves it aside if it is damaged.</summary>
+/// <summary>Opens a PeerPigeon SQLite file: creates or migrates it, checks it and its log, and salvages it if either is damaged.</summary>
 /// <remarks><c>application_id</c> identifies the file type, and <c>user_version</c> is the schema version.</remarks>
 internal static class SqliteFileOpener
 {
     public const int PageBytes = 4096;
-
-    private const int BusySeconds = 1;
     public const int LogBytes = 4 << 20;
+
+    private const int BusySeconds = 1, MaxFaultLength = 160;
+    private const int NoCheckpointOnClose = 1006;      // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
 
     /// <param name="file">The full path.</param>
     /// <param name="layout">The expected schema.</param>
     /// <param name="options">Flushing and size.</param>
-    /// <param name="warning">A warning if a damaged file was moved aside; otherwise null.</param>
+    /// <param name="losses">Receives the damage that is found.</param>
     /// <exception cref="RecordStorageException">The file cannot be used; the message says why.</exception>
-    public static SqliteConnection Open(string file, SqliteLayout layout, SqliteRecordOptions options, out string? warning)
+    public static SqliteDatabase Open(string file, SqliteLayout layout, SqliteRecordOptions options, LossReport losses)
     {
-        warning = null;
         try
         {
-            return Connect(file, layout, options);
+            Salvage.Finish(file);
+            CheckPresence(file, layout, losses);
+            (bool? isOwnLog, bool hasCommits, string? damage) = Inspect(file);
+            if (isOwnLog == false && IsIntactWithoutLog(file))
+                return OpenWithoutForeignLog();
+            try
+            {
+                return Connect(file, layout, options, damage);
+            }
+            catch (SqliteException error) when (SqliteFaults.IsDamageAtStart(error))
+            {
+                // A file's own log cannot make it inconsistent. This finds the foreign logs that have no stamp.
+                if (isOwnLog is null && hasCommits && damage is null && IsIntactWithoutLog(file))
+                    return OpenWithoutForeignLog();
+                Salvage.Run(file, layout, error.Message, losses);
+                return Connect(file, layout, options);
+            }
         }
-        catch (SqliteException error) when (SqliteFaults.IsDamage(error))
-        {
-            string aside = SetAside(file);
-            warning = $"'{file}' is damaged ({error.Message}): it was moved to '{aside}', and a new one was created; {layout.Content} that had replicated are restored from other members";
-        }
-        catch (SqliteException error)
+        catch (Exception error) when (error is SqliteException or IOException or UnauthorizedAccessException)
         {
             throw SqliteFaults.Unusable(file, error);
         }
 
-        try
+        SqliteDatabase OpenWithoutForeignLog()
         {
+            string aside = Salvage.FreeName(file);
+            losses.Add(
+                $"the log of '{file}' belongs to another state of that file, as after a backup was copied over it: the log was moved to "
+                    + $"'{LogFile.PathOf(aside)}'; {layout.Content} that are newer than the file may be lost",
+                mustPersist: true);
+            Salvage.SetLogAside(file, aside);
             return Connect(file, layout, options);
-        }
-        catch (SqliteException error)
-        {
-            throw SqliteFaults.Unusable(file, error);
         }
     }
 
-    private static SqliteConnection Connect(string file, SqliteLayout layout, SqliteRecordOptions options)
+    /// <summary>Creates a file with the layout's tables, for one bulk write that is discarded if it fails.</summary>
+    public static SqliteConnection CreateUnlogged(string file, SqliteLayout layout)
     {
-        CreateIfMissing(file);
-        var connection = new SqliteConnection(new SqliteConnectionStringBuilder
+        PrivateFiles.Create(file, FileMode.CreateNew).Dispose();
+        return Configure(file, SqliteOpenMode.ReadWrite, connection =>
         {
-            DataSource = file, Mode = SqliteOpenMode.ReadWrite, Pooling = false, DefaultTimeout = BusySeconds
-        }.ConnectionString);
+            PrepareShrinking(connection, layout);
+            connection.Execute("PRAGMA journal_mode = MEMORY; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON");
+            EnsureSchema(connection, layout);
+        });
+    }
+
+    /// <summary>Opens a file for reading as it is on the disk. It takes no locks, and ignores the log.</summary>
+    public static SqliteConnection OpenWithoutLog(string file) =>
+        Configure($"file:{Uri.EscapeDataString(file)}?immutable=1", SqliteOpenMode.ReadOnly, static _ => { });
+
+    public static bool IsIntactWithoutLog(string file)
+    {
         try
         {
-            connection.Open();
+            using SqliteConnection connection = OpenWithoutLog(file);
+            CheckIntegrity(connection);
+            return true;
+        }
+        catch (SqliteException error) when (SqliteFaults.IsDamageAtStart(error))
+        {
+            return false;
+        }
+    }
+
+    // SQLite takes an empty file for a new database, and deletes its log. A log or a reserve proves that there was data.
+    private static void CheckPresence(string file, SqliteLayout layout, LossReport losses)
+    {
+        bool hasLog = new FileInfo(LogFile.PathOf(file)) is { Exists: true, Length: > 0 };
+        if (new FileInfo(file) is { Exists: true, Length: > 0 } || !(hasLog || File.Exists(DiskReserve.PathOf(file))))
+            return;
+        if (File.Exists(file))
+        {
+            Salvage.Run(file, layout, "it is empty", losses);
+            return;
+        }
+
+        losses.Add($"'{file}' is missing, and a new one was created; {layout.Content} that only this peer had may be lost", mustPersist: true);
+        Salvage.SetLogAside(file, Salvage.FreeName(file));
+        File.Delete(DiskReserve.PathOf(file));
+    }
+
+    // Finds what SQLite accepts without an error. An interrupted checkpoint can leave a partial page too, but the log then has it.
+    private static (bool? IsOwnLog, bool HasCommits, string? Damage) Inspect(string file)
+    {
+        using var log = LogFile.Open(file);
+        long length = File.Exists(file) ? new FileInfo(file).Length : 0;
+        string? damage = log.HasGap ? "its log has commits after a damaged part"
+            : length % PageBytes > 0 && log.Frames.All(frame => frame.Page != (length / PageBytes) + 1) ? "it ends in the middle of a page"
+            : null;
+        return (LogStamp.Matches(file, log), log.Frames.Count > 0, damage);
+    }
+
+    private static SqliteDatabase Connect(string file, SqliteLayout layout, SqliteRecordOptions options, string? damage = null)
+    {
+        CreateIfMissing(file);
+        bool hasLog = new FileInfo(LogFile.PathOf(file)) is { Exists: true, Length: > 0 };
+        SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file);
+        if (hasLog)
+            database.TryCheckpoint(truncate: true);
+        return database;
+
+        void Prepare(SqliteConnection connection)
+        {
+            KeepLogOnClose(connection, hasLog);      // a file that is refused or salvaged must stay as it was found
             connection.Execute("PRAGMA locking_mode = EXCLUSIVE");      // one process: the index of the log needs no shared memory
             CheckOwner(connection, layout, file);
+            if (damage is not null)
+                throw new SqliteException(damage, SqliteFaults.Corrupt);
             CheckIntegrity(connection);
-            if (layout.Shrinks && connection.Pragma("page_count") == 0)
-                connection.Pragma("auto_vacuum", FileShrinker.Incremental);      // possible only before the first page is written
+            CheckTables(connection, layout);
+            PrepareShrinking(connection, layout);
             connection.Execute("PRAGMA journal_mode = WAL");
             connection.Execute($"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
             // On macOS only F_FULLFSYNC empties the drive's cache. Checkpoints always need it, or a power failure could damage the file.
             connection.Execute($"PRAGMA fullfsync = {(options.Sync == DiskSync.Full ? "ON" : "OFF")}");
             connection.Execute("PRAGMA checkpoint_fullfsync = ON");
             connection.Pragma("journal_size_limit", LogBytes);
+            connection.Pragma("wal_autocheckpoint", 0);
             EnsureSchema(connection, layout);      // before the limit: a migration needs some spare pages
             connection.Pragma("max_page_count", options.MaxFileBytes / PageBytes);
+            KeepLogOnClose(connection, keep: false);
+        }
+    }
+
+    private static SqliteConnection Configure(string source, SqliteOpenMode mode, Action<SqliteConnection> prepare)
+    {
+        var connection = new SqliteConnection(new SqliteConnectionStringBuilder
+        {
+            DataSource = source, Mode = mode, Pooling = false, DefaultTimeout = BusySeconds
+        }.ConnectionString);
+        try
+        {
+            connection.Open();
+            prepare(connection);
             return connection;
         }
         catch
@@ -74,6 +164,16 @@ internal static class SqliteFileOpener
             connection.Dispose();
             throw;
         }
+    }
+
+    private static void KeepLogOnClose(SqliteConnection connection, bool keep) =>
+        SqliteException.ThrowExceptionForRC(raw.sqlite3_db_config(connection.Handle, NoCheckpointOnClose, keep ? 1 : 0, out _), connection.Handle);
+
+    // Possible only before the first page is written.
+    private static void PrepareShrinking(SqliteConnection connection, SqliteLayout layout)
+    {
+        if (layout.Shrinks && connection.Pragma("page_count") == 0)
+            connection.Pragma("auto_vacuum", FileShrinker.Incremental);
     }
 
     // SQLite would create the file world-readable. Its log inherits the file's permissions.
@@ -103,6 +203,8 @@ internal static class SqliteFileOpener
         if (version > layout.Version)
             throw new RecordStorageException(
                 $"'{file}' has layout {version}, but this version supports only layouts up to {layout.Version}; upgrade, or move the file away to start with an empty one");
+        if (owner != 0 && version <= 0)
+            throw new SqliteException("it has no layout number", SqliteFaults.Corrupt);
     }
 
     private static void EnsureSchema(SqliteConnection connection, SqliteLayout layout)
@@ -120,47 +222,19 @@ internal static class SqliteFileOpener
         layout.Migrate?.Invoke(connection);
     }
 
-    // Moves the file and its log, under names that SQLite still pairs.
-    private static string SetAside(string file)
-    {
-        for (var n = 1; ; n++)
-        {
-            string aside = string.Create(CultureInfo.InvariantCulture, $"{file}.damaged-{n}");
-            if (File.Exists(aside) || File.Exists($"{aside}-wal"))
-                continue;
-            try
-            {
-                PrivateFiles.Move(file, aside);
-                if (File.Exists($"{file}-wal"))
-                    PrivateFiles.Move($"{file}-wal", $"{aside}-wal");
-                File.Delete($"{file}-shm");
-                return aside;
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                throw new RecordStorageException($"'{file}' is damaged and cannot be moved to '{aside}' ({error.Message}); move it away", error);
-            }
-        }
-    }
-
+    // Unlike quick_check, this finds the rows that a damaged index hides.
     private static void CheckIntegrity(SqliteConnection connection)
     {
-        using SqliteCommand command = connection.Command("PRAGMA quick_check(1)");
-        if (command.ExecuteScalar() as string is not "ok" and var fault)
-            throw new SqliteException(fault, SqliteFaults.Corrupt);
+        using SqliteCommand command = connection.Command("PRAGMA integrity_check(1)");
+        if ($"{command.ExecuteScalar()}".Split('\n')[^1] is not "ok" and var fault)
+            throw new SqliteException(fault[..Math.Min(fault.Length, MaxFaultLength)], SqliteFaults.Corrupt);
     }
-}
 
-/// <summary>The schema of a PeerPigeon SQLite file.</summary>
-/// <param name="ApplicationId">Identifies the file type.</param>
-/// <param name="Version">The schema version.</param>
-/// <param name="Content">A one-word description of the content, for messages.</param>
-/// <param name="Statements">The statements that create the tables.</param>
-internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements)
-{
-    /// <summary>Moves any rows of an earlier layout into the new tables. It runs at every start, so that it resumes after a crash.</summary>
-    public Action<SqliteConnection>? Migrate { get; init; }
-
-    /// <summary>Whether a new file is prepared for a <see cref="FileShrinker"/>.</summary>
-    public bool Shrinks { get; init; }
+    // The text of the schema has no checksum.
+    private static void CheckTables(SqliteConnection connection, SqliteLayout layout)
+    {
+        bool isCurrent = connection.Pragma("user_version") == layout.Version;
+        foreach (SqliteTable table in layout.Tables.Where(table => (isCurrent && table.CreateOnDemand is null) || connection.HasTable(table.Name)))
+            connection.Execute($"SELECT {table.Columns} FROM {table.Name} LIMIT 0");
+    }
 }

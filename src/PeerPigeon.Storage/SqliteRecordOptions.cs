@@ -38,4 +38,7 @@ public sealed record SqliteRecordOptions
         get;
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxPending must be positive");
     } = 16_384;
+
+    /// <summary>The time without a commit after which the log is merged into the file.</summary>
+    internal TimeSpan IdleDelay { get; init; } = TimeSpan.FromSeconds(3);
 }

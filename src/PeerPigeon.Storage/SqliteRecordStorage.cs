@@ -18,14 +18,15 @@ public sealed class SqliteRecordStorage : IRecordStorage
     private readonly SqliteRecordOptions _options;
     private long _unreadable;
 
-    private SqliteRecordStorage(RecordWriter writer, SqliteRecordOptions options, string? warning)
+    private SqliteRecordStorage(RecordWriter writer, SqliteRecordOptions options, LossReport losses, string? warning)
     {
         _writer = writer;
         _options = options;
+        Losses = losses;
         Warning = warning;
     }
 
-    /// <summary>A warning that the file was damaged, with the path it was moved to; null if it was intact.</summary>
+    /// <summary>A warning that the file was damaged, with the path of the original; null if it was intact.</summary>
     public string? Warning { get; }
 
     /// <summary>The counters of this file. The <c>peerpigeon.dht.store</c> metrics sum them over all files of the process.</summary>
@@ -33,6 +34,9 @@ public sealed class SqliteRecordStorage : IRecordStorage
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _writer.Fault;
+
+    /// <inheritdoc cref="LossReport" />
+    internal LossReport Losses { get; }
 
     /// <summary>Opens or creates the file, and deletes the records that have expired by <paramref name="now"/>.</summary>
     /// <param name="file">The path of the file. Its directory must exist.</param>
@@ -44,9 +48,11 @@ public sealed class SqliteRecordStorage : IRecordStorage
         ArgumentException.ThrowIfNullOrEmpty(file);
         ArgumentNullException.ThrowIfNull(options);
         string path = Path.GetFullPath(file);
-        var writer = new RecordWriter(path);
-        string? warning = await writer.StartAsync(() => (RecordFile.Open(path, options, out string? found), found));
-        var storage = new SqliteRecordStorage(writer, options, warning);
+        var writer = new RecordWriter(path, options.IdleDelay);
+        string? warning = null;
+        LossReport losses = new(path, loss => warning = loss);
+        await writer.StartAsync(() => RecordFile.Open(path, options, losses));
+        var storage = new SqliteRecordStorage(writer, options, losses, warning);
         try
         {
             await writer.ReadAsync(opened =>
@@ -84,6 +90,10 @@ public sealed class SqliteRecordStorage : IRecordStorage
 
     /// <summary>Completes the requested commits, and closes the file.</summary>
     public async ValueTask DisposeAsync() => await _writer.CloseAsync();
+
+    /// <summary>Takes a snapshot behind all commits requested so far.</summary>
+    /// <exception cref="RecordStorageException">The file cannot be read, or is closed.</exception>
+    internal Task<DatabaseSnapshot> TakeSnapshotAsync() => _writer.ReadAsync(file => file.Database.TakeSnapshot());
 }
 
 /// <summary>The write and error counters of a record file since it was opened.</summary>

@@ -7,10 +7,10 @@ namespace PeerPigeon.Storage.Tests;
 public class DamageTests
 {
     [Theory]
-    [InlineData("noise")]
-    [InlineData("cut")]
-    [InlineData("page")]
-    public async Task A_damaged_file_is_set_aside_and_a_new_one_begins(string damage)
+    [InlineData("noise", 0)]
+    [InlineData("cut", 60)]
+    [InlineData("page", 200)]
+    public async Task A_damaged_file_is_salvaged_and_kept(string damage, int atLeast)
     {
         using var directory = new StorageDirectory();
         await FillAsync(directory);
@@ -33,10 +33,10 @@ public class DamageTests
         (string? warning, string[] records) = await directory.ReopenAsync();
 
         Assert.Contains($"{directory.File}.damaged-1", warning, StringComparison.Ordinal);
-        Assert.Empty(records);
+        Assert.InRange(records.Length, atLeast, 200);
         Assert.Equal(damaged, File.ReadAllBytes($"{directory.File}.damaged-1"));
 
-        await FillAsync(directory);
+        Assert.Null((await directory.ReopenAsync()).Warning);
         File.WriteAllText(directory.File, "again");
         Assert.Contains(".damaged-2", (await directory.ReopenAsync()).Warning, StringComparison.Ordinal);
     }

@@ -82,8 +82,9 @@ public sealed class PrivateFilesTests : IDisposable
     [InlineData(DiskSync.Normal, "checkpoint_fullfsync", 1)]
     public void SQLite_is_configured_to_flush_the_drive_cache_on_macOS(DiskSync sync, string pragma, long value)
     {
-        using SqliteConnection connection = SqliteFileOpener.Open(_root.File, new(7, 1, "rows"), new() { Sync = sync }, out _);
-        using SqliteCommand command = connection.CreateCommand();
+        using SqliteDatabase database =
+            SqliteFileOpener.Open(_root.File, new(7, 1, "rows") { Tables = [] }, new() { Sync = sync }, new(_root.File, Assert.Fail));
+        using SqliteCommand command = database.Connection.CreateCommand();
         command.CommandText = $"PRAGMA {pragma}";
 
         Assert.Equal(value, command.ExecuteScalar());

@@ -15,7 +15,7 @@ internal sealed class StorageDirectory : IDisposable
     public string File => System.IO.Path.Combine(Path, SqliteRecordStorage.FileName);
 
     public Task<SqliteRecordStorage> OpenAsync(SqliteRecordOptions? options = null, DateTimeOffset? now = null) =>
-        SqliteRecordStorage.OpenAsync(File, options ?? new() { Sync = DiskSync.Normal }, now ?? Now);
+        SqliteRecordStorage.OpenAsync(File, options ?? new() { Sync = DiskSync.Normal, IdleDelay = Timeout.InfiniteTimeSpan }, now ?? Now);
 
     public static ValueTask<IRecordStore> StoreAsync(SqliteRecordStorage storage, NetworkName? network = null, int slice = 0, int slices = 1) =>
         storage.OpenAsync(new(network ?? Work), new(), Now, slice, slices);

@@ -88,6 +88,13 @@ public sealed record MeshStatus
     /// </summary>
     public IReadOnlyDictionary<string, int> WaitingInOtherNetworks { get; init; } = ImmutableDictionary<string, int>.Empty;
 
+    /// <summary>
+    /// Damage to the state directory that may have cost data, each with its time, its file and what was kept. The list survives restarts, until
+    /// <see cref="IPeerPigeonMesh.ClearStorageLossesAsync"/> empties it.
+    /// </summary>
+    /// <remarks>A change raises no event.</remarks>
+    public ImmutableArray<string> StorageLosses { get; init; } = [];
+
     /// <summary>The TCP ports that this peer exposes or forwards.</summary>
     public ImmutableArray<Port> Ports { get; init; } = [];
 

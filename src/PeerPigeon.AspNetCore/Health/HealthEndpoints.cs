@@ -27,11 +27,7 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
             body["detail"] = ready.Detail;
             body["hub"] = ready.HasHub;
             body["links"] = ready.Links;
-            body["storage"] = new JObject
-            {
-                ["status"] = ready.StorageFault is not null ? "failing" : ready.StorageShortage is not null ? "nearly-full" : "ok",
-                ["detail"] = ready.StorageFault ?? ready.StorageShortage,
-            };
+            body["storage"] = new JObject { ["status"] = ready.Storage.Status, ["detail"] = ready.Storage.Detail };
             QueueHealth queues = health.Queues();
             body["queue"] = new JObject(
                 new JProperty("status", queues.Warning is null ? "ok" : "warning"), new JProperty("detail", queues.Warning),

@@ -13,6 +13,14 @@ internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, i
 {
     /// <summary>A warning that the document store is nearly full; null if it is not.</summary>
     public string? StorageShortage { get; init; }
+
+    /// <summary>The latest loss that no operator has cleared; null if there is none.</summary>
+    public string? StorageLoss { get; init; }
+
+    /// <summary>The most urgent problem of the storage.</summary>
+    public (string Status, string? Detail) Storage => StorageFault is not null ? ("failing", StorageFault)
+        : StorageLoss is not null ? ("damaged", StorageLoss)
+        : (StorageShortage is null ? "ok" : "nearly-full", StorageShortage);
 }
 
 /// <summary>Checks the liveness and readiness of one mesh. Both checks tolerate brief interruptions.</summary>
@@ -75,6 +83,7 @@ internal sealed class MeshHealth
         return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
         {
             StorageShortage = MeshProbe.StorageShortageOf(_mesh),
+            StorageLoss = status.StorageLosses.Max(StringComparer.Ordinal),      // each begins with its time
         };
     }
 

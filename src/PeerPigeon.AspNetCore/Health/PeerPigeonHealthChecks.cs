@@ -15,7 +15,7 @@ public static class PeerPigeonHealthChecks
 
     /// <summary>
     /// Adds two checks: <c>peerpigeon-live</c>, tagged <see cref="LiveTag"/>, and <c>peerpigeon-ready</c>, tagged <see cref="ReadyTag"/>, which is
-    /// degraded while storage is nearly full or writes to disk fail, and while a queue is nearly full or has dead letters. Its data has the
+    /// degraded while storage is nearly full, failing or damaged, and while a queue is nearly full or has dead letters. Its data has the
     /// depth of the durable queues.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
@@ -47,7 +47,7 @@ public static class PeerPigeonHealthChecks
         {
             MeshReadiness ready = health.Ready();
             QueueHealth queues = health.Queues();
-            string? trouble = ready.StorageFault ?? ready.StorageShortage ?? queues.Warning;
+            string? trouble = ready.Storage.Detail ?? queues.Warning;
             var data = queues.Figures.ToDictionary(figure => $"queue.{figure.Name}", figure => (object)(figure.Value ?? 0), StringComparer.Ordinal);
             return Task.FromResult(
                 !ready.IsReady ? new(context.Registration.FailureStatus, ready.Detail, data: data)

@@ -43,6 +43,7 @@ internal static partial class MeshJson
         ["onDemandLinkCount"] = status.OnDemandLinkCount,
         ["lanPeerCount"] = status.LanPeerCount,
         ["waitingInOtherNetworks"] = new JObject(status.WaitingInOtherNetworks.Select(network => new JProperty(network.Key, network.Value))),
+        ["storageLosses"] = new JArray(status.StorageLosses),
         ["ports"] = new JArray(status.Ports.Select(Of)),
         ["traffic"] = new JObject
         {

@@ -97,6 +97,7 @@ internal sealed partial class NodeApiEndpoints
         },
         .. DocumentRoutes().Concat(CollectionRoutes()).Select(WithBucket),
         .. StoreRoutes(),
+        .. StateRoutes(),
         new("PUT", "/api/network", "Choose the home network", async http =>
             await OkAsync(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
         {
@@ -149,7 +150,7 @@ internal sealed partial class NodeApiEndpoints
         {
             IsOpen = true,
             Description = $"503 before the first connection, after {MeshHealth.Grace.TotalSeconds:0} s without one, after a disconnect, "
-                + "and while documents are syncing. A full disk shows in `storage`, and failed messages in `queue`. Neither affects readiness.",
+                + "and while documents are syncing. A full disk or a loss shows in `storage`, and failed messages in `queue`. Neither affects readiness.",
             Responses = [(200, typeof(ReadyBody), Json), (503, typeof(ReadyBody), Json)],
         },
         new("GET", "/metrics", "Get metrics in Prometheus text format", MetricsAsync) { Responses = [(200, typeof(string), "text/plain")] },

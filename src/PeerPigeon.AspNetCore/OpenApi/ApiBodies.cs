@@ -32,6 +32,7 @@ internal sealed record StatusBody(
     [property: Description("Open links for busy sessions and streams. They are not included in connectedCount.")] int OnDemandLinkCount,
     [property: Description("Members that this peer reaches through LAN discovery; null if that is off.")] int? LanPeerCount,
     [property: Description("Durable messages that wait in former home networks, by network.")] Dictionary<string, int> WaitingInOtherNetworks,
+    [property: Description("Damage to the state directory that may have cost data, until it is cleared.")] string[] StorageLosses,
     [property: Description("The TCP ports that this peer exposes or forwards.")] PortBody[] Ports,
     [property: Description("Bytes since the peer started, by purpose.")] TrafficBody Traffic,
     [property: Description("The fallback state.")] FallbackBody Fallback,
@@ -235,8 +236,8 @@ internal sealed record ReadyBody(
 
 [Description("The state of the record and document stores.")]
 internal sealed record StorageBody(
-    [property: Description("ok, nearly-full or failing.")] string Status,
-    [property: Description("What is nearly full, or why the last write failed.")] string? Detail);
+    [property: Description("ok, nearly-full, damaged (a loss has not been cleared) or failing.")] string Status,
+    [property: Description("What is nearly full, the latest loss, or why the last write failed.")] string? Detail);
 
 [Description("An error (RFC 9457).")]
 internal sealed record ProblemBody(

@@ -93,6 +93,8 @@ internal static class ApiDescriptions
         // The generator keeps one response per status, and omits a media type that has no schema.
         if (route.Responses[0].Media == ServerSentEvents.MediaType || route.Query.Any(parameter => parameter.Name == "watch"))
             (response.Content ??= new Dictionary<string, OpenApiMediaType>())[ServerSentEvents.MediaType] = new();
+        if (route.Responses[0].Media == NodeApiEndpoints.BackupMediaType)
+            (response.Content ??= new Dictionary<string, OpenApiMediaType>())[NodeApiEndpoints.BackupMediaType] = new();
         if (route.Responses[0].Shape == typeof(DocumentBody))
         {
             (response.Headers ??= new Dictionary<string, IOpenApiHeader>())["ETag"] =

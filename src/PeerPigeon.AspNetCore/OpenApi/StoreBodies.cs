@@ -66,6 +66,9 @@ internal sealed record PrunedBody(
 [Description("The result of ending compatibility mode.")]
 internal sealed record CompatibilityEndedBody([property: Description("False if the mode was already off.")] bool Ended);
 
+[Description("The result of clearing the storage losses.")]
+internal sealed record LossesClearedBody([property: Description("The losses that were listed.")] string[] Cleared);
+
 [Description("One map, set or counter; or all documents of one owner, all shared documents, or all tombstones.")]
 internal sealed record StoreShareBody(
     [property: Description("document, map, set, counter or removal.")] string Kind,

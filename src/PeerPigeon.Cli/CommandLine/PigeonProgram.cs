@@ -29,7 +29,7 @@ internal static class PigeonProgram
         ("members", MembersCommand.Create), ("pub", PublishCommand.Create), ("sub", SubscribeCommand.Create), ("ask", AskCommand.Create),
         ("queue", QueueCommand.Create),
         ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
-        ("connect", ConnectCommand.Create),
+        ("connect", ConnectCommand.Create), ("backup", BackupCommand.Create), ("restore", BackupCommand.CreateRestore),
         ("init", InitCommand.Create), ("invite", InviteCommand.Create), ("roles", MemberCommands.CreateRoles), ("policy", PolicyCommand.Create),
         ("remove", MemberCommands.CreateRemove), ("roster", MemberCommands.CreateRoster), ("recover", InitCommand.CreateRecover),
         ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), (ClientsVerb.Name, ClientsCommand.Create),

@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>Checks that a running peer responds, and reports the privacy of its network, unreachable peers and faulty paths.</summary>
+/// <summary>Checks that a running peer responds, and reports its privacy, storage losses, unreachable peers and faulty paths.</summary>
 internal static class NodeChecks
 {
     private const string Check = "node";
@@ -20,7 +20,7 @@ internal static class NodeChecks
         {
             using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, env), env.Variable(NodeUrl.TokenVariable), stop);
             JObject status = await node.GetAsync("api/status", ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String));
-            return [Privacy(status), .. Connectivity(status), .. PathFaults(await node.ListAsync("api/peers?all=true"))];
+            return [Privacy(status), .. Losses(status), .. Connectivity(status), .. PathFaults(await node.ListAsync("api/peers?all=true"))];
         }
         catch (CliException refused)
         {
@@ -44,6 +44,9 @@ internal static class NodeChecks
             ? Finding.Ok(Check, $"the network {home} is {NodeJson.Text(privacy)}")
             : Finding.Warning(Check, $"the peer in {home} does not report who can read its messages: it runs version 0.1.0", "update it");
     }
+
+    private static IEnumerable<Finding> Losses(JObject status) => (status["storageLosses"] as JArray ?? []).Select(loss =>
+        Finding.Warning(Check, NodeJson.Text(loss), "check the disk, send again what is missing, and run pigeon store clear-losses"));
 
     private static IEnumerable<Finding> Connectivity(JObject status) => NodeJson.Objects(status["unreachablePeers"]).Select(peer =>
         Finding.Warning(Check, $"no link to {NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}", NodeJson.Text(peer["remedy"])));

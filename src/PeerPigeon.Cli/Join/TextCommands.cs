@@ -279,6 +279,8 @@ internal sealed class TextCommands
             + (status.LanPeerCount is { } lanPeers ? $", found in the LAN: {lanPeers}" : ""));
         foreach ((string network, int waiting) in status.WaitingInOtherNetworks)
             _show($"waiting for a return to {Printable.Of(network)}: {Counted.Of(waiting, "durable message")}");
+        foreach (string loss in status.StorageLosses)
+            _show($"damaged storage: {Printable.Of(loss)}");
         if (status.Tags.Count > 0)
             _show($"Tags: {string.Join(", ", ListedMember.Format(status.Tags))}");
         _show($"The network is {status.Privacy}.");

@@ -79,15 +79,28 @@ internal sealed class NodeClient : IDisposable
 
     /// <summary>Opens a server-sent event stream. The subscription is active when this completes.</summary>
     /// <returns>The events. The sequence ends only with an error, when the peer closes the stream.</returns>
-    public async Task<IAsyncEnumerable<JObject>> OpenAsync(string path)
+    public async Task<IAsyncEnumerable<JObject>> OpenAsync(string path) => ReadAsync(path, await BeginAsync(path, "text/event-stream", "no events"));
+
+    /// <summary>Copies a response of any size to a stream.</summary>
+    /// <exception cref="IOException">The stream cannot be written.</exception>
+    public async Task DownloadAsync(string path, string mediaType, Stream destination)
     {
-        HttpResponseMessage response = await TryAsync(path, () => _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, _stop));
-        if (response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == "text/event-stream")
-            return ReadAsync(path, response);
-        using (response)
+        using HttpResponseMessage response = await BeginAsync(path, mediaType, $"no {mediaType}");
+        Stream content = await response.Content.ReadAsStreamAsync(_stop);
+        var buffer = new byte[1 << 16];
+        while (await ReceiveAsync() is > 0 and var count)
+            await destination.WriteAsync(buffer.AsMemory(0, count), _stop);
+
+        async Task<int> ReceiveAsync()
         {
-            string text = Encoding.UTF8.GetString(await TryAsync(path, () => response.Content.ReadAsByteArrayAsync(_stop)));
-            throw response.IsSuccessStatusCode ? NotAPeerApi(path, "no events") : Refused(path, response, text);
+            try
+            {
+                return await NextAsync(content.ReadAsync(buffer, _stop).AsTask());
+            }
+            catch (IOException)
+            {
+                throw Failed($"the download from {Node} broke off, and nothing was written; check that the peer runs and has disk space, and try again");
+            }
         }
     }
 
@@ -157,7 +170,7 @@ internal sealed class NodeClient : IDisposable
         using (response)
         {
             LineReader lines = new(await response.Content.ReadAsStreamAsync(_stop), MaxAnswerBytes);
-            while (await NextAsync(lines) is { Kind: not LineKind.End } line)
+            while (await NextAsync(lines.ReadAsync(_stop)) is { Kind: not LineKind.End } line)
             {
                 if (line.Kind == LineKind.TooLong)
                     throw NotAPeerApi(path, "an unterminated line");
@@ -169,11 +182,23 @@ internal sealed class NodeClient : IDisposable
         throw Failed($"{Node} ended the stream; is the peer still running?");
     }
 
-    private async Task<InputLine> NextAsync(LineReader lines)
+    private async Task<HttpResponseMessage> BeginAsync(string path, string mediaType, string otherwise)
+    {
+        HttpResponseMessage response = await TryAsync(path, () => _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, _stop));
+        if (response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == mediaType)
+            return response;
+        using (response)
+        {
+            string text = Encoding.UTF8.GetString(await TryAsync(path, () => response.Content.ReadAsByteArrayAsync(_stop)));
+            throw response.IsSuccessStatusCode ? NotAPeerApi(path, otherwise) : Refused(path, response, text);
+        }
+    }
+
+    private async Task<T> NextAsync<T>(Task<T> read)
     {
         try
         {
-            return await lines.ReadAsync(_stop).WaitAsync(IdleTimeout, _stop);
+            return await read.WaitAsync(IdleTimeout, _stop);
         }
         catch (TimeoutException)
         {
@@ -245,8 +270,9 @@ internal sealed class NodeClient : IDisposable
             if (JsonText.Parse(text) is JObject problem && NodeJson.Raw(problem["code"]) is { } code)
             {
                 return code == MeshErrors.Unauthorized
-                    ? Failed(path.StartsWith("api/roster/", StringComparison.Ordinal)
-                        ? $"administration needs a token: run {Node} with --http-token-file, and set that token in {NodeUrl.TokenVariable} ({code})"
+                    ? Failed(path is "api/backup" || path.StartsWith("api/roster/", StringComparison.Ordinal)
+                        ? $"{(path is "api/backup" ? "a backup" : "administration")} needs a token: run {Node} with --http-token-file, "
+                            + $"and set that token in {NodeUrl.TokenVariable} ({code})"
                         : $"{Node} requires a valid token; set it in {NodeUrl.TokenVariable} ({code})")
                     : Failed($"{Printable.Of(NodeJson.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})", code);
             }

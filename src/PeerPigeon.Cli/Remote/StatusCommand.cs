@@ -76,6 +76,8 @@ internal static class StatusCommand
                 : Array.Empty<(string, string)>(),
             .. (status["waitingInOtherNetworks"] as JObject ?? []).Properties().Select(network => ("waiting", env.Colors.Warning(
                 $"durable messages in {Printable.Of(network.Name)}: {NodeJson.Number(network.Value)}. To deliver them, return to that network"))),
+            .. (status["storageLosses"] as JArray ?? []).Select(loss => ("loss", env.Colors.Warning(
+                $"{NodeJson.Text(loss)}. To clear it, run pigeon store clear-losses"))),
             .. NodeJson.Objects(status["ports"]).Select(Port),
             .. unlinked.Take(MaxUnreachable).Select(peer => ("no link", env.Colors.Warning(
                 $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),

@@ -8,7 +8,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The subcommands that report and reclaim space: usage, prune and end-compatibility.
+// The subcommands that report and reclaim space: usage, prune, end-compatibility and clear-losses.
 internal static partial class StoreCommand
 {
     private const int MaxKeepersShown = 8;
@@ -60,6 +60,9 @@ internal static partial class StoreCommand
         NodeVerb.Sub(
             "store", "end-compatibility", "Declare that all members of version 0.2.0 have been upgraded or retired.", env, EndCompatibilityAsync,
             [], [], ["pigeon store end-compatibility"], ["One compatibility-ended line: ended (false: the mode was off)."]),
+        NodeVerb.Sub(
+            "store", "clear-losses", "Stop reporting the storage losses that pigeon status lists.", env, ClearLossesAsync,
+            [], [], ["pigeon store clear-losses"], ["One losses-cleared line: cleared (a list of texts)."]),
     ];
 
     private static async Task UsageAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -134,6 +137,19 @@ internal static partial class StoreCommand
             env.WriteEvent("compatibility-ended", answer);
         else
             env.Out.WriteLine(NodeJson.Flag(answer["ended"]) ? "compatibility mode has ended" : "compatibility mode was off");
+    }
+
+    private static async Task ClearLossesAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JObject answer = await node.DeleteAsync("api/store/losses", ("cleared", JTokenType.Array));
+        if (parsed.GetValue(NodeUrl.Json))
+        {
+            env.WriteEvent("losses-cleared", answer);
+            return;
+        }
+
+        foreach (string line in answer["cleared"]!.Select(loss => $"cleared: {NodeJson.Text(loss)}").DefaultIfEmpty("no losses were reported"))
+            env.Out.WriteLine(line);
     }
 
     private static string Describe(JObject bucket)

@@ -82,7 +82,7 @@ public sealed class MeshEventLineTests : IDisposable
             ["peerId", "connected", "signalingUrl", "networkName", "originalNetworkName", "isInFallbackMode", "allowGlobalFallback", "connectedCount", "totalPeerCount",
                 "minPeers", "maxPeers", "discoveredCount", "autoConnect", "autoDiscovery", "evictionStrategy", "xorRouting", "name", "tags",
                 "nodeType", "isPrivate", "privacy", "dtls", "onDemandLinkCount", "lanPeerCount", "waitingInOtherNetworks",
-                "ports", "traffic", "fallback", "hub", "unreachablePeers"],
+                "storageLosses", "ports", "traffic", "fallback", "hub", "unreachablePeers"],
             status.Properties().Select(property => property.Name));
         Assert.Equal(
             ["state", "homePeers", "unreachableHomePeers", "since", "nextCheck"], ((JObject)status["fallback"]!).Properties().Select(property => property.Name));

@@ -12,15 +12,21 @@ internal static class DocumentMigration
 
     private const int BatchBytes = 512 * 1024;
 
+    /// <summary>The table of layout 1. It has no checksums, so the signatures decide which salvaged rows stay.</summary>
+    public static SqliteTable Table { get; } = new(
+        "documents", "network, number, pending, written, proof, signer, entry", row => row is [string, long, long, long, long, string or null, byte[]])
+    {
+        HasRowid = false,
+        CreateOnDemand = "CREATE TABLE documents (network TEXT NOT NULL, number INTEGER NOT NULL, pending INTEGER NOT NULL, "
+            + "written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, entry BLOB NOT NULL, PRIMARY KEY (network, number)) WITHOUT ROWID",
+    };
+
     // Rows move in small transactions, each of which reuses the pages that the one before has freed, so a nearly full disk suffices.
     // They get no index here: the mesh adds it, after it has checked their signatures again.
     public static void Run(SqliteConnection connection)
     {
-        using (SqliteCommand exists = connection.Command("SELECT 1 FROM sqlite_schema WHERE name = 'documents'"))
-        {
-            if (exists.ExecuteScalar() is null)
-                return;
-        }
+        if (!connection.HasTable(Table.Name))
+            return;
 
         connection.CreateFunction<long, long, string?, byte[], long>("checksum", DocumentLayout.ChecksumOf, isDeterministic: true);
         while (FindEndOfBatch(connection) is var (network, number))
@@ -33,10 +39,22 @@ internal static class DocumentMigration
                 transaction.Commit();
             }
 
-            connection.TryCheckpoint();
+            TryCheckpoint(connection);
         }
 
         connection.Execute("DROP TABLE documents");
+    }
+
+    private static void TryCheckpoint(SqliteConnection connection)
+    {
+        try
+        {
+            connection.Pragma("wal_checkpoint(RESTART)");
+        }
+        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
+        {
+            // The log stays valid, and the next commit reports the lack of space.
+        }
     }
 
     private static (object Network, object Number)? FindEndOfBatch(SqliteConnection connection)

@@ -24,6 +24,13 @@ internal sealed class RosterFiles(string directory) : IRosterStore
 
     public static bool ExistIn(string? directory) => directory is not null && File.Exists(Path.Combine(directory, ProfileName));
 
+    /// <summary>The length of a log without a record that is still being appended.</summary>
+    public static int IntactLength(ReadOnlyMemory<byte> log)
+    {
+        Split(log, out int end);
+        return end;
+    }
+
     public string? ReadProfile() => File.Exists(_profile) ? File.ReadAllText(_profile) : null;
 
     public void WriteProfile(string json) => StateFiles.Write(_profile, Encoding.UTF8.GetBytes(json), replace: true);
@@ -34,14 +41,7 @@ internal sealed class RosterFiles(string directory) : IRosterStore
         ReadOnlyMemory<byte> all = File.Exists(_log) ? File.ReadAllBytes(_log) : default;
         if (all.Span.StartsWith(Magic[..^2]) && all.Length >= Magic.Length && all.Span[Magic.Length - 2] is > (byte)'1' and <= (byte)'9')
             throw new InvalidDataException($"'{_log}' was written by a later version; upgrade this peer");
-        List<ReadOnlyMemory<byte>> records = [];
-        int position = all.Span.StartsWith(Magic) ? Magic.Length : 0;
-        while (position > 0 && ReadRecord(all[position..]) is { } record)
-        {
-            records.Add(record);
-            position += HeadBytes + record.Length;
-        }
-
+        List<ReadOnlyMemory<byte>> records = Split(all, out int position);
         _length = position;
         if (position < all.Length)
         {
@@ -83,6 +83,19 @@ internal sealed class RosterFiles(string directory) : IRosterStore
         {
             throw new IOException(error.Message, error);
         }
+    }
+
+    private static List<ReadOnlyMemory<byte>> Split(ReadOnlyMemory<byte> log, out int end)
+    {
+        List<ReadOnlyMemory<byte>> records = [];
+        end = log.Span.StartsWith(Magic) ? Magic.Length : 0;
+        while (end > 0 && ReadRecord(log[end..]) is { } record)
+        {
+            records.Add(record);
+            end += HeadBytes + record.Length;
+        }
+
+        return records;
     }
 
     private static ReadOnlyMemory<byte>? ReadRecord(ReadOnlyMemory<byte> rest)

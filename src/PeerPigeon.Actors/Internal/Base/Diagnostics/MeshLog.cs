@@ -22,8 +22,8 @@ public static class MeshLog
         new(1003, nameof(PreferencesNotWritten)), LogLevel.WarningLevel,
         "The state directory '{Directory}' cannot be written: {Error}; free space there, or check its permissions");
 
-    /// <summary>The record file or the document file was damaged.</summary>
-    /// <remarks>No action is needed: other members restore the data that they hold.</remarks>
+    /// <summary>The record file or the document file was damaged, and data may be lost; repeated at each start until it is cleared.</summary>
+    /// <remarks>Check the disk, send again what is missing, and run <c>pigeon store clear-losses</c>.</remarks>
     public static readonly LogLine RecordsDamaged = new(new(1004, nameof(RecordsDamaged)), LogLevel.WarningLevel, "{Problem}");
 
     /// <summary>The application's handler queue is full, so events are dropped.</summary>

@@ -18,6 +18,8 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerState : IDisposable
 {
+    internal const string KeyFileName = "peer.json", PreferencesFileName = "preferences.json", LockFileName = "lock";
+
     private const int KeyVersion = 1;
 
     private readonly FileStream _lock;
@@ -27,7 +29,7 @@ public sealed class PeerState : IDisposable
     {
         _lock = @lock;
         Key = key;
-        _preferencesFile = Path.Combine(directory, "preferences.json");
+        _preferencesFile = Path.Combine(directory, PreferencesFileName);
     }
 
     /// <summary>The peer's key.</summary>
@@ -47,12 +49,11 @@ public sealed class PeerState : IDisposable
     public static PeerState Open(string directory)
     {
         string full = Path.GetFullPath(directory);
-        PrivateFiles.CreateDirectory(full);
-        FileStream lockFile = AcquireLock(full);
+        FileStream lockFile = Lock(full);
         EcdsaPeerKey? key = null;
         try
         {
-            key = LoadOrCreate(Path.Combine(full, "peer.json"));
+            key = LoadOrCreate(Path.Combine(full, KeyFileName));
             var state = new PeerState(lockFile, key, full);
             state.LoadPreferences();
             return state;
@@ -85,11 +86,42 @@ public sealed class PeerState : IDisposable
         _lock.Dispose();
     }
 
+    /// <summary>Creates and locks a directory, and completes a restore that was interrupted there.</summary>
+    internal static FileStream Lock(string directory)
+    {
+        PrivateFiles.CreateDirectory(directory);
+        FileStream lockFile = AcquireLock(directory);
+        try
+        {
+            StateRestore.Finish(directory);
+            return lockFile;
+        }
+        catch
+        {
+            lockFile.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>The id of the key in a directory; null if it has no readable key.</summary>
+    internal static PeerId? FindKeyId(string directory)
+    {
+        try
+        {
+            using EcdsaPeerKey key = Load(Path.Combine(directory, KeyFileName));
+            return key.Id;
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
     private static FileStream AcquireLock(string directory)
     {
         try
         {
-            return new(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return new(Path.Combine(directory, LockFileName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException error) when (error.HResult is EAgain or EAgainOnMac or SharingViolation)
         {

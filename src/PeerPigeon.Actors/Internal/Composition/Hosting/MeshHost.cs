@@ -182,11 +182,12 @@ internal sealed class MeshHost
                     Path.Combine(directory, SqliteRecordStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes },
                     TimeProvider.System.GetUtcNow());
-                if (_records.Warning is { } damaged)
-                    MeshLog.RecordsDamaged.To(log, damaged);
                 _documents = SqliteDocumentStorage.Of(
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
+                _view.Stores = new(directory, _records, _documents, TimeProvider.System);
+                foreach (string loss in _view.Stores.Losses)
+                    MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
                 if (settings.Lan is not null)
                     _lanFile = new(directory, error => MeshLog.LanTrouble.To(log, $"{LanFile.FileName} cannot be written: {error.Message}"));
                 Mesh.StorageFault = () => _records.Fault ?? _documents.Fault;

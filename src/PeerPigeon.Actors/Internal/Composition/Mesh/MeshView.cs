@@ -117,11 +117,15 @@ public sealed class MeshView
             OnDemandLinkCount = counters.OnDemandLinks.Open.Count,
             Ports = Ports?.Status ?? [],
             WaitingInOtherNetworks = Queue.OtherNetworks.Waiting,
+            StorageLosses = Stores?.Losses ?? [],
         }
         : status;
 
     /// <summary>Null in a simulation.</summary>
     internal ForwardedPorts? Ports { get; set; }
+
+    /// <summary>Null without a state directory, and in a simulation.</summary>
+    internal StateStores? Stores { get; set; }
 
     /// <summary>The state of the document store.</summary>
     internal DocumentsView Documents { get; } = new();

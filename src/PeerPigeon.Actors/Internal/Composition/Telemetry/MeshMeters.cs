@@ -210,6 +210,7 @@ public static class MeshMeters
         Gauge(
             "peerpigeon.dht.store.failing", "{mesh}", "Meshes whose last write of records or documents failed, for example on a full disk",
             mesh => mesh.IsStorageFailing ? 1 : 0);
+        Gauge("peerpigeon.dht.store.losses", "{loss}", "Reports of damaged storage that no operator has cleared", mesh => mesh.StorageLosses);
     }
 
     private static void DefineDocuments()

@@ -40,6 +40,8 @@ internal sealed class MeteredMesh : IDisposable
 
     public bool IsStorageFailing => _isStorageFailing();
 
+    public int StorageLosses => _view.Stores?.Losses.Length ?? 0;
+
     public QueueUsage Queues => _view.Queue.Usage?.Invoke() ?? new([], [], [], 0);
 
     /// <summary>The tag of an addressee's metrics. It never changes, because a counter must not move between time series.</summary>

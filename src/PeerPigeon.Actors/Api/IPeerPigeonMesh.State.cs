@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+public partial interface IPeerPigeonMesh
+{
+    /// <summary>Restores a backup into the state directory of a stopped peer, or into a new one (docs/reference/backups.md).</summary>
+    /// <remarks>
+    /// The whole file is verified first. The state that the directory held moves to <see cref="MeshBackup.PreviousPath"/>, and other files stay.
+    /// If the call fails or is cancelled, the state is unchanged.
+    /// </remarks>
+    /// <param name="file">A file that <see cref="BackUpAsync(string, CancellationToken)"/> or <c>pigeon backup</c> wrote.</param>
+    /// <param name="statePath">The state directory. It is created if necessary. A relative path starts at the current directory.</param>
+    /// <param name="cancellationToken">Cancels the restore.</param>
+    /// <exception cref="InvalidDataException">The file is not a backup, is damaged or incomplete, or is from a later version.</exception>
+    /// <exception cref="IOException">The directory is in use or cannot be written, or the file cannot be read.</exception>
+    static Task<MeshBackup> RestoreAsync(string file, string statePath, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(file);
+        ArgumentException.ThrowIfNullOrWhiteSpace(statePath);
+        return StateRestore.RunAsync(Path.GetFullPath(file), Path.GetFullPath(statePath), cancellationToken);
+    }
+
+    /// <summary>Writes the state directory to a private file, while the peer keeps running (docs/reference/backups.md).</summary>
+    /// <remarks>
+    /// The backup has every write that completed before the call, and the peer's keys, but not the recovery key. An existing file is replaced only
+    /// when the new one is complete and verified. Unless it is a backup that the new one supersedes, it moves to
+    /// <see cref="MeshBackup.PreviousPath"/>.
+    /// </remarks>
+    /// <param name="file">The file. Its directory must exist.</param>
+    /// <param name="cancellationToken">Cancels the backup, which leaves no file behind.</param>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.NoState"/>: the peer has no state directory; <see cref="MeshErrors.StoreFull"/>: a database cannot be opened.
+    /// </exception>
+    /// <exception cref="IOException">The file cannot be written, or the peer stopped meanwhile.</exception>
+    Task<MeshBackup> BackUpAsync(string file, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(file);
+        return BackupTarget.WriteAsync(Path.GetFullPath(file), stream => BackUpAsync(stream, cancellationToken), cancellationToken);
+    }
+
+    /// <summary>Writes a backup to a stream, which stays open and need not be seekable. The backup holds the peer's keys unencrypted.</summary>
+    /// <inheritdoc cref="BackUpAsync(string, CancellationToken)" path="/exception" />
+    Task<MeshBackup> BackUpAsync(Stream destination, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException("this implementation of the mesh has no state directory");
+
+    /// <summary>Empties <see cref="MeshStatus.StorageLosses"/>, once an operator has dealt with them. The damaged files are kept.</summary>
+    /// <returns>The losses that were cleared.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.StoreFull"/>: the state directory cannot be written.</exception>
+    Task<ImmutableArray<string>> ClearStorageLossesAsync(CancellationToken cancellationToken = default) =>
+        Task.FromResult(ImmutableArray<string>.Empty);
+}
+
+/// <summary>A backup that was written or restored.</summary>
+/// <param name="PeerId">The peer whose state it holds.</param>
+/// <param name="Time">When it was taken, on that peer's clock.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record MeshBackup(PeerId PeerId, DateTimeOffset Time)
+{
+    /// <summary>The <see cref="MeshStatus.StorageLosses"/> of the peer at that time.</summary>
+    public ImmutableArray<string> Losses { get; init; } = [];
+
+    /// <summary>Where the file or the state that was in the way is kept; null if nothing was kept.</summary>
+    public string? PreviousPath { get; init; }
+
+    /// <summary>The peer that <see cref="PreviousPath"/> belongs to, if that is another one; otherwise null.</summary>
+    public PeerId? PreviousPeerId { get; init; }
+}

@@ -1,0 +1,109 @@
+using PeerPigeon.Protocol;
+using PeerPigeon.Storage;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Replaces the state files of a directory with those of a backup, and keeps the former ones in a subdirectory.</summary>
+/// <remarks>
+/// The name of the staging directory records the progress. Once it is complete, whatever locks the directory next finishes an interrupted
+/// restore, so that no peer starts with files of two states.
+/// </remarks>
+internal static class StateRestore
+{
+    private const string Extracting = "restore.partial", Complete = "restore.complete", MovingIn = "restore.moving", Former = "restore.former";
+
+    private static readonly string[] Companions = ["", "-wal", "-shm", "-journal", ".salvaged"];
+
+    private static IEnumerable<string> StateFileNames =>
+        BackupArchive.SmallFiles.Concat(BackupArchive.Databases.SelectMany(name => Companions.Select(suffix => name + suffix)));
+
+    public static bool IsStateFile(string name) =>
+        StateFileNames.Append(PeerState.LockFileName).Append("recovery.key").Contains(name, StringComparer.OrdinalIgnoreCase);
+
+    /// <inheritdoc cref="IPeerPigeonMesh.RestoreAsync" />
+    public static async Task<MeshBackup> RunAsync(string file, string directory, CancellationToken stop)
+    {
+        try
+        {
+            await using FileStream source = File.OpenRead(file);
+            MeshBackup backup = await BackupArchive.VerifyAsync(source, stop);
+            await using FileStream exclusive = PeerState.Lock(directory);
+            await StageAsync(source, directory, stop);
+            PeerId? former = PeerState.FindKeyId(directory), restored = PeerState.FindKeyId(Path.Combine(directory, Complete));
+            return backup with { PreviousPath = Finish(directory), PreviousPeerId = former == restored ? null : former };
+        }
+        catch (InvalidDataException error)
+        {
+            throw new InvalidDataException($"nothing was restored from '{file}': {error.Message}; use another backup", error);
+        }
+        catch (UnauthorizedAccessException error)
+        {
+            throw new IOException($"{error.Message.TrimEnd('.')}; restore as the user that runs the peer", error);
+        }
+    }
+
+    /// <summary>Completes a restore that has been staged, or discards a partial one. The caller holds the directory's lock.</summary>
+    /// <returns>The directory with the former state; null if there was none.</returns>
+    public static string? Finish(string directory)
+    {
+        if (Directory.Exists(PathOf(Extracting)))
+            Directory.Delete(PathOf(Extracting), recursive: true);
+        if (Directory.Exists(PathOf(Complete)))
+        {
+            foreach (string name in StateFileNames.Where(name => File.Exists(PathOf(name))))
+            {
+                PrivateFiles.CreateDirectory(PathOf(Former));
+                MoveDurably(PathOf(name), Path.Combine(PathOf(Former), name));
+            }
+
+            Rename(PathOf(Complete), PathOf(MovingIn));
+        }
+
+        if (!Directory.Exists(PathOf(MovingIn)))
+            return null;
+        foreach (string file in Directory.GetFiles(PathOf(MovingIn)))
+            MoveDurably(file, PathOf(Path.GetFileName(file)));
+        string? kept = Directory.Exists(PathOf(Former)) ? StateFiles.FreeName(PathOf("before-restore")) : null;
+        if (kept is not null)
+            Rename(PathOf(Former), kept);
+        Directory.Delete(PathOf(MovingIn));
+        return kept;
+
+        string PathOf(string name) => Path.Combine(directory, name);
+    }
+
+    private static async Task StageAsync(FileStream source, string directory, CancellationToken stop)
+    {
+        string staging = Path.Combine(directory, Extracting);
+        try
+        {
+            PrivateFiles.CreateDirectory(staging);
+            await BackupArchive.ExtractAsync(source, staging, stop);
+            if (PeerState.FindKeyId(staging) is null)
+                throw new InvalidDataException($"its {PeerState.KeyFileName} holds no key that this version can read");
+            Rename(staging, Path.Combine(directory, Complete));
+        }
+        catch (IOException error)
+        {
+            throw new IOException(
+                $"nothing was restored: {error.Message.TrimEnd('.')}; '{directory}' needs {(source.Length >> 20) + 1} MiB of free space", error);
+        }
+        finally
+        {
+            if (Directory.Exists(staging))
+                Directory.Delete(staging, recursive: true);
+        }
+    }
+
+    private static void MoveDurably(string from, string to)
+    {
+        PrivateFiles.Move(from, to);
+        PrivateFiles.FlushDirectoryOf(to);
+    }
+
+    private static void Rename(string from, string to)
+    {
+        PrivateFiles.MoveDirectory(from, to);
+        PrivateFiles.FlushDirectoryOf(to);
+    }
+}

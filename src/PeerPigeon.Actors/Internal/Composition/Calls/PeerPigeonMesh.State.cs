@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+
+namespace PeerPigeon.Actors;
+
+public sealed partial class PeerPigeonMesh
+{
+    /// <inheritdoc />
+    public async Task<MeshBackup> BackUpAsync(Stream destination, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        return await FindStoresAsync(cancellationToken) is { } stores
+            ? await stores.BackUpAsync(PeerId, destination, cancellationToken)
+            : throw new MeshException(MeshErrors.NoState, "this peer has no state directory on a disk to back up; set StatePath or --state");
+    }
+
+    /// <inheritdoc />
+    public async Task<ImmutableArray<string>> ClearStorageLossesAsync(CancellationToken cancellationToken = default) =>
+        (await FindStoresAsync(cancellationToken))?.ClearLosses() ?? [];
+
+    private async Task<StateStores?> FindStoresAsync(CancellationToken cancellationToken)
+    {
+        await _calls.WhenStarted().WaitAsync(cancellationToken);
+        return _view.Ending.Ended.IsCancellationRequested ? throw MeshShutdown.HasEnded() : _view.Stores;
+    }
+}

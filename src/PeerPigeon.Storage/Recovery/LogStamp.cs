@@ -1,0 +1,85 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Microsoft.Data.Sqlite;
+
+namespace PeerPigeon.Storage;
+
+/// <summary>Ties a write-ahead log to the state of the database that it continues. SQLite itself replays any log onto any file.</summary>
+/// <remarks>
+/// The table <c>log_stamp</c> has a random number that changes before each checkpoint, and every log begins with a rewrite of it. A log belongs to
+/// the file if it mentions the file's number. Earlier versions ignore the table, and their logs have no stamp.
+/// </remarks>
+internal static class LogStamp
+{
+    // Magic, previous number, current number, a nonce (SQLite skips a write that changes nothing), checksum.
+    private const int PreviousAt = 16, CurrentAt = 24, NonceAt = 32, ChecksumAt = 40, Bytes = 48;
+
+    private static ReadOnlySpan<byte> Magic => "peerpigeon-log-1"u8;
+
+    public static bool Exists(SqliteConnection connection) => connection.HasTable("log_stamp");
+
+    /// <summary>Begins a log.</summary>
+    public static void Repeat(SqliteConnection connection) => Write(connection, isNewState: false);
+
+    /// <summary>Ends a log, before its checkpoint.</summary>
+    public static void Advance(SqliteConnection connection) => Write(connection, isNewState: true);
+
+    /// <summary>Whether a log belongs to a file that is not open; null if it has no stamp, or that of the file is unreadable.</summary>
+    public static bool? Matches(string file, LogFile log)
+    {
+        HashSet<long> mentioned = [];
+        var page = new byte[SqliteFileOpener.PageBytes];
+        foreach (LogFile.Frame frame in log.Frames.Where(frame => frame.IsIntact))
+        {
+            // The only row of a table is at the end of its page.
+            log.Read(frame, page);
+            if (page is [_, _, _, 0, 1, ..] && Decode(page.AsSpan(^Bytes)) is var (previous, current))
+                mentioned.UnionWith([previous, current]);
+        }
+
+        if (mentioned.Count == 0)
+            return null;
+        try
+        {
+            using SqliteConnection alone = SqliteFileOpener.OpenWithoutLog(file);
+            return Read(alone) is { } number ? mentioned.Contains(number) : null;
+        }
+        catch (SqliteException)
+        {
+            return null;
+        }
+    }
+
+    // A file without the table has the number 0.
+    private static long? Read(SqliteConnection connection)
+    {
+        if (!Exists(connection))
+            return 0;
+        using SqliteCommand select = connection.Command("SELECT * FROM log_stamp");
+        return Decode(select.ExecuteScalar() as byte[])?.Current;
+    }
+
+    private static void Write(SqliteConnection connection, bool isNewState)
+    {
+        long previous = Read(connection) ?? 0;
+        byte[] stamp = [.. Magic, .. RandomNumberGenerator.GetBytes(Bytes - Magic.Length)];
+        BinaryPrimitives.WriteInt64BigEndian(stamp.AsSpan(PreviousAt), previous);
+        if (!isNewState)
+            BinaryPrimitives.WriteInt64BigEndian(stamp.AsSpan(CurrentAt), previous);
+        BinaryPrimitives.WriteInt64BigEndian(stamp.AsSpan(ChecksumAt), ChecksumOf(stamp));
+
+        using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
+        connection.Execute("CREATE TABLE IF NOT EXISTS log_stamp (stamp BLOB NOT NULL)");
+        using SqliteCommand put = connection.Command("INSERT OR REPLACE INTO log_stamp (rowid, stamp) VALUES (1, $stamp)", "$stamp");
+        put.Parameters[0].Value = stamp;
+        put.ExecuteNonQuery();
+        transaction.Commit();
+    }
+
+    private static (long Previous, long Current)? Decode(ReadOnlySpan<byte> stamp) =>
+        stamp.Length == Bytes && stamp.StartsWith(Magic) && BinaryPrimitives.ReadInt64BigEndian(stamp[ChecksumAt..]) == ChecksumOf(stamp)
+            ? (BinaryPrimitives.ReadInt64BigEndian(stamp[PreviousAt..]), BinaryPrimitives.ReadInt64BigEndian(stamp[CurrentAt..NonceAt]))
+            : null;
+
+    private static long ChecksumOf(ReadOnlySpan<byte> stamp) => BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(stamp[..ChecksumAt]));
+}
