@@ -12,15 +12,9 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
         QueueFields.Addressee(fields), fields.Text("topic"), fields.Value("content"),
         QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
 
-    public async Task<JObject> EnqueueAllAsync(CommandFields fields, CancellationToken stop)
-    {
-        EnqueuedMessage sent = await mesh.EnqueueAllAsync(
-            QueueFields.Addressee(fields), fields.Text("topic"), fields.Value("content"),
-            QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop);
-        JObject result = MeshJson.Of(sent);
-        result["addressees"] = new JArray(sent.Addressees.Select(id => id.ToString()));
-        return result;
-    }
+    public async Task<JObject> EnqueueAllAsync(CommandFields fields, CancellationToken stop) => MeshJson.Of(await mesh.EnqueueAllAsync(
+        QueueFields.Addressee(fields), fields.Text("topic"), fields.Value("content"),
+        QueueFields.RequiredLifetime(fields), QueueFields.EnqueueOptions(fields), stop));
 
     public async Task<JObject> UsageAsync(CancellationToken stop) => MeshJson.Of(await mesh.Queue.GetUsageAsync(stop));
 

@@ -7,13 +7,19 @@ namespace PeerPigeon.AspNetCore;
 // Durable messages and the depth of their queues.
 internal static partial class MeshJson
 {
-    public static JObject Of(EnqueuedMessage sent) => new()
+    public static JObject Of(EnqueuedMessage sent)
     {
-        ["messageId"] = sent.MessageId,
-        ["to"] = sent.To.SameBytes(default(PeerId)) ? null : sent.To.ToString(),
-        ["expiresAt"] = ExpiryOf(sent.ExpiresAt),
-        ["duplicate"] = sent.IsDuplicate,
-    };
+        JObject json = new()
+        {
+            ["messageId"] = sent.MessageId,
+            ["to"] = sent.To.SameBytes(default(PeerId)) ? null : sent.To.ToString(),
+            ["expiresAt"] = ExpiryOf(sent.ExpiresAt),
+            ["duplicate"] = sent.IsDuplicate,
+        };
+        if (sent.Addressees.Count > 0)
+            json["addressees"] = new JArray(sent.Addressees.Select(id => id.ToString()));
+        return json;
+    }
 
     public static JObject Of(QueuedMessage message) => new()
     {

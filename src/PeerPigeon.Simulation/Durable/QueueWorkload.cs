@@ -25,7 +25,7 @@ internal sealed class QueueWorkload(QueueFleet fleet, QueueOracle oracle, Random
         return Enqueue(new(number, sender, topic == QueueMember.Jobs ? null : addressee, topic)
         {
             Reaction = reaction,
-            Padding = random.Next(10) == 0 && reaction != Reaction.Poison ? LargePadding : 0,      // large dead letters would be purged
+            Padding = random.Next(10) == 0 && reaction != Reaction.Poison ? LargePadding : 0,      // large dead letters would fill the quota
             Lifetime = random.Next(8) == 0 ? TimeSpan.FromMilliseconds(random.Next(100, 30_000)) : DurableScenario.LongLifetime,
             Options = new()
             {
@@ -37,10 +37,12 @@ internal sealed class QueueWorkload(QueueFleet fleet, QueueOracle oracle, Random
     }
 
     /// <summary>Repeats a recent call that had a deduplication key, as an application does after a crash.</summary>
+    /// <remarks>It leaves out those that may be rejected or expired, which the call would revive instead of repeating.</remarks>
     public void Repeat(QueueMember sender)
     {
         foreach (TrackedMessage message in Of(sender)
-            .Where(one => one.Options.DeduplicationKey is not null && !one.LostBy.Contains(sender)).TakeLast(2))
+            .Where(one => one is { Options.DeduplicationKey: not null, MayExpire: false, Reaction: not Reaction.Reject }
+                && !one.LostBy.Contains(sender)).TakeLast(2))
             sender.Enqueue(message);
     }
 

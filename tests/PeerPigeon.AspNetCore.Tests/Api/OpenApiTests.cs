@@ -158,8 +158,11 @@ public sealed class OpenApiTests : IAsyncLifetime
         Same<QueueUsageBody>(queues);
         Same<AddresseeBody>((JObject)queues["outgoing"]![0]!);
         Same<QueueDepthBody>((JObject)queues["incoming"]![0]!);
-        Same<QueuedBody>(MeshJson.Of(new QueuedMessage("1", "*", "jobs", QueueState.Dead)));
-        Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch)));
+        JObject queued = MeshJson.Of(new QueuedMessage("1", "*", "jobs", QueueState.Dead));
+        foreach (byte[] jsonOrNot in (byte[][])[[(byte)'1'], [0xff]])
+            MeshJson.Add(queued, new QueuedContent(new("jobs", jsonOrNot), PayloadSerializer.NewtonsoftJson));
+        Same<QueuedBody>(queued);
+        Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch) { Addressees = [other] }));
         Same<StatusBody>(MeshJson.Of(_api.Mesh.GetStatus()));
         Same<FallbackBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["fallback"]!);
         Same<HubBody>((JObject)MeshJson.Of(_api.Mesh.GetStatus())["hub"]!);
