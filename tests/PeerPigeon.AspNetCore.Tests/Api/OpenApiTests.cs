@@ -160,7 +160,7 @@ public sealed class OpenApiTests : IAsyncLifetime
         Same<QueueDepthBody>((JObject)queues["incoming"]![0]!);
         JObject queued = MeshJson.Of(new QueuedMessage("1", "*", "jobs", QueueState.Dead));
         foreach (byte[] jsonOrNot in (byte[][])[[(byte)'1'], [0xff]])
-            MeshJson.Add(queued, new QueuedContent(new("jobs", jsonOrNot), PayloadSerializer.NewtonsoftJson));
+            MeshJson.Add(queued, new QueuedContent(jsonOrNot, PayloadSerializer.NewtonsoftJson));
         Same<QueuedBody>(queued);
         Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch) { Addressees = [other] }));
         Same<StatusBody>(MeshJson.Of(_api.Mesh.GetStatus()));

@@ -1,26 +1,23 @@
-using PeerPigeon.Protocol;
+using System.Collections.Immutable;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>The content of a durable message, as its sender has stored it.</summary>
-public sealed class QueuedContent
+/// <param name="payload">The serialized value.</param>
+/// <param name="defaultSerializer">The serializer of the mesh.</param>
+public sealed class QueuedContent(ReadOnlyMemory<byte> payload, PayloadSerializer defaultSerializer)
 {
-    private readonly PayloadSerializer _serializer;
-
-    internal QueuedContent(TopicPayload payload, PayloadSerializer serializer) => (Payload, Headers, DeduplicationKey, _serializer) =
-        (payload.Bytes, MessageMetadata.Strip(payload.Headers), MessageMetadata.KeyOf(payload), serializer);
-
     /// <summary>The serialized value.</summary>
-    public ReadOnlyMemory<byte> Payload { get; }
+    public ReadOnlyMemory<byte> Payload => payload;
 
     /// <inheritdoc cref="CallOptions.Headers" />
-    public IReadOnlyDictionary<string, string> Headers { get; }
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <inheritdoc cref="CallOptions.DeduplicationKey" />
-    public string? DeduplicationKey { get; }
+    public string? DeduplicationKey { get; init; }
 
     /// <summary>Deserializes the value.</summary>
     /// <param name="serializer">The one that it was enqueued with, if that was not the serializer of the mesh.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>.</exception>
-    public T ValueAs<T>(PayloadSerializer? serializer = null) => Payloads.Deserialize<T>(Payload, serializer ?? _serializer);
+    public T ValueAs<T>(PayloadSerializer? serializer = null) => Payloads.Deserialize<T>(payload, serializer ?? defaultSerializer);
 }

@@ -12,8 +12,14 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
     public Task<QueuedMessage> GetAsync(string messageId, CancellationToken cancellationToken = default) =>
         AskAsync<QueuedMessage>(new GetMessage(Required(messageId)), cancellationToken);
 
-    public async Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default) =>
-        new(await AskAsync<TopicPayload>(new GetContent(Required(messageId)), cancellationToken), view.Serializer);
+    public async Task<QueuedContent> GetContentAsync(string messageId, CancellationToken cancellationToken = default)
+    {
+        TopicPayload payload = await AskAsync<TopicPayload>(new GetContent(Required(messageId)), cancellationToken);
+        return new(payload.Bytes, view.Serializer)
+        {
+            Headers = MessageMetadata.Strip(payload.Headers), DeduplicationKey = MessageMetadata.KeyOf(payload),
+        };
+    }
 
     public Task<QueueUsage> GetUsageAsync(CancellationToken cancellationToken = default) =>
         AskAsync<QueueUsage>(new GetQueueUsage(), cancellationToken);
