@@ -68,6 +68,35 @@ public sealed class FailedMessageTests() : DurableSpec("peerpigeon.storage.queue
         Assert.Equal([2], received);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Full_disk_refuses_a_revival_and_keeps_the_former_content(bool isForAll)
+    {
+        To to = isForAll ? To.All : To.Name("edge");
+        EnqueuedMessage sent = Enqueue(1, seconds: 10, to: to, options: Keyed);
+        Pass(60);
+        Office.IsDiskFull = true;
+        Fails(MeshErrors.StoreFull, () => Enqueue(2, to: to, options: Keyed));
+        Assert.Equal(1, World.Run(() => Queue.GetContentAsync(sent.MessageId)).ValueAs<int>());
+        Office.IsDiskFull = false;
+        Pass(30);
+        Restart(Office);
+
+        Assert.Equal((QueueState.Expired, 1), (Describe(sent).State, World.Run(() => Queue.GetContentAsync(sent.MessageId)).ValueAs<int>()));
+    }
+
+    [Fact]
+    public void Purge_frees_the_key_of_a_message_to_all()
+    {
+        EnqueuedMessage sent = Enqueue(1, seconds: 10, to: To.All, options: Keyed);
+        Pass(60);
+
+        World.Run(() => Queue.PurgeAsync(sent.MessageId));
+
+        Assert.False(Enqueue(2, to: To.All, options: Keyed).IsDuplicate);
+    }
+
     [Fact]
     public void Key_of_a_dead_letter_is_a_duplicate()
     {

@@ -211,6 +211,8 @@ public sealed class TransferTests : IDisposable
         TestPeer[] peers = Start(2);
         peers[1].Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
         using CancellationTokenSource cancel = new();
+        _ = Begin(() => peers[0].Mesh.SendStreamAsync(peers[1].Id, new Pipe().Reader.AsStream()));
+        _world.WaitUntil(() => _streams.Count > 0);
 
         Finish(Begin(async () =>
         {

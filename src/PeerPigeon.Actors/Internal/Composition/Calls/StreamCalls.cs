@@ -23,10 +23,10 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
             };
             RemotePeerProtocol.OpenStream open = Describe(options) with { Transfer = transfer };
 
-            // Content of unknown size may never end, so nothing waits behind it.
-            using FileSlots.Slot? slot = options.TotalSize is null ? null : context.Slots.Enter(to);
+            // Content of unknown size may never end, so it does not wait for others of its kind.
+            using FileSlots.Slot slot = context.Slots.Enter(to, mayWait: options.TotalSize is not null);
             MeshProtocol.SendStream command = new(to, open);
-            if (slot is { IsGranted: false })
+            if (!slot.IsGranted)
             {
                 command = command with { Network = CallNetworks.NetworkOf(command, view.Status) };
                 using MeshShutdown.CallScope wait = view.Ending.CreateScope(limits: null, cancellationToken);
@@ -44,8 +44,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
             var sender = new TransferSender(
                 context, to, transfer, source, sent,
                 (network, again, stop) => OpenAsync(new(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
-            if (slot is not null)
-                sender.Flushed += slot.Dispose;
+            sender.Flushed += slot.Dispose;
             _ = RunAsync(sender, link, sent.Limits, cancellationToken);
             return await sender.Result;
         }

@@ -10,15 +10,17 @@ internal sealed class FileSlots(int limit)
     private readonly Dictionary<PeerIdentity, List<Slot>> _byReceiver = [];
 
     /// <summary>Joins the queue. Dispose the result when the file has been sent, or no longer waits.</summary>
-    public Slot Enter(PeerId receiver)
+    /// <param name="receiver">The receiver.</param>
+    /// <param name="mayWait">False to take a slot at once, which the link may then refuse.</param>
+    public Slot Enter(PeerId receiver, bool mayWait)
     {
         Slot slot = new(this, receiver);
         lock (_gate)
         {
             if (!_byReceiver.TryGetValue(receiver, out List<Slot>? slots))
                 _byReceiver[receiver] = slots = [];
-            slots.Add(slot);
-            if (slots.Count <= Math.Max(limit, 1))
+            slots.Insert(mayWait ? slots.Count : 0, slot);
+            if (!mayWait || slots.Count <= Math.Max(limit, 1))
                 slot.Grant();
         }
 

@@ -50,7 +50,11 @@ internal sealed class CatchUpSources(
     public void OnLoaded() => _isEstablished = HasData;
 
     /// <summary>Forgets the comparisons so far, because an entry was lost.</summary>
-    public void Reset() => _sources.Clear();
+    public void Reset()
+    {
+        _sources.Clear();
+        _awaitedSince = null;
+    }
 
     /// <param name="member">The member.</param>
     /// <param name="answer">The member's first answer, which shows how complete its copy is.</param>
@@ -123,7 +127,8 @@ internal sealed class CatchUpSources(
             && context.Transport.Network.Directory is not { HasUnlisted: true })
             return false;
         DateTimeOffset now = context.Clock.Now;
-        if (now - Times.Later(_awaitedSince ??= now, catchUp.ProgressAt) >= MaxSilence)
+        _awaitedSince = _awaitedSince is not { } since ? now : partners.IsBehind ? Times.Later(since, catchUp.ProgressAt) : since;
+        if (now - _awaitedSince >= MaxSilence)
             return false;
         if (!context.Clock.IsRunning(this))
             context.Clock.Once(this, RetryInterval, Retry);

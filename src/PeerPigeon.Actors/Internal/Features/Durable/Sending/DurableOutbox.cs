@@ -57,6 +57,14 @@ internal sealed class DurableOutbox
 
     public void Start()
     {
+        // Version 0.4.0 does not see parts, and adopts one as a message of its own if it was also written as a document.
+        HashSet<DurableId> parts = [.. _loaded.Where(message => message.Parent is not null).Select(part => part.Id)];
+        foreach (OutgoingMessage copy in _loaded.FindAll(message => message.Parent is null && parts.Contains(message.MessageId)))
+        {
+            _loaded.Remove(copy);
+            _context.Journal.Delete(copy.Row, copy.HasBody);
+        }
+
         // The messages of a former key cannot be sent. They are kept, in case that key returns.
         foreach (OutgoingMessage foreign in _loaded.Where(message => message.From != _context.Self))
         {
@@ -106,11 +114,17 @@ internal sealed class DurableOutbox
         MessageContent content = ContentOf(earlier?.MessageId ?? id, call);
         byte[] body = Seal(to, publicKey, id, content);
         int size = body.Length + QueueQuota.Overhead;
-        RequireRoom(to, size - (earlier is { HasBody: true } ? earlier.Size : 0));
+        RequireRoom(to, size - (earlier is { HasBody: true } ? earlier.Size : 0), earlier);
         if (earlier is not null)
         {
+            Action undo = UndoOf(earlier);
             earlier.WorkTimeout = options.WorkTimeout;
-            Requeue(earlier, (to, publicKey), id, content, body);
+            _context.Journal.Add(earlier, body, error =>
+            {
+                undo();
+                reply(NotStored(error));
+            });
+            Requeue(earlier, (to, publicKey), id, content, body.Length);
             _context.Journal.AfterCommit(() => reply(Describe(earlier)));
             return;
         }
@@ -175,30 +189,44 @@ internal sealed class DurableOutbox
         RequireRoom(to, size: 0);
         MessageContent content = Open(message) ?? throw Damaged(message.MessageId);
         DurableId id = NextId(to, lifetime ?? message.Lifetime);
-        Requeue(message, (to, publicKey), id, content, message.Parent is null ? Seal(to, publicKey, id, content) : null);
+        byte[] body = message.Parent is null ? Seal(to, publicKey, id, content) : [];
+        if (body.Length > 0)
+            _context.Journal.Add(message, body, onRefused: null);
+        Requeue(message, (to, publicKey), id, content, body.Length);
     }
 
     /// <summary>Makes a failed message wait again, behind the others and under a new id.</summary>
+    /// <remarks>Add its new body to the journal first, because that may start another transaction, which the new head must share.</remarks>
     /// <param name="message">The message.</param>
     /// <param name="addressee">Its addressee, and the key for which it is sealed.</param>
     /// <param name="id">The id under which it travels now.</param>
     /// <param name="content">Its content.</param>
-    /// <param name="body">The same, sealed; null for the part of a fan-out.</param>
-    public void Requeue(OutgoingMessage message, (To To, string Key) addressee, DurableId id, MessageContent content, byte[]? body)
+    /// <param name="bodyBytes">The size of its own body; 0 for the part of a fan-out.</param>
+    public void Requeue(OutgoingMessage message, (To To, string Key) addressee, DurableId id, MessageContent content, int bodyBytes)
     {
         DurableId? after = LastWaiting(addressee.To);
-
-        // The body comes first, because it may start another transaction, which the new head must share.
-        if (body is not null)
-            _context.Journal.Add(message, body, onRefused: null);
         Table.Update(message, () =>
         {
             (message.Id, message.Outcome, message.MaxAttempts, message.After) = (id, new(QueueState.Waiting), content.MaxAttempts, after);
             message.Terms = content.Terms;
-            (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, (body?.Length ?? 0) + QueueQuota.Overhead);
+            (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, bodyBytes + QueueQuota.Overhead);
             (message.EnqueuedAt, message.FinishedAt, message.NotBefore, message.IsSuspended) = (_context.Now, 0, default, false);
         });
         SendWhenStored(message, isOld: false);
+    }
+
+    /// <summary>Returns an action that makes a message fail as it has now, for when the disk refuses its revival.</summary>
+    public Action UndoOf(OutgoingMessage failed)
+    {
+        var before = (failed.Id, failed.Outcome, failed.PublicKey, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms);
+        return () =>
+        {
+            if (failed.State == QueueState.Waiting)
+            {
+                Table.Update(failed, () =>
+                    (failed.Id, failed.Outcome, failed.PublicKey, failed.Size, failed.EnqueuedAt, failed.FinishedAt, failed.Terms) = before);
+            }
+        };
     }
 
     /// <summary>Turns the messages for removed members into dead letters, so that the operator still has their content.</summary>
@@ -306,12 +334,12 @@ internal sealed class DurableOutbox
     public DurableId? LastWaiting(To to) => to.MemberId is null ? null : Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id;
 
     /// <exception cref="MeshException">The disk fails, or there is no room for so many more bytes.</exception>
-    public void RequireRoom(To to, long size)
+    public void RequireRoom(To to, long size, IJournaled? revived = null)
     {
         if (_context.Journal.Fault is { } fault)
             throw new MeshException(MeshErrors.StoreFull, $"durable messages cannot be stored: {fault}");
         if (size > 0)
-            Table.MakeRoom(to, size);
+            Table.MakeRoom(to, size, revived);
     }
 
     /// <exception cref="MeshException">There is a key, and no room for it.</exception>

@@ -35,7 +35,7 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
     public required ImmutableArray<PeerId> Addressees { get; init; }
 
     /// <inheritdoc cref="OutgoingMessage.KeyHash" />
-    public UInt128 KeyHash { get; init; }
+    public UInt128 KeyHash { get; set; }
 
     /// <summary>The size of its body, as quotas count it.</summary>
     public int Size { get; set; }

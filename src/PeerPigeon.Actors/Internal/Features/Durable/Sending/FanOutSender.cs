@@ -93,9 +93,9 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     // The parts share their content, so it can change only while none of them is waiting or dead.
     private void Repeat(FanOut earlier, Enqueue call, Action<object> reply)
     {
-        (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived = earlier.State is QueueState.Rejected or QueueState.Expired
-            ? [.. earlier.Parts.Where(part => part.CanBeRevived).Select(part => (part, addresses.Resolve(part.To, acceptsChange: false)))]
-            : [];
+        (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived =
+            earlier.Parts.Any(part => part is { HasBody: true, CanBeRevived: false }) ? []
+            : [.. earlier.Parts.Where(part => part.CanBeRevived).Select(part => (part, addresses.Resolve(part.To, acceptsChange: false)))];
         if (revived.Length == 0)
         {
             outbox.ReplyWithDuplicate(() => Table.FindFanOut(earlier.Id) == earlier ? Describe(earlier) : null, reply);
@@ -104,11 +104,17 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
         MessageContent content = outbox.ContentOf(earlier.Id, call);
         byte[] body = Seal(earlier, content);
-        outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0));
+        outbox.RequireRoom(earlier.To, body.Length + QueueQuota.Overhead - (earlier.Users.All > 0 ? earlier.Size : 0), earlier);
+        (int sizeBefore, Action[] undos) = (earlier.Size, Array.ConvertAll(revived, one => outbox.UndoOf(one.Part)));
         Table.Resize(earlier, body.Length + QueueQuota.Overhead);
-        context.Journal.Add(earlier, body, onRefused: null);
+        context.Journal.Add(earlier, body, error =>
+        {
+            Array.ForEach(undos, undo => undo());
+            Table.Resize(earlier, sizeBefore);
+            reply(DurableOutbox.NotStored(error));
+        });
         foreach ((OutgoingMessage part, (PeerId id, string key)) in revived)
-            outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, body: null);
+            outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, bodyBytes: 0);
         context.Journal.AfterCommit(() => reply(Describe(earlier)));
     }
 

@@ -28,7 +28,7 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     public Total Purge(PurgeMessages command)
     {
         OutgoingMessage[] purged = Select(command.MessageId, command.Query);
-        Array.ForEach(purged, outbox.Table.Delete);
+        Array.ForEach(purged, outbox.Table.Purge);
         return new(purged.Length);
     }
 

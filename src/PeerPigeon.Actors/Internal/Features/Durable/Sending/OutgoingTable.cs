@@ -101,8 +101,11 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     }
 
     /// <summary>Evicts what is necessary to store more. It evicts nothing if that would not be enough.</summary>
+    /// <param name="to">The addressee.</param>
+    /// <param name="size">The additional bytes.</param>
+    /// <param name="revived">The message or fan-out that needs them, if it exists already.</param>
     /// <exception cref="MeshException">There is no room.</exception>
-    public void MakeRoom(To to, long size)
+    public void MakeRoom(To to, long size, IJournaled? revived)
     {
         if (!_pinned.Allows(context.Self, to, size))
         {
@@ -115,12 +118,27 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         while (!Quota.Allows(context.Self, to, size))
         {
             bool isOwnLimit = Quota.IsAtAddresseeLimit(context.Self, to, size);
-            if (_evictable.FirstOrDefault(old => !isOwnLimit || old.To == to || old.Parent?.To == to) is not { } oldest)
+            if (_evictable.Where(FreesRoom).FirstOrDefault(old => !isOwnLimit || old.To == to || old.Parent?.To == to) is not { } oldest)
                 return;
             context.Warn(oldest.MessageId, $"its content was evicted, because new messages need its room in the quota; its state was {oldest.State}");
             Update(oldest, () => oldest.PublicKey = "");
             QueueOf(oldest.To).Evicted++;
         }
+
+        bool FreesRoom(OutgoingMessage old) => ((IJournaled?)old.Parent ?? old) != revived && old.Parent is not { Users.Pinned: > 0 };
+    }
+
+    /// <summary>Deletes a failed message for the application. That frees its key, and the key of a fan-out with the last of its content.</summary>
+    public void Purge(OutgoingMessage message)
+    {
+        if (message.Parent is { Users.All: 1 } parent)
+        {
+            if (_fanOutsByKey.GetValueOrDefault(parent.KeyHash) == parent)
+                _fanOutsByKey.Remove(parent.KeyHash);
+            parent.KeyHash = 0;
+        }
+
+        Delete(message);
     }
 
     /// <summary>Deletes a message with its content: one that was purged or refused by the disk, or whose history has ended.</summary>

@@ -95,6 +95,14 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
         if (_batches is [.., { Bytes: >= BytesPerCommit }])
             _batches.Add(new());
         Batch batch = Open;
+
+        // Heads are encoded when their commit starts, so an earlier batch would store the new head beside the old body.
+        foreach (Batch earlier in _batches)
+        {
+            if (!earlier.IsStarted && earlier.Changes.GetValueOrDefault(row.Row) is { Body: null })
+                earlier.Changes.Remove(row.Row);
+        }
+
         batch.Changes[row.Row] = new(row, body, onRefused);
         batch.Bytes += QueueQuota.Overhead + (body?.Length ?? 0);
         if (body is not null)
@@ -176,6 +184,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
             foreach ((long row, Change change) in batch.Changes.Where(change => change.Value.OnRefused is not null).ToArray())
             {
                 batch.Changes.Remove(row);
+                _bodies.Remove(row);
                 refusals.Add(change.OnRefused!);
             }
         }
