@@ -198,7 +198,8 @@ public sealed class DurableLifecycleTests : DurableSpec
         });
         Pass(2);
         CallOptions once = new() { MaxAttempts = 1 };
-        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 40).Select(i => Enqueue<object>(i < 20 ? i : new[] { "a" }, to: To.Any, options: once))];
+        string[] unreadable = ["a"];
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 40).Select(i => Enqueue<object>(i < 20 ? i : unreadable, to: To.Any, options: once))];
         Array.ForEach(sent, AwaitReceipt);
         Assert.Equal((20, 20), (numbers.Count, texts.Count));
         Fails(MeshErrors.BadContent, () => AwaitReceipt(Enqueue(new { Name = "neither" }, to: To.Any)));

@@ -239,7 +239,7 @@ public sealed class BackupVerbTests : IDisposable
         return host;
     }
 
-    private static Task SellAsync(IPeerPigeonMesh mesh, int count) =>
+    private static Task<EnqueuedMessage[]> SellAsync(IPeerPigeonMesh mesh, int count) =>
         Task.WhenAll(Enumerable.Range(0, count).Select(n => mesh.EnqueueAsync(To.Tag("role", "office"), "sales", n, TimeSpan.FromDays(1))));
 
     private static async Task<int> CountWaitingAsync(IPeerPigeonMesh mesh) => (int)(await mesh.Queue.GetUsageAsync()).Outgoing.Sum(to => to.Waiting);

@@ -122,8 +122,8 @@ internal static class BackupArchive
         // The name is checked first, because the tar reader would trust the sizes in the header of any file.
         var start = new byte[BlockBytes];
         file.Position = 0;
-        await file.ReadAtLeastAsync(start, BlockBytes, throwOnEndOfStream: false, stop);
-        if (!start.AsSpan().StartsWith(Encoding.ASCII.GetBytes(ManifestName)))
+        int read = await file.ReadAtLeastAsync(start, BlockBytes, throwOnEndOfStream: false, stop);
+        if (!start.AsSpan(0, read).StartsWith(Encoding.ASCII.GetBytes(ManifestName)))
             throw new InvalidDataException("it is not a backup of a state directory");
         file.Position = 0;
         try

@@ -30,7 +30,7 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
     /// <summary>The terms of an own message.</summary>
     public DeliveryTerms Terms { get; set; }
 
-    public bool MayBeStrict => (Terms & (DeliveryTerms.Strict | DeliveryTerms.Unknown)) != 0;
+    public bool MayBeStrict => (Terms & (DeliveryTerms.Strict | DeliveryTerms.Unknown)) != DeliveryTerms.None;
 
     /// <summary>This peer's signature, once an own item has gone to a custodian.</summary>
     public byte[]? Signature { get; set; }

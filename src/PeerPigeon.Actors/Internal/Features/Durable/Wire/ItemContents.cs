@@ -24,7 +24,8 @@ internal sealed record MessageContent(DurableId MessageId, string? FromName, Top
     /// <summary>The <see cref="CallOptions.WorkTimeout"/>, if the sender has set one.</summary>
     public TimeSpan? TimeLimit => MessageMetadata.TimeLimitOf(Payload);
 
-    public DeliveryTerms Terms => (IsStrict ? DeliveryTerms.Strict : 0) | (TimeLimit is null ? 0 : DeliveryTerms.TimeLimit);
+    public DeliveryTerms Terms =>
+        (IsStrict ? DeliveryTerms.Strict : DeliveryTerms.None) | (TimeLimit is null ? DeliveryTerms.None : DeliveryTerms.TimeLimit);
 
     /// <summary>The sender's key. It is a reserved header, because version 0.4.0 would read a further field as part of the value.</summary>
     public string? DeduplicationKey => MessageMetadata.KeyOf(Payload);
