@@ -12,7 +12,7 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
 
     private static readonly TimeSpan RequestInterval = TimeSpan.FromMinutes(1);
 
-    private readonly HashSet<PeerId> _holders = [];
+    private readonly HashSet<PeerIdentity> _holders = [];
     private TimeSpan? _wantedAt;
 
     /// <summary>The number of deferred messages.</summary>
@@ -38,7 +38,7 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
             return null;
         }
 
-        _holders.UnionWith(message.Custodians.Append(sender).Where(context.Members.IsPresent));
+        _holders.UnionWith(message.Custodians.Append(sender).Where(context.Members.IsPresent).Select(holder => (PeerIdentity)holder));
         context.Clock.Once(this, TimeSpan.Zero, Send);      // one request serves all topics
         return RequestInterval;
     }
@@ -52,7 +52,7 @@ internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, 
             context.Send(sender, new QueuePacket.Query([.. deferred.Select(message => message.Key.Id)]));
         }
 
-        foreach (PeerId holder in _holders)
+        foreach (PeerId holder in _holders.Select(holder => holder.Id))
             context.Send(holder, new QueuePacket.Resend());
         _holders.Clear();
     }

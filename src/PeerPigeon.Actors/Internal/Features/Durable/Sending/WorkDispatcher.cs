@@ -271,7 +271,7 @@ internal sealed class WorkDispatcher
     {
         if (queue.Unreadable.Count == 0 || _loaded.Count > 0 || CandidatesOf(queue) is not [_, ..] candidates)
             return;
-        foreach ((OutgoingMessage message, (Outcome outcome, HashSet<PeerId> tried)) in queue.Unreadable.ToArray())
+        foreach ((OutgoingMessage message, (Outcome outcome, HashSet<PeerIdentity> tried)) in queue.Unreadable.ToArray())
         {
             if (!_assigned.ContainsKey(message) && candidates.TrueForAll(slots => tried.Contains(slots.Worker.Id) || queue.IsRefusedBy(slots.Worker)))
                 _outbox.Finish(message, outcome);

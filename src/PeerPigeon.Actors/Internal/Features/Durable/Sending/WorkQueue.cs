@@ -31,7 +31,7 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool HasReady => _fresh.Count + _failed.Count > 0;
 
     /// <summary>The messages that some workers could not deserialize.</summary>
-    public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<PeerId> Workers)> Unreadable { get; } = [];
+    public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<PeerIdentity> Workers)> Unreadable { get; } = [];
 
     /// <summary>Null until they have been looked up again.</summary>
     public List<WorkerSlots>? Candidates { get; set; }

@@ -9,7 +9,7 @@ internal sealed class Forwarder
     private readonly Dictionary<FlowKey, ItemFlow> _flows = [];
     private readonly Dictionary<ItemKey, QueueItem> _items = [];
     private readonly Dictionary<long, Transfer> _rounds = [];
-    private readonly HashSet<PeerId> _warnedOfTimeLimit = [];
+    private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private long _lastRound;
     private bool _hadLinks = true;
 
