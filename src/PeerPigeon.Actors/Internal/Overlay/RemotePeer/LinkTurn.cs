@@ -10,8 +10,8 @@ internal sealed class LinkTurn
     // Above the nonces of LinkProbes, and below those of RoundTripMeter.
     private const long FirstNonce = 1L << 38, BaseNonces = 1L << 37;
 
-    // A probe finds the line clear if its whole round trip is short, or if it is not much longer than the link's shortest.
-    private static readonly TimeSpan ClearRoundTrip = TimeSpan.FromMilliseconds(250), ClearQueueDelay = TimeSpan.FromMilliseconds(150);
+    // A probe finds the line clear if it takes not much longer than the link's shortest round trip. Until that is known, it must be short.
+    private static readonly TimeSpan ClearRoundTrip = TimeSpan.FromMilliseconds(250), ClearQueueDelay = TimeSpan.FromMilliseconds(100);
 
     // Two WebRTC links keep the queue of a slow line below those limits, so it would pass for clear. ICE has measured their shortest round trip.
     private static readonly TimeSpan ClearWebRtcQueueDelay = TimeSpan.FromMilliseconds(50);
@@ -56,7 +56,7 @@ internal sealed class LinkTurn
     /// <summary>Whether the link has a turn, and must therefore call <see cref="Update"/> regularly.</summary>
     public bool IsHeld => _state is State.Sending or State.Delivering;
 
-    private TimeSpan ProbeLimit => _baseRoundTrip + ClearQueueDelay is { } limit && limit > ClearRoundTrip ? limit : ClearRoundTrip;
+    private TimeSpan ProbeLimit => _baseRoundTrip + ClearQueueDelay ?? ClearRoundTrip;
 
     /// <summary>Whether the link may send bulk data now. Otherwise it is queued for a turn, or must first end its present one.</summary>
     public bool TryUse()
