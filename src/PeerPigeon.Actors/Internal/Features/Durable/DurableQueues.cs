@@ -188,7 +188,7 @@ internal sealed class DurableQueues
         var kind = (RowKind)fields.ReadCount();
         return kind switch
         {
-            RowKind.Outgoing or RowKind.FanOut or RowKind.FanOutPart => _outbox.Load(kind, row.Number, ref fields),
+            RowKind.Outgoing or RowKind.Kept or RowKind.FanOut or RowKind.FanOutPart => _outbox.Load(kind, row.Number, ref fields),
             RowKind.Incoming => _inbox.Load(row.Number, ref fields),
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),

@@ -51,7 +51,7 @@ internal sealed class OtherNetworkQueues
             var kind = (RowKind)fields.ReadCount();
             if (kind == RowKind.FanOutPart)
                 OutgoingMessage.ReadPart(ref fields);
-            bool isOwn = kind is RowKind.Outgoing or RowKind.FanOutPart;
+            bool isOwn = kind is RowKind.Outgoing or RowKind.Kept or RowKind.FanOutPart;
             OutgoingMessage? own = isOwn ? OutgoingMessage.Read(row.Number, ref fields, static text => text) : null;
             if ((kind == RowKind.FanOut ? FanOut.Read(row.Number, ref fields)?.Id : own?.MessageId) is { } id)
                 _enqueued[id] = network;

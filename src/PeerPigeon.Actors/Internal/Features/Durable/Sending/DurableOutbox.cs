@@ -57,13 +57,7 @@ internal sealed class DurableOutbox
 
     public void Start()
     {
-        // Version 0.4.0 does not see parts, and adopts one as a message of its own if it was also written as a document.
-        HashSet<DurableId> parts = [.. _loaded.Where(message => message.Parent is not null).Select(part => part.Id)];
-        foreach (OutgoingMessage copy in _loaded.FindAll(message => message.Parent is null && parts.Contains(message.MessageId)))
-        {
-            _loaded.Remove(copy);
-            _context.Journal.Delete(copy.Row, copy.HasBody);
-        }
+        V040Downgrade.Reconcile(_loaded, _context.Journal);
 
         // The messages of a former key cannot be sent. They are kept, in case that key returns.
         foreach (OutgoingMessage foreign in _loaded.Where(message => message.From != _context.Self))

@@ -16,6 +16,9 @@ internal enum RowKind
 
     /// <summary>An outgoing message without a body of its own. Version 0.4.0 leaves it alone, instead of taking it for a damaged one.</summary>
     FanOutPart = 6,
+
+    /// <summary>A rejected or expired message with its content. Version 0.4.0 leaves it alone, instead of forgetting it as mere history.</summary>
+    Kept = 7,
 }
 
 /// <summary>An object that is stored as the head of a row. It is encoded when its commit starts.</summary>
