@@ -8,6 +8,7 @@ namespace PeerPigeon.Storage;
 /// <remarks>Bodies have their own table, so that updating a head never rewrites one.</remarks>
 internal sealed class QueueTables(SqliteConnection connection) : IDisposable
 {
+    private const int PageRows = 16_384;
     private const string Heads = "queue_heads", Bodies = "queue_bodies";
     private const string Columns = "network TEXT NOT NULL, number INTEGER NOT NULL, checksum INTEGER NOT NULL, content BLOB NOT NULL";
     private const string ColumnNames = "network, number, checksum, content";
@@ -26,18 +27,22 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
 
     public IReadOnlyList<NetworkName> ListNetworks() => Exist ? connection.ListNetworks(Heads) : [];
 
-    public IReadOnlyList<QueueRow> Load(NetworkName network)
+    public IReadOnlyList<QueueRow> Load(NetworkName network, long after)
     {
         List<QueueRow> found = [];
         if (!Exist)
             return found;
-        using SqliteCommand command = connection.Command($"SELECT number, checksum, content FROM {Heads} WHERE network = $network", "$network");
-        command.Parameters[0].Value = network.WireName;
+        using SqliteCommand command = connection.Command(
+            $"SELECT number, checksum, content FROM {Heads} WHERE network = $network AND number > $after ORDER BY number LIMIT {PageRows}",
+            "$network", "$after");
+        (command.Parameters[0].Value, command.Parameters[1].Value) = (network.WireName, after);
         using SqliteDataReader rows = command.ExecuteReader();
         while (rows.Read())
             found.Add(new(rows.GetInt64(0), ContentOf(rows) ?? []));
         return found;
     }
+
+    public byte[]? ReadHead(NetworkName network, long number) => _heads.Read(network, number);
 
     public byte[]? ReadBody(NetworkName network, long number) => _bodies.Read(network, number);
 

@@ -79,13 +79,12 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
 
     async ValueTask<IReadOnlyList<NetworkName>> IQueueStorage.ListQueuesAsync() => await UseAsync(file => Reading(file.Queue.ListNetworks));
 
-    async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) => await UseAsync(file => Reading(() =>
-    {
-        IReadOnlyList<QueueRow> rows = file.Queue.Load(network);
-        if (rows.Where(row => row.Head is []).ToArray() is { Length: > 0 } damaged)
-            DropDamagedHeads(file, network, damaged);
-        return rows;
-    }));
+    async ValueTask<IReadOnlyList<QueueRow>> IQueueStorage.LoadQueueAsync(NetworkName network) =>
+        await UseAsync(file => Reading(() => ReadQueuePage(file, network, after: long.MinValue)));
+
+    IReadOnlyList<QueueRow> IQueueStorage.ReadQueuePage(NetworkName network, long after) => ReadNow(file => ReadQueuePage(file, network, after));
+
+    byte[]? IQueueStorage.ReadQueueHead(NetworkName network, long number) => ReadNow(file => file.Queue.ReadHead(network, number));
 
     byte[]? IQueueStorage.ReadQueueBody(NetworkName network, long number) => ReadNow(file => file.Queue.ReadBody(network, number));
 
@@ -223,6 +222,14 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         StorageMetrics.CountUnreadable(rows);
         if (rows > 0)
             Losses.Add($"'{_path}' has damaged rows, which are dropped and fetched again from other members; what only this peer had may be lost");
+    }
+
+    private IReadOnlyList<QueueRow> ReadQueuePage(DocumentFile file, NetworkName network, long after)
+    {
+        IReadOnlyList<QueueRow> rows = file.Queue.Load(network, after);
+        if (rows.Where(row => row.Head is []).ToArray() is { Length: > 0 } damaged)
+            DropDamagedHeads(file, network, damaged);
+        return rows;
     }
 
     // The mesh deletes only those of its home network. The others would be reported again at every start.

@@ -8,8 +8,16 @@ internal interface IQueueStorage
     /// <summary>The networks that have rows; empty if the storage cannot list them.</summary>
     ValueTask<IReadOnlyList<NetworkName>> ListQueuesAsync() => new([]);
 
-    /// <summary>All rows of a network, without their bodies. The head of a damaged row is empty.</summary>
+    /// <summary>The rows of a network without their bodies, or the first page of them. The head of a damaged row is empty.</summary>
     ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network);
+
+    /// <summary>The page that follows a row number; empty at the end. Pages keep a large backlog from being in memory all at once.</summary>
+    /// <exception cref="IOException">The storage cannot be read.</exception>
+    IReadOnlyList<QueueRow> ReadQueuePage(NetworkName network, long after) => [];
+
+    /// <summary>Reads a head, and waits for a commit that is under way.</summary>
+    /// <inheritdoc cref="ReadQueueBody" />
+    byte[]? ReadQueueHead(NetworkName network, long number);
 
     /// <summary>Reads a body, and waits for a commit that is under way.</summary>
     /// <returns>Null if it is missing or damaged.</returns>

@@ -41,7 +41,10 @@ internal sealed class DurableScenario
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using SimulatedWorld world = new(arguments.Seed, trace, config: HoconConfig.Parse($"peerpigeon.storage.queue-bytes = {QueueBytes}"));
+        // The smallest window makes the short queues of a run behave like backlogs.
+        string window = arguments.Seed % 4 == 1 ? ", queue-window = 2" : "";
+        string settings = $"peerpigeon.storage {{ queue-bytes = {QueueBytes}{window} }}";
+        using SimulatedWorld world = new(arguments.Seed, trace, config: HoconConfig.Parse(settings));
         (Findings findings, DateTimeOffset start) = (new(world), world.Now);
         DurableScenario scenario = new(world, findings, arguments);
         try

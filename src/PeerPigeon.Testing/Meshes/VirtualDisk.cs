@@ -113,6 +113,8 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
 
         public ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network) => new(disk.ReadQueue(network));
 
+        public byte[]? ReadQueueHead(NetworkName network, long number) => disk._queue.GetValueOrDefault((network, number))?.Head;
+
         public byte[]? ReadQueueBody(NetworkName network, long number) =>
             disk._queue.GetValueOrDefault((network, number))?.Body is { Length: > 0 } body ? body : null;
 

@@ -103,15 +103,4 @@ public sealed class SwitchTests : DurableSpec
         await foreach (DocumentChange change in Storage.SubscribeAsync())
             changes.Add((change.IsDeleted ? "-" : "+") + change.Name);
     }
-
-    private void Switch(string network)
-    {
-        World.Run(async () =>
-        {
-            await Office.Mesh.DisconnectAsync();
-            Office.Mesh.SetNetworkName(network);
-            await Office.Mesh.ConnectAsync();
-        });
-        Pass(10);
-    }
 }

@@ -49,6 +49,18 @@ public abstract class DurableSpec : MessagingSpec
         peer.Start();
     }
 
+    /// <summary>Moves the office to another home network.</summary>
+    protected void Switch(string network)
+    {
+        World.Run(async () =>
+        {
+            await Office.Mesh.DisconnectAsync();
+            Office.Mesh.SetNetworkName(network);
+            await Office.Mesh.ConnectAsync();
+        });
+        Pass(10);
+    }
+
     protected QueuedMessage Describe(EnqueuedMessage message) => World.Run(() => Office.Mesh.Queue.GetAsync(message.MessageId));
 
     protected QueueUsage UsageOf(TestPeer peer) => World.Run(() => peer.Mesh.Queue.GetUsageAsync());

@@ -129,6 +129,15 @@ public sealed class FanOutTests : DurableSpec
     }
 
     [Fact]
+    public void Blocked_member_is_not_an_addressee()
+    {
+        _shops[0].Leave();
+        World.Run(() => Office.Mesh.Storage.BlockOwnerAsync(_shops[0].Id));
+
+        Assert.Equal(_shops[1..].Select(shop => shop.Id).Order(), EnqueueAll(1).Addressees);
+    }
+
+    [Fact]
     public void Selection_without_members_is_refused() =>
         Fails(MeshErrors.UnknownPeer, () => World.Run(() => Office.Mesh.EnqueueAllAsync(To.Tag("role", "shops"), "work", 1, Day)));
 

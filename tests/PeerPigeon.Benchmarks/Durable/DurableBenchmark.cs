@@ -10,7 +10,7 @@ namespace PeerPigeon.Benchmarks;
 internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
 {
     private const string Mesh = "PeerPigeon", Flushed = "PeerPigeon, flushed", OnePending = "NATS, 1 pending", Nats = "NATS, default";
-    private const string Ordered = "To one addressee, in order", Work = "Work queue";
+    private const string Ordered = "To one addressee, in order", Batched = "The same, with a batch handler", Work = "Work queue";
 
     private readonly TemporaryDirectory _directory = new();
     private readonly List<ChildProcess> _processes = [];
@@ -61,6 +61,7 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
         (string Row, string Column, Pair Pair)[] cells =
         [
             (Ordered, Mesh, mesh), (Ordered, Flushed, flushed), (Ordered, OnePending, one), (Ordered, Nats, many),
+            (Batched, Mesh, mesh), (Batched, Flushed, flushed), (Batched, Nats, many),
             (Work, Mesh, mesh), (Work, Flushed, flushed), (Work, Nats, many),
         ];
         ResultTable table = run.AddTable("Handled messages/s", (Mesh, OnePending), (Mesh, Nats));
@@ -72,7 +73,8 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
             {
                 var count = (int)(2 * rates[index]);
                 var watch = Stopwatch.StartNew();
-                await CallAsync(pair.Sender, row == Work ? QueueClient.SendWork : QueueClient.Send, count);
+                string command = row switch { Work => QueueClient.SendWork, Batched => QueueClient.SendBatched, _ => QueueClient.Send };
+                await CallAsync(pair.Sender, command, count);
                 await CallAsync(pair.Receiver, QueueClient.Expect, count);
                 rates[index] = count / watch.Elapsed.TotalSeconds;
                 if (round > 0)
@@ -114,6 +116,11 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
                 table.Add("Addressee's memory, MB", column, receiverHeap / 1e6);
             }
         }
+
+        int largest = 10 * sizes[1];
+        await CallAsync(receiver, QueueClient.Disconnect);
+        await CallAsync(sender, QueueClient.Send, largest);
+        run.AddTable("One round").Add("Sender's memory, MB", $"{largest:N0} messages", await CallAsync(sender, QueueClient.Heap) / 1e6);
     }
 
     private async Task<Pair> StartAsync(string product, string url)

@@ -6,17 +6,20 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>The durable messages of a mesh with a state directory. All settings but the disk's <c>sync</c> are the defaults.</summary>
+/// <summary>The durable messages of a mesh with a state directory. All settings but <c>sync</c> and the quota are the defaults.</summary>
 internal sealed class MeshQueueClient : QueueClient
 {
-    private const string Topic = "orders";
+    private const string Topic = "orders", BatchedTopic = "batched";
 
     private readonly IHost _host;
     private readonly IPeerPigeonMesh _mesh;
 
     public MeshQueueClient(string hub, string sync, bool isReceiver, string directory)
     {
-        string settings = $"akka {{ loglevel = OFF, stdout-loglevel = OFF }}, peerpigeon.dht.store.sync = {sync}";
+        string settings = $$"""
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            peerpigeon { dht.store { sync = {{sync}}, file-bytes = 4GiB }, storage.queue-bytes = 2GiB }
+            """;
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddPeerPigeon().AddAkka("bench", akka => akka
             .AddHocon(HoconConfig.Parse(settings), HoconAddMode.Prepend)
@@ -46,10 +49,15 @@ internal sealed class MeshQueueClient : QueueClient
             OnHandled();
             return Task.FromResult(true);
         });
+        _mesh.HandleBatch<Sample>(BatchedTopic, (batch, _) =>
+        {
+            OnHandled(batch.Count);
+            return Task.CompletedTask;
+        });
     }
 
-    protected override ValueTask EnqueueAsync(Sample message, bool isWork) =>
-        new(_mesh.EnqueueAsync(isWork ? To.Any : To.Name(Receiver), Topic, message, TimeSpan.FromHours(1)));
+    protected override ValueTask EnqueueAsync(Sample message, string command) => new(_mesh.EnqueueAsync(
+        command == SendWork ? To.Any : To.Name(Receiver), command == SendBatched ? BatchedTopic : Topic, message, TimeSpan.FromHours(1)));
 
     protected override Task SetConnectedAsync(bool isConnected) => isConnected ? _mesh.ConnectAsync() : _mesh.DisconnectAsync();
 

@@ -9,7 +9,7 @@ internal abstract class QueueClient : IAsyncDisposable
 
     /// <summary>The commands. Each has a number as its argument, and is answered with a number.</summary>
     public const string Send = "send", SendWork = "work", Expect = "expect", Heap = "heap", Connect = "connect", Disconnect = "disconnect";
-    public const string Receipts = "receipts";
+    public const string Receipts = "receipts", SendBatched = "batched";
 
     private const int Callers = 64;
 
@@ -31,8 +31,8 @@ internal abstract class QueueClient : IAsyncDisposable
             int count = int.Parse(words[1], CultureInfo.InvariantCulture);
             await (words[0] switch
             {
-                Send or SendWork => Parallel.ForAsync(
-                    0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers }, (_, _) => client.EnqueueAsync(Message, words[0] == SendWork)),
+                Send or SendWork or SendBatched => Parallel.ForAsync(
+                    0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers }, (_, _) => client.EnqueueAsync(Message, words[0])),
                 Expect => client.ExpectAsync(count),
                 Receipts => client.WaitForReceiptsAsync(),
                 Connect or Disconnect => client.SetConnectedAsync(words[0] == Connect),
@@ -47,14 +47,14 @@ internal abstract class QueueClient : IAsyncDisposable
     protected abstract Task StartAsync(bool isReceiver);
 
     /// <summary>Completes when the product has confirmed that the message is stored.</summary>
-    protected abstract ValueTask EnqueueAsync(Sample message, bool isWork);
+    protected abstract ValueTask EnqueueAsync(Sample message, string command);
 
     protected virtual Task SetConnectedAsync(bool isConnected) => throw new NotSupportedException();
 
     /// <summary>Completes when no message that this process has enqueued is waiting any more.</summary>
     protected virtual Task WaitForReceiptsAsync() => throw new NotSupportedException();
 
-    protected void OnHandled() => Interlocked.Increment(ref _handled);
+    protected void OnHandled(int count = 1) => Interlocked.Add(ref _handled, count);
 
     private async Task ExpectAsync(int more)
     {

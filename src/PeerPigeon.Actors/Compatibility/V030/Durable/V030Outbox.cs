@@ -20,8 +20,9 @@ internal sealed class V030Outbox
     public V030Outbox(QueueContext context, QueueStore store, DurableOutbox outbox, Forwarder forwarder)
     {
         (_context, _store, _outbox) = (context, store, outbox);
-        forwarder.DocumentsNeeded += to => Export(to, outbox.Table.Addressees[To.Peer(to)].Waiting.Where(message => message.Item is not null));
-        outbox.Added += (message, _) =>
+        forwarder.DocumentsNeeded += to =>
+            Export(to, outbox.Table.Addressees[To.Peer(to)].Waiting.Where(message => message.Item is { IsSpilled: false }));
+        outbox.Window.Entered += (message, _) =>
         {
             if (message.Item is { } item && forwarder.FindFlow(item.Key.Flow)?.UsesDocuments == true)
                 Export(item.Key.To, [message]);
@@ -58,10 +59,10 @@ internal sealed class V030Outbox
         try
         {
             EntryHead? head = _store.Find(key);
-            if (head is not null && _outbox.Table.Find(key.Id) is null && !_outbox.HasFinished(key.Id))
+            if (head is not null && _outbox.Find(key.Id) is null && !_outbox.HasFinished(key.Id))
                 Adopt(key, head);
             string? receipt = _store.IsDeleted(key) ? QueueStore.Handled : _store.OutcomeOf(key.Receipt);
-            if (receipt is not null && _outbox.Table.Find(key.Id) is { } message && KeyOf(message) == key)
+            if (receipt is not null && _outbox.Find(key.Id) is { } message && KeyOf(message) == key)
                 _outbox.Finish(message, QueueStore.OutcomeOf(receipt));
             QueueState state = receipt == QueueStore.Handled ? QueueState.Handled : _context.Ledger.Get(OutcomeLedger.Own, key.Id);
             if (head is null || state == QueueState.Waiting || (state != QueueState.Handled && !head.IsPrivate) || !_writing.Add(key.Id))

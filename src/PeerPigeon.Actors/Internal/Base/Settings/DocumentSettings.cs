@@ -46,6 +46,9 @@ public sealed record DocumentSettings
     /// <summary>The part of it that one addressee may use; 0 for no fixed quota.</summary>
     internal long QueueAddresseeBytes { get; init; }
 
+    /// <summary>The number of waiting durable messages that are indexed in memory, for each of: outgoing, incoming and in custody.</summary>
+    internal int QueueWindow { get; init; } = 8192;
+
     /// <summary>The buckets that this peer keeps.</summary>
     internal BucketSettings Buckets { get; init; } = BucketSettings.Default;
 
@@ -65,6 +68,7 @@ public sealed record DocumentSettings
             QueueBytes = read.Size("storage.queue-bytes", 65_536, 1L << 40),
             QueueSenderBytes = read.Size("storage.queue-sender-bytes", 0, 1L << 40),
             QueueAddresseeBytes = read.Size("storage.queue-addressee-bytes", 0, 1L << 40),
+            QueueWindow = read.Count("storage.queue-window", 2, 100_000_000),
             Buckets = BucketSettings.Read(read, buckets),
             Operators = [.. read.Texts("storage.operators").Select(OperatorOf)],
             CatchUpTimeout = read.Time("storage.catch-up-timeout"),

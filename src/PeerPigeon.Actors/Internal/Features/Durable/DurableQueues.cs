@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 /// An <i>item</i> is an encrypted message, or a receipt or cancellation of one. It goes from the sender's <i>outbox</i> to the addressee's
 /// <i>inbox</i>, and <i>custodians</i> hold copies while either is offline. <i>Work</i> has no addressee: the sender assigns it to a member that
 /// handles its topic. A change is confirmed only after the <i>journal</i> has committed it. The <i>ledger</i> keeps the outcomes, so that a
-/// message that arrives again is not handled again.
+/// message that arrives again is not handled again. Only a <i>window</i> of each queue is in memory, and the rest is <i>spilled</i>.
 /// </remarks>
 internal sealed class DurableQueues
 {
@@ -21,6 +21,7 @@ internal sealed class DurableQueues
     private readonly Receivers _receivers;
     private readonly DurableInbox _inbox;
     private readonly DurableOutbox _outbox;
+    private readonly OutboxLoader _loader;
     private readonly FanOutSender _fanOuts;
     private readonly OutboxReports _reports;
     private readonly OutboxCommands _commands;
@@ -45,13 +46,13 @@ internal sealed class DurableQueues
             (bucket.Context, bucket.Table, bucket.Writers, bucket.Writes, bucket.Sync, bucket.Blocked);
         QueueContext context = _context = new(storage, table.Network) { Queue = view, Endpoints = endpoints };
         QueueStore documents = new(storage, table, writers, writes);
-        (_blocked, _addresses, _receivers) = (blocked, new(storage, table, writers, writes), new(context));
+        (_blocked, _addresses, _receivers) = (blocked, new(storage, table, writers, writes, blocked), new(context));
         _forwarder = new(context, _addresses.IsV030);
         _held = new(context, _forwarder, Describe);
         (_inbox, _outbox) = (new(context, _held, _receivers, Describe), new(context, _addresses, _forwarder, _held, Describe));
         (_v030Inbox, _v030Outbox) = (new(context, documents, _inbox, sync), new(context, documents, _outbox, _forwarder));
         _reports = new(context, _outbox, _forwarder, _v030Outbox.WasHandled);
-        (_fanOuts, _commands) = (new(context, _addresses, _outbox), new(context, _outbox, _reports));
+        (_loader, _fanOuts, _commands) = (new(context, _outbox), new(context, _addresses, _outbox), new(context, _outbox, _reports));
         (_dispatcher, _runner) = (new(context, _outbox, _receivers, _held), new(context, _inbox, _receivers));
         _intake = new(context, _held, _inbox, _outbox, _dispatcher, blocked.Blocks);
         _copies = new(context, _forwarder, _dispatcher, _v030Outbox.IsWriting);
@@ -76,15 +77,14 @@ internal sealed class DurableQueues
     {
         if (!(_isStarted = _context.Mesh.Ports.Key is not null))
             return;
-        _context.Journal.OnLoaded(_rows);
-        foreach (QueueRow row in _rows.OrderBy(row => row.Number).Where(row => !TryLoad(row)))
+        foreach (QueueRow row in _context.Journal.ReadAll(_rows).Where(row => !TryLoad(row)))
         {
             MeshLog.DocumentsUnusable.To(_context.Log, "a durable message is damaged or belongs to another peer, and was dropped");
             _context.Journal.Delete(row.Number, hasBody: true);
         }
 
         _rows = [];
-        _outbox.Start();
+        _loader.Start();
         _inbox.Start();
         _v030Outbox.Start();
         _v030Inbox.Start();
@@ -153,6 +153,7 @@ internal sealed class DurableQueues
     {
         if (!_isStarted)
             return;
+        _addresses.Forget(IsRemoved);
         _held.DropOf(IsRemoved);
         _inbox.OnRosterChanged(IsRemoved);
         _outbox.OnRosterChanged(IsRemoved);
@@ -188,7 +189,7 @@ internal sealed class DurableQueues
         var kind = (RowKind)fields.ReadCount();
         return kind switch
         {
-            RowKind.Outgoing or RowKind.Kept or RowKind.FanOut or RowKind.FanOutPart => _outbox.Load(kind, row.Number, ref fields),
+            RowKind.Outgoing or RowKind.Kept or RowKind.FanOut or RowKind.FanOutPart => _loader.Load(kind, row.Number, ref fields),
             RowKind.Incoming => _inbox.Load(row.Number, ref fields),
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),

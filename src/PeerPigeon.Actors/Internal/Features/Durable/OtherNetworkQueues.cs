@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// <summary>A snapshot of the durable messages that this peer has stored in former home networks. They do not change until it returns.</summary>
 internal sealed class OtherNetworkQueues
 {
-    private readonly Dictionary<DurableId, NetworkName> _enqueued = [];
+    private readonly Dictionary<ulong, NetworkName> _streams = [];
 
     // The storage has only the derived name of a private network, and an application's own storage cannot list its queues.
     private ImmutableArray<NetworkName> _homes = [];
@@ -18,7 +18,7 @@ internal sealed class OtherNetworkQueues
         ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal);
 
     /// <summary>The error for a message that was enqueued in another network; null for any other id.</summary>
-    public MeshException? Explain(DurableId? id) => id is not null && _enqueued.TryGetValue(id, out NetworkName network)
+    public MeshException? Explain(DurableId? id) => id is not null && _streams.TryGetValue(id.Origin.Replica, out NetworkName network)
         ? new(
             MeshErrors.NetworkChanged,
             $"message {id} belongs to network '{network}', which this peer has left; do not send it again, but return there to deliver or cancel it")
@@ -32,7 +32,7 @@ internal sealed class OtherNetworkQueues
         try
         {
             foreach (NetworkName network in _homes.Union(await storage.ListQueuesAsync()).Where(network => network != home))
-                found.Add(network, await storage.LoadQueueAsync(network), log);
+                found.Add(network, storage.ReadAll(network, await storage.LoadQueueAsync(network)), log);
         }
         catch (IOException error)
         {
@@ -42,11 +42,12 @@ internal sealed class OtherNetworkQueues
         return found;
     }
 
-    private void Add(NetworkName network, IReadOnlyList<QueueRow> rows, ILoggingAdapter log)
+    private void Add(NetworkName network, IEnumerable<QueueRow> rows, ILoggingAdapter log)
     {
-        var waiting = 0;
+        (int waiting, bool hasRows) = (0, false);
         foreach (QueueRow row in rows)
         {
+            hasRows = true;
             var fields = new BinaryFieldReader(row.Head);
             var kind = (RowKind)fields.ReadCount();
             if (kind == RowKind.FanOutPart)
@@ -54,12 +55,12 @@ internal sealed class OtherNetworkQueues
             bool isOwn = kind is RowKind.Outgoing or RowKind.Kept or RowKind.FanOutPart;
             OutgoingMessage? own = isOwn ? OutgoingMessage.Read(row.Number, ref fields, static text => text) : null;
             if ((kind == RowKind.FanOut ? FanOut.Read(row.Number, ref fields)?.Id : own?.MessageId) is { } id)
-                _enqueued[id] = network;
+                _streams[id.Origin.Replica] = network;
             if (own is { HasBody: true } || kind == RowKind.Incoming)
                 waiting++;
         }
 
-        _homes = rows.Count > 0 ? _homes.Add(network) : _homes;
+        _homes = hasRows ? _homes.Add(network) : _homes;
         if (waiting == 0)
             return;
         Waiting = Waiting.SetItem(network.Value, waiting);

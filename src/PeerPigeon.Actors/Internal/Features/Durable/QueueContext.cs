@@ -8,6 +8,8 @@ namespace PeerPigeon.Actors;
 /// <summary>The shared state of the durable messaging components. They all run on the storage actor.</summary>
 internal sealed class QueueContext
 {
+    private const int MinQueueWindow = 64;
+
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
 
     private readonly StorageContext _storage;
@@ -74,6 +76,11 @@ internal sealed class QueueContext
 
     /// <summary>A deadline from an earlier run, whose clock may have been behind: then the author's own expiry is later.</summary>
     public long Reload(long deadline, long expires) => expires <= Now + DurableId.MaxRetention ? Math.Max(deadline, expires) : deadline;
+
+    /// <summary>Whether a further waiting message stays in memory. Each queue has a few, however long the others are.</summary>
+    /// <param name="total">The messages in memory: the outgoing ones, the incoming ones, or those in custody.</param>
+    /// <param name="inQueue">How many of them are in its queue.</param>
+    public bool HasWindowRoom(int total, int inQueue) => total < Settings.QueueWindow || inQueue < Math.Min(MinQueueWindow, Settings.QueueWindow);
 
     /// <summary>Calls back once the members that are present have had the time to send their cancellations and receipts.</summary>
     public void WhenSettled(Action then) => Clock.Once(then, IsCatchingUp ? CatchUpPoll : SettleTime, IsCatchingUp ? () => WhenSettled(then) : then);

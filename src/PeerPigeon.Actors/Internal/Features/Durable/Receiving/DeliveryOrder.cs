@@ -20,6 +20,10 @@ internal sealed class DeliveryOrder
 
     public IEnumerable<IncomingMessage> Of(string topic) => _topics.GetValueOrDefault(topic) ?? [];
 
+    public IncomingMessage? FirstOf(string topic) => _topics.GetValueOrDefault(topic)?.Min;
+
+    public int CountOf(string topic) => _topics.GetValueOrDefault(topic)?.Count ?? 0;
+
     /// <summary>The messages on the topic of <see cref="Next"/> that would follow it without a message of another topic between them.</summary>
     public IEnumerable<IncomingMessage> Following(IncomingMessage next)
     {
@@ -69,7 +73,7 @@ internal sealed class DeliveryOrder
 
     public void Restore(string topic)
     {
-        if (_topics.GetValueOrDefault(topic)?.Min is { } first)
+        if (FirstOf(topic) is { } first)
             _ready.Add(first);
     }
 

@@ -12,7 +12,7 @@ internal sealed class DurableInbox
     // Blocked topics may fill this part of a quota. Their further messages wait at their senders.
     private const int BlockedDivisor = 4;
 
-    private const int MaxCustodians = 8, MinBytesPerSecond = 8000;
+    private const int MinBytesPerSecond = 8000;
 
     // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
     private const int ReserveBytes = 64 * 1024;
@@ -23,20 +23,17 @@ internal sealed class DurableInbox
     private readonly HeldItems _held;
     private readonly Receivers _receivers;
     private readonly HandledMessages _handled;
-    private readonly QueueQuota _deferred;
-    private readonly Dictionary<ItemKey, IncomingMessage> _messages = [];
-    private readonly Dictionary<PeerIdentity, SenderInbox> _senders = [];
+    private readonly IncomingTable _table;
     private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
     private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
 
     // Only a write shows whether a full disk has room again. Keeping the content saves its transfer for each attempt.
     private readonly TwoGenerationDictionary<ItemKey, ReadOnlyMemory<byte>> _refused = new(2);
-    private long _reserveBytes;
 
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
-        (_context, _held, _receivers, Quota) = (context, held, receivers, new(context.Settings, describe));
-        (_handled, _deferred) = (new(context, FinishHandled), new(context.Settings, describe));
+        (_context, _held, _receivers, _handled) = (context, held, receivers, new(context, FinishHandled));
+        _table = new(context, describe, sender => new(context, this, receivers, sender));
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
     }
@@ -47,37 +44,40 @@ internal sealed class DurableInbox
     /// <summary>Raised when a sender has cancelled a message that is not stored here, and may therefore be work.</summary>
     public event Action<ItemKey>? Cancelled;
 
-    public QueueQuota Quota { get; }
+    public QueueQuota Quota => _table.Quota;
 
-    public IEnumerable<BlockedTopic> Blocked => _senders.Values.SelectMany(sender => sender.Blocked);
+    public IEnumerable<BlockedTopic> Blocked => Senders.Values.SelectMany(sender => sender.Blocked);
 
-    public DepthCounter Depths { get; } = new();
+    public DepthCounter Depths => _table.Depths;
 
-    public IncomingMessage? Find(ItemKey key) => _messages.GetValueOrDefault(key);
+    private IReadOnlyDictionary<PeerIdentity, SenderInbox> Senders => _table.Senders;
+
+    public IncomingMessage? Find(ItemKey key) => _table.Find(key);
 
     public QueueState OutcomeOf(ItemKey key) => _handled.Contains(key) ? QueueState.Handled : _context.Ledger.Get(key.From, key.Id);
 
     /// <summary>Whether a message is here, or has been here.</summary>
-    public bool Knows(ItemKey key) => _messages.ContainsKey(key) || OutcomeOf(key) != QueueState.Waiting;
+    public bool Knows(ItemKey key) => Find(key) is not null || OutcomeOf(key) != QueueState.Waiting;
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
         IncomingMessage message = IncomingMessage.Read(row, ref fields);
-        if (fields.HasFailed || message.Key.To != _context.Self || _messages.ContainsKey(message.Key))
+        if (fields.HasFailed || message.Key.To != _context.Self || Find(message.Key) is not null)
             return false;
         message.Deadline = _context.Reload(message.Deadline, message.Key.Id.Expires);
         if (message.IsHandled)
             return _handled.Load(message);
-        Track(message).IsUnconfirmed = true;
+        _table.Add(message).IsUnconfirmed = true;
+        _table.SpillIfBeyondWindow(message);
         return true;
     }
 
     public void Start()
     {
         _handled.Flush();
-        foreach (IncomingMessage cancelled in _messages.Values.Where(message => message.IsCancelled).ToArray())
+        foreach (IncomingMessage cancelled in _table.InMemory.Where(message => message.IsCancelled).ToArray())
             Finish(cancelled, QueueState.Cancelled);
-        if (_senders.Count > 0)
+        if (Senders.Count > 0)
             _context.WhenSettled(() => ForEachSender(sender => sender.Confirm()));
     }
 
@@ -98,7 +98,7 @@ internal sealed class DurableInbox
         if (deadline <= _context.Steady)
             return OfferAnswer.Skipped;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
-        SenderInbox? sender = _senders.GetValueOrDefault(key.From);
+        SenderInbox? sender = Senders.GetValueOrDefault(key.From);
         if (known is not null && offer.MayDefer && ShouldDefer(key, known.Topic, size))
         {
             known.WantedAt = null;
@@ -134,7 +134,8 @@ internal sealed class DurableInbox
         {
             byte[] copy = body.ToArray();
             Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null;
-            bool defers = offer.MayDefer && ShouldDefer(key, content.Payload.Topic, size) && _deferred.Allows(key.From, key.To, QueueQuota.Overhead);
+            bool defers = offer.MayDefer && ShouldDefer(key, content.Payload.Topic, size)
+                && _table.DeferredQuota.Allows(key.From, key.To, QueueQuota.Overhead);
             if (known is not null)
                 AddContent(known, copy, onRefused);
             else
@@ -169,12 +170,13 @@ internal sealed class DurableInbox
             IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline, IsDeferred = body is null,
             UsesReserve = MayUseReserve(body?.Length ?? 0),
         };
-        Track(message);
+        _table.Add(message);
         _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
         {
             Remove(message);
             onRefused?.Invoke();
         });
+        _context.Journal.AfterCommit(() => _table.SpillIfBeyondWindow(message));
         return message;
     }
 
@@ -202,16 +204,18 @@ internal sealed class DurableInbox
     /// <summary>The sender does not wait for these messages any more.</summary>
     public void OnFinished(PeerId sender, QueuePacket.Finished finished)
     {
-        if (_senders.GetValueOrDefault(sender) is not { } inbox)
+        if (Senders.GetValueOrDefault(sender) is not { } inbox)
             return;
-        int before = inbox.Messages.Count;
+        var hasDropped = false;
         foreach (IncomingMessage message in finished.Ids.Select(id => Find(new(sender, _context.Self, id))).OfType<IncomingMessage>())
         {
-            if (inbox.IsUnconfirmed || message.IsDeferred)
-                Finish(message, QueueState.Cancelled);
+            if (!inbox.IsUnconfirmed && !message.IsDeferred)
+                continue;
+            Finish(message, QueueState.Cancelled);
+            hasDropped = true;
         }
 
-        inbox.OnConfirmed(hasDropped: inbox.Messages.Count < before);
+        inbox.OnConfirmed(hasDropped);
     }
 
     /// <summary>Reads a stored message, and the public key of its sender.</summary>
@@ -237,9 +241,9 @@ internal sealed class DurableInbox
     /// <summary>Ends a message with the outcome of its delivery, and sends the receipt.</summary>
     public void Complete(IncomingMessage message, DeliveryItem item, Outcome outcome)
     {
-        if (outcome.State == QueueState.Handled && !message.IsDocument && _senders[message.Key.From].Messages.Count > 1)
+        if (outcome.State == QueueState.Handled && !message.IsDocument && Senders[message.Key.From].Messages.Count > 1)
         {
-            Untrack(message);
+            _table.Remove(message);
             _handled.Add(message, item);
             return;
         }
@@ -290,15 +294,11 @@ internal sealed class DurableInbox
         var content = new ArrayBufferWriter<byte>();
         messageId.Write(content);
         outcome.Write(content);
-        _held.AddNotice(ReceiptOf(key), senderKey, content.WrittenSpan, deadline + DurableId.Retention, expectsMore: _senders.ContainsKey(key.From));
+        _held.AddNotice(ReceiptOf(key), senderKey, content.WrittenSpan, deadline + DurableId.Retention, expectsMore: Senders.ContainsKey(key.From));
     }
 
     /// <summary>Drops a message without an outcome, so that another copy would be accepted.</summary>
-    public void Remove(IncomingMessage message)
-    {
-        if (Untrack(message))
-            _context.Journal.Delete(message.Row, hasBody: true);
-    }
+    public void Remove(IncomingMessage message) => _table.Delete(message);
 
     public void OnDamaged(IncomingMessage message)
     {
@@ -310,59 +310,60 @@ internal sealed class DurableInbox
     public void Discard(IncomingMessage message)
     {
         Remove(message);
-        if (_context.Members.IsPresent(message.Key.From))
-            _context.Send(message.Key.From, new QueuePacket.Resend());
+        RequestResend(message.Key.From);
     }
 
     public void DropFrom(PeerId sender)
     {
-        if (_senders.GetValueOrDefault(sender)?.Messages.ToArray() is not [var first, .. var others])
+        if (!Senders.TryGetValue(sender, out SenderInbox? inbox))
             return;
-        Array.ForEach(others, Remove);
-        Discard(first);
+        while (inbox.Messages.FirstOrDefault() is { } message)
+            Remove(message);
+        RequestResend(sender);
     }
 
     public void OnRosterChanged(Func<PeerId, bool> isRemoved)
     {
-        foreach (IncomingMessage message in _messages.Values.Where(message => isRemoved(message.Key.From)).ToArray())
+        foreach (SenderInbox sender in Senders.Where(sender => isRemoved(sender.Key.Id)).Select(sender => sender.Value).ToArray())
         {
-            _context.Warn(message.Key.Id, $"its sender {message.Key.From} has been removed from the network");
-            Remove(message);
+            while (sender.Messages.FirstOrDefault() is { } message)
+            {
+                _context.Warn(message.Key.Id, $"its sender {message.Key.From} has been removed from the network");
+                Remove(message);
+            }
         }
 
         ForEachSender(sender => sender.Wake());
     }
 
-    public void End() => Array.ForEach([.. _messages.Values], message => message.Item?.Run?.Cancel());
+    public void End() => Array.ForEach([.. _table.InMemory], message => message.Item?.Run?.Cancel());
 
     private static ItemKey ReceiptOf(ItemKey message) => new(message.To, message.From, message.Id, ItemKind.Receipt);
 
+    private void RequestResend(PeerId sender)
+    {
+        if (_context.Members.IsPresent(sender))
+            _context.Send(sender, new QueuePacket.Resend());
+    }
+
     // It must not be kept while an earlier message could still be refused.
-    private bool MayUseReserve(int bytes) => _context.Journal is { IsFull: true, HasNewMessages: false } && _reserveBytes + bytes <= ReserveBytes;
+    private bool MayUseReserve(int bytes) =>
+        _context.Journal is { IsFull: true, HasNewMessages: false } && _table.ReserveBytes + bytes <= ReserveBytes;
 
     private bool ShouldDefer(ItemKey key, string topic, int size) => Quota.Exceeds(BlockedDivisor, key.From, key.To, size)
-        && (_senders.GetValueOrDefault(key.From)?.IsBlocked(topic) == true || _receivers.Find(topic, isWork: false) is null);
+        && (Senders.GetValueOrDefault(key.From)?.IsBlocked(topic) == true || _receivers.Find(topic, isWork: false) is null);
 
     private void AddContent(IncomingMessage message, byte[] body, Action? onRefused)
     {
-        SetContent(message, body, MayUseReserve(body.Length));
+        _table.SetContent(message, body.Length, MayUseReserve(body.Length));
         _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
         {
             onRefused?.Invoke();
             if (message.IsRemoved)
                 return;
-            SetContent(message, body: null, usesReserve: false);
+            _table.SetContent(message, bytes: null, usesReserve: false);
             _context.Journal.SaveWithoutBody(message);
         });
-    }
-
-    private void SetContent(IncomingMessage message, byte[]? body, bool usesReserve)
-    {
-        Count(message, -1);
-        (message.IsDeferred, message.Size, message.UsesReserve) = (body is null, (body?.Length ?? 0) + QueueQuota.Overhead, usesReserve);
-        message.Attempts = 0;
-        Count(message, 1);
-        _senders[message.Key.From].OnContentChanged(message);
     }
 
     private void FinishHandled(IncomingMessage message, DeliveryItem? item)
@@ -385,29 +386,18 @@ internal sealed class DurableInbox
         });
     }
 
-    private bool Untrack(IncomingMessage message)
-    {
-        if (message.IsRemoved)
-            return false;
-        message.IsRemoved = true;
-        _messages.Remove(message.Key);
-        Count(message, -1);
-        _context.SteadyDeadlines.Cancel(message.Timer);
-        SenderInbox sender = _senders[message.Key.From];
-        sender.Remove(message);
-        if (sender.Messages.Count == 0)
-            _senders.Remove(message.Key.From);
-        return true;
-    }
-
     private long ExpiryOf(ItemKey key) => Math.Min(key.Id.Expires, _context.Now + DurableId.MaxRetention);
 
     private void OnRepeated(IncomingMessage message, PeerId member, long deadline)
     {
         if (member != message.Key.From)
         {
-            if (message.Custodians.Length < MaxCustodians && !message.Custodians.Contains(member))
+            if (message.Custodians.Length < IncomingMessage.MaxCustodians && !message.Custodians.Contains(member))
+            {
                 message.Custodians = message.Custodians.Add(member);
+                _table.OnChanged(message);
+            }
+
             return;
         }
 
@@ -415,12 +405,12 @@ internal sealed class DurableInbox
         if (message.IsDocument || Math.Abs(message.Deadline - deadline) > SourceTimeout.TotalMilliseconds)
         {
             (message.IsDocument, message.Deadline) = (false, deadline);
-            Schedule(message);
+            _table.OnChanged(message);
             _context.Journal.Save(message);
         }
 
         if (message.Reason.Length > 0)
-            _senders[member].Report(message);
+            Senders[member].Report(message);
     }
 
     // One member at a time sends a sender's messages, because its custodians all notice at once that this peer is back.
@@ -451,33 +441,7 @@ internal sealed class DurableInbox
         return false;
     }
 
-    private SenderInbox Track(IncomingMessage message)
-    {
-        _messages.Add(message.Key, message);
-        if (!_senders.TryGetValue(message.Key.From, out SenderInbox? sender))
-            _senders[message.Key.From] = sender = new(_context, this, _receivers, message.Key.From);
-        Count(message, 1);
-        Schedule(message);
-        sender.Add(message);
-        return sender;
-    }
-
-    private void Schedule(IncomingMessage message)
-    {
-        _context.SteadyDeadlines.Cancel(message.Timer);
-        message.Timer = _context.SteadyDeadlines.Add(message.Deadline, () => Remove(message));
-    }
-
-    private void Count(IncomingMessage message, int sign)
-    {
-        _reserveBytes += message.UsesReserve ? sign * message.Size : 0;
-        (message.IsDeferred ? _deferred : Quota).Count(message.Key.From, message.Key.To, sign * message.Size);
-        if (message.IsDeferred)
-            _senders[message.Key.From].Requests.Deferred += sign;
-        Depths.Count(message.Key.From, message.Row, message.StoredAt, sign * message.Size);
-    }
-
-    private void ForEachSender(Action<SenderInbox> then) => Array.ForEach([.. _senders.Values], then);
+    private void ForEachSender(Action<SenderInbox> then) => Array.ForEach([.. Senders.Values], then);
 
     /// <summary>
     /// The member that is transferring a sender's messages, when it began or last supplied one, and the largest that it has offered since.

@@ -7,6 +7,8 @@ namespace PeerPigeon.Actors;
 /// <summary>A message that waits on this peer's disk for its receiver. Its content stays on the disk.</summary>
 internal sealed class IncomingMessage(long row, ItemKey key, string topic, int size) : IJournaled
 {
+    public const int MaxCustodians = 8;
+
     public static Comparer<IncomingMessage> InOrder { get; } =
         Comparer<IncomingMessage>.Create(static (left, right) => DurableId.BySequence.Compare(left.Key.Id, right.Key.Id));
 
@@ -61,6 +63,11 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
 
     /// <summary>Whether it was stored in the reserve of a full disk.</summary>
     public bool UsesReserve { get; set; }
+
+    public RowPosition Position => new(key.Id.Sequence, row);
+
+    /// <summary>Whether it is in the <see cref="InboxTails"/> of its sender.</summary>
+    public bool IsSpilled { get; set; }
 
     public bool IsRemoved { get; set; }
 

@@ -18,7 +18,10 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private long _clockStep = context.ClockStep;
     private bool _isScheduled, _isQuerying;
 
+    /// <summary>The messages in memory.</summary>
     public IReadOnlyCollection<IncomingMessage> Messages => _order.All;
+
+    public InboxTails Tails { get; } = new(context, inbox.Remove);
 
     public ContentRequests Requests => field ??= new(context, inbox, _order, sender);
 
@@ -28,12 +31,15 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     public IEnumerable<BlockedTopic> Blocked => _order.Heads.Select(topic => BlockOf(topic.First) is { } reason
         ? new BlockedTopic(topic.First.Topic, reason)
         {
-            Waiting = topic.Count, OldestAge = TimeSpan.FromMilliseconds(Math.Max(context.Now - topic.First.StoredAt, 0)),
+            Waiting = topic.Count + Tails.CountOf(topic.First.Topic),
+            OldestAge = TimeSpan.FromMilliseconds(Math.Max(context.Now - topic.First.StoredAt, 0)),
             LastError = reason == BlockedReason.Failing && topic.First.Reason.Length > 0 ? topic.First.Reason : null,
         }
         : null).OfType<BlockedTopic>();
 
-    public IncomingMessage? FirstOf(string topic) => _order.Of(topic).FirstOrDefault();
+    public IncomingMessage? FirstOf(string topic) => _order.FirstOf(topic);
+
+    public int CountOf(string topic) => _order.CountOf(topic);
 
     public bool IsBlocked(string topic) => FirstOf(topic) is { } first && BlockOf(first) is not null;
 
@@ -130,8 +136,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         (_clockStep, IsUnconfirmed) = (context.ClockStep, true);
         context.WhenSettled(() =>
         {
-            if (!context.Members.IsPresent(sender))
-                Array.ForEach([.. Messages.Where(message => message.Key.Id.Expires <= context.Now)], inbox.Remove);
+            while (!context.Members.IsPresent(sender) && Messages.Where(one => one.Key.Id.Expires <= context.Now).ToArray() is [_, ..] expired)
+                Array.ForEach(expired, inbox.Remove);
             Confirm();
         });
     }
@@ -158,7 +164,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && _order.Next is { } message)
         {
             // A brief failure keeps the order across topics.
-            if (message is { IsPaused: true, IsDeferred: false, NotBefore.At: 0, Attempts: < RetryPolicy.PersistentFailures })
+            if (message is { IsPaused: true, IsDeferred: false, NotBefore.At: 0, Attempts: < RetryPolicy.PersistentFailures }
+                || Tails.HoldsBack(message))
                 break;
             if (message.IsPaused || message.Item is not null || receivers.Find(message.Topic, isWork: false) is not { } endpoint
                 || receivers.Slots.IsStuck(endpoint))
@@ -217,7 +224,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
             foreach (IncomingMessage next in attempt.HasRoom ? _order.Following(first) : [])
             {
                 if (!attempt.HasRoom || next is not { IsDeferred: false, IsPaused: false, Attempts: 0 } || next.Deadline <= context.Steady
-                    || Open(next, out _) is not { } following || !TryAdd(attempt, next, following))
+                    || Tails.HoldsBack(next) || Open(next, out _) is not { } following || !TryAdd(attempt, next, following))
                     break;
             }
 

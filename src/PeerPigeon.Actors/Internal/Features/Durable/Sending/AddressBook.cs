@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Remembers the id, public key and tags behind each name, in local notes. A name is pinned to the first id seen.</summary>
-internal sealed class AddressBook(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes)
+internal sealed class AddressBook(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, BlockedOwners blocked)
 {
     private const string Label = QueueKey.Prefix + "names";
 
@@ -27,6 +27,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     private Dictionary<PeerIdentity, MemberFact> Present =>
         _present ??= Members.DistinctBy(member => (PeerIdentity)member.Id).ToDictionary(member => (PeerIdentity)member.Id);
+
+    private IEnumerable<EntryHead> Notes => table.Entries.PlacesOf(Label, DocumentKind.Note).SelectMany(table.Entries.At);
 
     private MeshContext Mesh => context.Mesh;
 
@@ -61,6 +63,17 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         foreach ((string item, Address known) in Addresses
             .Where(entry => entry.Value.IsV030 && Present.TryGetValue(entry.Value.Id, out MemberFact? member) && !IsV030(member)).ToArray())
             SaveItem(item, known with { IsV030 = false });
+    }
+
+    /// <summary>Forgets the members that were removed from a managed network.</summary>
+    public void Forget(Func<PeerId, bool> isRemoved)
+    {
+        HashSet<string> items = [.. Addresses.Where(entry => isRemoved(entry.Value.Id)).Select(entry => entry.Key)];
+        if (items.Count == 0)
+            return;
+        foreach (string item in items)
+            Addresses.Remove(item);
+        Array.ForEach([.. Notes.Where(note => items.Contains(note.Item))], table.Replica.Drop);
     }
 
     /// <summary>Whether a member was last seen with a version that receives durable messages only as documents.</summary>
@@ -101,7 +114,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         return (found.Id, found.Key);
     }
 
-    /// <summary>The other members of a selection, whether they are present or not. There is at least one.</summary>
+    /// <summary>The other members of a selection, whether they are present or not, unless they are blocked. There is at least one.</summary>
     /// <exception cref="MeshException">None is known, or the name of one has changed its id.</exception>
     public (PeerId Id, string Key)[] ResolveAll(To to, bool acceptsChange)
     {
@@ -137,7 +150,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             MeshErrors.UnknownPeer,
             $"this peer has never seen another {to} with a state directory in '{table.Network}'; check the spelling, or run both at the same time once");
 
-        bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self)
+        bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self) && !blocked.Blocks(id)
             && to.Matches(id, name: null, Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : TagsOf(known?.Tags), roles);
     }
 
@@ -233,7 +246,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private Dictionary<string, Address> Load()
     {
         Dictionary<string, Address> addresses = new(StringComparer.Ordinal);
-        foreach (EntryHead note in table.Entries.PlacesOf(Label, DocumentKind.Note).SelectMany(table.Entries.At))
+        foreach (EntryHead note in Notes)
         {
             _revision = Math.Max(_revision, note.Time);
             if (table.Cache.Find(note)?.Entry.Value.ToToken() is JArray { Count: >= 4 } row)

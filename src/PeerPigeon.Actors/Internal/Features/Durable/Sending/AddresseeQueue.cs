@@ -5,6 +5,7 @@ internal sealed class AddresseeQueue
 {
     private readonly long[] _counts = new long[(int)QueueState.Dead + 1];
 
+    /// <summary>The waiting messages that are in memory.</summary>
     public SortedSet<OutgoingMessage> Waiting { get; } = new(OutgoingMessage.InOrder);
 
     /// <summary>The addressee's name when a message was last enqueued; otherwise empty.</summary>

@@ -13,77 +13,30 @@ internal sealed class DurableOutbox
     public const string ClockAdvanced = "the clock of its sender has advanced by more than a year";
     public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
-    // Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
-    private const long ReceiptGrace = 30_000;
-
     private readonly QueueContext _context;
     private readonly AddressBook _addresses;
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
-    private readonly MessageIds _ids;
-    private readonly List<OutgoingMessage> _loaded = [];
-    private readonly Dictionary<long, FanOut> _loadedFanOuts = [];
-    private readonly Dictionary<string, string> _texts = new(StringComparer.Ordinal);
 
     public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, Func<To, string> describe)
     {
-        (_context, _addresses, _forwarder, _held, _ids, Table) = (context, addresses, forwarder, held, new(context), new(context, describe));
+        (_context, _addresses, _forwarder, _held, Ids, Table) = (context, addresses, forwarder, held, new(context), new(context, describe));
+        Window = new(context, Table, forwarder, Open, Expire);
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), Outcome.Unreadable with { Reason = OwnCopyDamaged });
     }
 
-    /// <summary>Raised when a message is on the disk and waits to be sent, with whether it is from an earlier run.</summary>
-    public event Action<OutgoingMessage, bool>? Added;
-
     /// <summary>Raised when a message has a new outcome.</summary>
     public event Action<OutgoingMessage>? Finished;
 
+    public MessageIds Ids { get; }
+
     public OutgoingTable Table { get; }
 
-    /// <summary>Loads a row. That of a fan-out must come before those of its parts.</summary>
-    public bool Load(RowKind kind, long row, ref BinaryFieldReader fields)
-    {
-        if (kind == RowKind.FanOut)
-            return FanOut.Read(row, ref fields) is { } fanOut && _loadedFanOuts.TryAdd(row, fanOut);
-        (long parentRow, DurableId? after) = kind == RowKind.FanOutPart ? OutgoingMessage.ReadPart(ref fields) : default;
-        if (OutgoingMessage.Read(row, ref fields, text => _texts.TryAdd(text, text) ? text : _texts[text]) is not { } message)
-            return false;
+    public OutboxWindow Window { get; }
 
-        // A part whose fan-out is lost becomes a message with a damaged body.
-        (message.Parent, message.After) = (_loadedFanOuts.GetValueOrDefault(parentRow), after);
-        _loaded.Add(message);
-        return true;
-    }
-
-    public void Start()
-    {
-        V040Downgrade.Reconcile(_loaded, _context.Journal);
-
-        // The messages of a former key cannot be sent. They are kept, in case that key returns.
-        foreach (OutgoingMessage foreign in _loaded.Where(message => message.From != _context.Self))
-        {
-            if (foreign.HasBody)
-                _context.Warn(foreign.MessageId, $"it was enqueued by peer {foreign.From}; start with the key of that peer to send it");
-            else if (foreign.Parent is null)
-                _context.Deadlines.Add(foreign.FinishedAt + DurableId.Retention, () => _context.Journal.Delete(foreign.Row, hasBody: false));
-        }
-
-        foreach (OutgoingMessage message in _loaded.Where(message => message.From == _context.Self)
-            .OrderBy(message => message.FinishedAt).ThenBy(message => message, OutgoingMessage.InOrder))
-        {
-            _ids.Observe(message.Id);
-            Table.Add(message);
-            if (message.State == QueueState.Waiting)
-                Send(message, isOld: true);
-        }
-
-        foreach (FanOut fanOut in _loadedFanOuts.Values.Where(fanOut => fanOut.From == _context.Self))
-            Table.Add(fanOut);
-        _loadedFanOuts.Clear();
-        _loaded.Clear();
-        _loaded.TrimExcess();
-        _texts.Clear();
-    }
+    /// <summary>Finds a message, also one that is spilled.</summary>
+    public OutgoingMessage? Find(DurableId id) => Table.Find(id) ?? Window.Find(id);
 
     /// <exception cref="MeshException">The addressee cannot be resolved, or there is no room.</exception>
     public void Enqueue(Enqueue call, Action<object> reply)
@@ -95,10 +48,10 @@ internal sealed class DurableOutbox
             (to, publicKey) = _addresses.Resolve(to, options.AcceptChangedId);
         RequireSubscriber(to, call.Payload.Topic);
         UInt128 keyHash = HashOf(to.Label, call);
-        OutgoingMessage? earlier = Table.FindByKey(keyHash);
+        OutgoingMessage? earlier = keyHash == 0 ? null : Window.FindByKey(to, keyHash) ?? Table.FindByKey(keyHash);
         if (earlier is { CanBeRevived: false })
         {
-            ReplyWithDuplicate(() => Table.Find(earlier.MessageId) == earlier ? Describe(earlier) : null, reply);
+            ReplyWithDuplicate(() => Find(earlier.MessageId)?.Row == earlier.Row ? Describe(earlier) : null, reply);
             return;
         }
 
@@ -226,9 +179,11 @@ internal sealed class DurableOutbox
     /// <summary>Turns the messages for removed members into dead letters, so that the operator still has their content.</summary>
     public void OnRosterChanged(Func<PeerId, bool> isRemoved)
     {
-        foreach (OutgoingMessage message in Table.Addressees.Where(queue => queue.Key.MemberId is { } id && isRemoved(id))
-            .SelectMany(queue => queue.Value.Waiting).ToArray())
-            Finish(message, message.Outcome with { State = QueueState.Dead, Reason = AddresseeRemoved });
+        foreach ((_, AddresseeQueue queue) in Table.Addressees.Where(queue => queue.Key.MemberId is { } id && isRemoved(id)).ToArray())
+        {
+            while (queue.Waiting.Min is { } message)
+                Finish(message, message.Outcome with { State = QueueState.Dead, Reason = AddresseeRemoved });
+        }
     }
 
     public void OnReceipt(ItemKey receipt, ReadOnlyMemory<byte> content)
@@ -238,7 +193,7 @@ internal sealed class DurableOutbox
         if (fields.HasFailed || outcome.State is not (QueueState.Handled or QueueState.Rejected or QueueState.Dead))
             return;
         bool isHandled = outcome.State == QueueState.Handled;
-        if ((Table.Find(messageId) ?? Table.FindFanOut(messageId)?.Parts.FirstOrDefault(part => part.Key.To == receipt.From)) is not { } message)
+        if ((Find(messageId) ?? Table.FindFanOut(messageId)?.Parts.FirstOrDefault(part => part.Key.To == receipt.From)) is not { } message)
         {
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
                 _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
@@ -252,7 +207,7 @@ internal sealed class DurableOutbox
 
     public void OnProgress(PeerId member, QueuePacket.Progress progress)
     {
-        if (Table.Find(progress.Id) is { State: QueueState.Waiting } message && message.Key == new ItemKey(_context.Self, member, progress.Id))
+        if (Find(progress.Id) is { State: QueueState.Waiting } message && message.Key == new ItemKey(_context.Self, member, progress.Id))
             Note(message, progress.Attempts, progress.Reason);
     }
 
@@ -275,6 +230,8 @@ internal sealed class DurableOutbox
         bool isDamaged = outcome.Reason == OwnCopyDamaged;
         if (message.Item is { } item)
             _forwarder.Remove(item, releases: outcome.State != QueueState.Expired && !isDamaged);
+        Window.Release(message);
+
         // Work has no custodians that could ask about it until it expires.
         long keepUntil = (message.IsWork ? _context.Now : CopiesEndAt(message)) + DurableId.Retention;
         foreach (DurableId id in (DurableId[])(isDamaged ? [] : message.Id == message.MessageId ? [message.Id] : [message.Id, message.MessageId]))
@@ -320,12 +277,13 @@ internal sealed class DurableOutbox
     {
         // Older addressees share a stream, because each stream of documents leaves a removal behind. Their format also needs an expiry.
         bool isV030 = to.MemberId is { } id && _forwarder.IsV030(id);
-        return isV030 ? _ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds))
-            : _ids.Next(to.MemberId is null ? To.Any : to, lifetime);
+        return isV030 ? Ids.Next(To.Peer(default), Math.Min(lifetime, (long)DurableId.MaxLifetime.TotalMilliseconds))
+            : Ids.Next(to.MemberId is null ? To.Any : to, lifetime);
     }
 
     /// <summary>The message that a new one to this addressee must follow.</summary>
-    public DurableId? LastWaiting(To to) => to.MemberId is null ? null : Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id;
+    public DurableId? LastWaiting(To to) =>
+        to.MemberId is null ? null : Window.Latest(to, Table.Addressees.GetValueOrDefault(to)?.Waiting.Max?.Id);
 
     /// <exception cref="MeshException">The disk fails, or there is no room for so many more bytes.</exception>
     public void RequireRoom(To to, long size, IJournaled? revived = null)
@@ -339,11 +297,11 @@ internal sealed class DurableOutbox
     /// <exception cref="MeshException">There is a key, and no room for it.</exception>
     public void RequireRoomForKey(UInt128 keyHash)
     {
-        if (keyHash != 0 && Table.Keys >= _context.Settings.QueueBytes / QueueQuota.Overhead)
+        if (keyHash != 0 && Table.Keys + Window.Keys is var keys && keys >= _context.Settings.QueueBytes / QueueQuota.Overhead)
         {
             throw new MeshException(
                 MeshErrors.StoreFull,
-                $"{Table.Keys} deduplication keys are remembered, which is the limit of one for every {QueueQuota.Overhead} bytes of "
+                $"{keys} deduplication keys are remembered, which is the limit of one for every {QueueQuota.Overhead} bytes of "
                 + "storage.queue-bytes; raise it, or wait until keys end, 24 hours after their messages");
         }
     }
@@ -354,7 +312,7 @@ internal sealed class DurableOutbox
         _context.Journal.AfterCommit(() =>
         {
             if (message is { State: QueueState.Waiting, Item: null } && message.Id == id && Table.Find(message.MessageId) == message)
-                Send(message, isOld);
+                Window.Send(message, isOld);
         });
     }
 
@@ -367,7 +325,7 @@ internal sealed class DurableOutbox
 
     private OutgoingMessage Adopted(PeerId to, DurableId id, string topic)
     {
-        _ids.Observe(id);
+        Ids.Observe(id);
         return new(_context.Journal.NewRow(), id, to, topic)
         {
             From = _context.Self, EnqueuedAt = Math.Min(id.Sequence, id.Expires), Name = _context.Members.NameOf(to) ?? "",
@@ -402,43 +360,18 @@ internal sealed class DurableOutbox
         });
     }
 
-    private void Send(OutgoingMessage message, bool isOld)
-    {
-        _context.Endpoints.ExpectReceipts();
-        Table.SetTimer(message, Math.Max(message.Id.Expires, isOld ? _context.Now + ReceiptGrace : 0), () => Expire(message));
-        if (!message.IsWork)
-        {
-            message.Item = message.Parent is null
-                ? new QueueItem(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
-                : new PartItem(this, message) { IsOld = isOld, AddresseeKey = message.PublicKey };
-            (message.Item.Topic, message.Item.Terms) = (message.Topic, message.Terms);
-            _forwarder.Add(message.Item);
-        }
-
-        Added?.Invoke(message, isOld);
-    }
-
     // No lifetime covers a clock that is wrong by years, as after a dead battery, so such a message must not be evicted.
     private void Expire(OutgoingMessage message) => Finish(message, _context.Now - message.EnqueuedAt > DurableId.MaxRetention
         ? message.Outcome with { State = QueueState.Dead, Reason = ClockAdvanced }
         : message.Outcome with { State = QueueState.Expired });
 
-    private OutgoingMessage? FindOwn(QueueItem item) =>
-        item.Key.From == _context.Self && item.Key.Kind != ItemKind.Receipt ? Table.Find(item.Key.Id) : null;
+    // A transfer may still have a spilled item whose message has since been retried under another id.
+    private OutgoingMessage? FindOwn(QueueItem item) => item.Key.From == _context.Self && item.Key.Kind != ItemKind.Receipt
+        && Find(item.Key.Id) is { } message && (item.Key.IsNotice || message.Id == item.Key.Id) ? message : null;
 
     private void OnDone(QueueItem item, QueueState state)
     {
         if (!item.Key.IsNotice || state == QueueState.Handled)
             Finish(FindOwn(item), new(state == QueueState.Waiting ? QueueState.Rejected : state, Attempts: state == QueueState.Handled ? 1 : 0));
-    }
-
-    private sealed class PartItem(DurableOutbox outbox, OutgoingMessage part) : QueueItem(part.Key, part.Row, part.Id.Expires, part.Parent!.Size)
-    {
-        // Each sealing has a new salt, so the signature of an earlier one does not fit.
-        public override byte[]? ReadBody(QueueContext context)
-        {
-            Signature = null;
-            return outbox.Open(part) is { } content ? context.Cipher.Seal(Key, AddresseeKey!, content.Encode().Span) : null;
-        }
     }
 }

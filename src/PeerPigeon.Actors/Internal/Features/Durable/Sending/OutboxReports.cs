@@ -26,7 +26,7 @@ internal sealed class OutboxReports
     public (OutgoingMessage? Message, QueueState State) Find(string messageId)
     {
         DurableId? id = DurableId.Parse(messageId);
-        if (id is not null && _table.Find(id) is { } message && message.MessageId == id)
+        if (id is not null && _outbox.Find(id) is { } message && message.MessageId == id)
             return (message, message.State);
         QueueState state = id is null ? QueueState.Waiting
             : _context.Ledger.Get(OutcomeLedger.Own, id) is not QueueState.Waiting and var known ? known
@@ -72,7 +72,7 @@ internal sealed class OutboxReports
     {
         DurableId? after = query.After is null ? null : DurableId.Parse(query.After) ?? throw new MeshException(
             MeshErrors.BadContent, $"{Labels.Quote(query.After)} is not a message id; continue after the last message of the previous page");
-        IEnumerable<OutgoingMessage> listed = query.ParentId is null ? _table.After(after)
+        IEnumerable<OutgoingMessage> listed = query.ParentId is null ? Merge([_table.After(after), .. Spilled(query, after)])
             : FindFanOut(query.ParentId)?.Parts.Where(part => after is null || DurableId.BySequence.Compare(part.MessageId, after) > 0) ?? [];
         return
         [
@@ -92,7 +92,7 @@ internal sealed class OutboxReports
 
     public IEnumerable<QueueDepth> Depths() => _table.Addressees.Select(queue => new QueueDepth(NameOf(queue.Key), queue.Key.MemberId)
     {
-        Waiting = queue.Value.Waiting.Count,
+        Waiting = (int)queue.Value[QueueState.Waiting],
         Bytes = queue.Value.Bytes,
         OldestAge = queue.Value.Waiting.Min is { } oldest ? TimeSpan.FromMilliseconds(Math.Max(_context.Now - oldest.EnqueuedAt, 0)) : null,
         Dead = (int)queue.Value[QueueState.Dead],
@@ -114,6 +114,22 @@ internal sealed class OutboxReports
             watcher.SetResult();
         _watched.Clear();
     }
+
+    private static IEnumerable<OutgoingMessage> Merge(IEnumerable<OutgoingMessage>[] sorted)
+    {
+        PriorityQueue<IEnumerator<OutgoingMessage>, OutgoingMessage> next = new(OutgoingMessage.ByMessageId);
+        foreach (IEnumerator<OutgoingMessage> source in sorted.Select(messages => messages.GetEnumerator()).Where(source => source.MoveNext()))
+            next.Enqueue(source, source.Current);
+        while (next.TryDequeue(out IEnumerator<OutgoingMessage>? source, out OutgoingMessage? message))
+        {
+            yield return message;
+            if (source.MoveNext())
+                next.Enqueue(source, source.Current);
+        }
+    }
+
+    private IEnumerable<IEnumerable<OutgoingMessage>> Spilled(QueueQuery query, DurableId? after) =>
+        query.State is null or QueueState.Waiting ? _outbox.Window.After(after, message => Matches(message, query.To)) : [];
 
     private QueuedMessage Describe(OutgoingMessage message) => new(message.MessageId.ToString(), NameOf(message.To), message.Topic, message.State)
     {

@@ -96,6 +96,14 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>The forwarder's item for this message; null for a work queue, and after the message has finished.</summary>
     public QueueItem? Item { get; set; }
 
+    public RowPosition Position => new(Id.Sequence, row);
+
+    /// <summary>Whether it counts against the <see cref="OutboxWindow"/>.</summary>
+    public bool IsInWindow { get; set; }
+
+    /// <summary>Whether it waits behind that window.</summary>
+    public bool IsSpilled { get; set; }
+
     public Deadline? Timer { get; set; }
 
     /// <summary>The key for which its body is sealed.</summary>

@@ -51,13 +51,28 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
 
     public void Add(OutgoingMessage message)
     {
-        _all.Add(message);
-        _byId[message.MessageId] = message;
-        if (HasKey(message) && FindByKey(message.KeyHash) is not { HasBody: true })
-            _byKey[message.KeyHash] = message;
+        AddIds(message);
         message.Parent?.Parts.Add(message);
         Count(message, 1);
         OnEntered(message);
+    }
+
+    /// <summary>Forgets the object of a message that is spilled, but goes on counting it.</summary>
+    public void Unindex(OutgoingMessage message)
+    {
+        _all.Remove(message);
+        _byId.Remove(message.MessageId);
+        if (_byKey.GetValueOrDefault(message.KeyHash) == message)
+            _byKey.Remove(message.KeyHash);
+        QueueOf(message.To).Waiting.Remove(message);
+        context.Deadlines.Cancel(message.Timer);
+    }
+
+    /// <summary>Reverses <see cref="Unindex"/>.</summary>
+    public void Index(OutgoingMessage message)
+    {
+        AddIds(message);
+        QueueOf(message.To).Waiting.Add(message);
     }
 
     /// <summary>Adds a fan-out, after its parts.</summary>
@@ -148,11 +163,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
             return;
         Count(message, -1);
         QueueOf(message.To).KeepOutcome(message.State);
-        _all.Remove(message);
-        _byId.Remove(message.MessageId);
-        if (_byKey.GetValueOrDefault(message.KeyHash) == message)
-            _byKey.Remove(message.KeyHash);
-        context.Deadlines.Cancel(message.Timer);
+        Unindex(message);
         context.Journal.Delete(message.Row, message is { HasBody: true, Parent: null });
         if (message.Parent is not { } parent)
             return;
@@ -179,6 +190,14 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     {
         context.Deadlines.Cancel(message.Timer);
         message.Timer = at is { } time ? context.Deadlines.Add(time, then) : null;
+    }
+
+    private void AddIds(OutgoingMessage message)
+    {
+        _all.Add(message);
+        _byId[message.MessageId] = message;
+        if (HasKey(message) && FindByKey(message.KeyHash) is not { HasBody: true })
+            _byKey[message.KeyHash] = message;
     }
 
     private bool HasKey(OutgoingMessage message) => message.KeyHash != 0 && (message.HasBody || context.Now < message.FinishedAt + KeyLifetime);

@@ -22,7 +22,7 @@ internal sealed class WorkDispatcher
     public WorkDispatcher(QueueContext context, DurableOutbox outbox, Receivers receivers, HeldItems held)
     {
         (_context, _outbox, _receivers, _held) = (context, outbox, receivers, held);
-        outbox.Added += OnAdded;
+        outbox.Window.Entered += OnAdded;
         outbox.Finished += OnFinished;
         receivers.Changed += OnWorkersChanged;
         context.Members.Changed += OnWorkersChanged;
@@ -33,7 +33,8 @@ internal sealed class WorkDispatcher
     public event Action? Progressed;
 
     /// <summary>The newest waiting message of each selection.</summary>
-    public IEnumerable<(To Queue, DurableId Last)> Newest => _orders.Select(order => (order.Key, order.Value.Last!.Id));
+    public IEnumerable<(To Queue, DurableId Last)> Newest =>
+        _orders.Select(order => (order.Key, _outbox.Window.Latest(order.Key, order.Value.Last!.Id)!));
 
     private TimeSpan Now => _context.Clock.Monotonic;
 
@@ -161,9 +162,16 @@ internal sealed class WorkDispatcher
     {
         if (!message.IsWork || !_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
             return;
+        if (message.State == QueueState.Cancelled)
+            Recall(message);
         bool hasStrict = queue.Order.HasStrict;
         if (!queue.Order.Remove(message))
+        {
+            // It was spilled, and may have held others back.
+            Wake(_queues.Values.Where(other => other.Order == queue.Order));
             return;
+        }
+
         _context.Clock.Cancel(message);
         if (_assigned.TryGetValue(message, out Assignment? assignment))
         {
@@ -172,8 +180,6 @@ internal sealed class WorkDispatcher
                 queue.OnProgress(assignment.Worker);
         }
 
-        if (message.State == QueueState.Cancelled)
-            Recall(message);
         queue.RemoveReady(message);
         queue.Unreadable.Remove(message);
         if (--queue.Waiting == 0)
@@ -288,7 +294,7 @@ internal sealed class WorkDispatcher
         WorkerSlots[] available = [.. CandidatesOf(queue).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
         foreach (WorkerSlots slots in available.Where(slots => slots.HasRoom).OrderBy(slots => (slots.Load, slots.Worker.AssignedAt)))
         {
-            if (queue.NextFor(slots.Worker, Now, message => Suits(message, slots.Worker)) is { } found)
+            if (queue.NextFor(slots.Worker, Now, message => !_outbox.Window.HoldsBack(message) && Suits(message, slots.Worker)) is { } found)
                 return (found, slots);
         }
 
@@ -348,6 +354,7 @@ internal sealed class WorkDispatcher
         _outbox.Note(message, message.Outcome.Attempts + 1, message.Outcome.Reason);
         worker.Add(_assigned[message] = new(message, queue, slots, Now), Now);
         _context.Send(worker.Id, new QueuePacket.Assign(message.Id, message.Outcome.Attempts, TimeSpan.FromMilliseconds(timeLeft), body));
+        _outbox.Window.Release(message);
         if (!_context.Clock.IsRunning(worker))
             Watch(worker);
     }

@@ -15,6 +15,8 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
     private long _order;
     private TimeSpan _armedFor = TimeSpan.MaxValue;
 
+    public long Now => now();
+
     public Deadline Add(long at, Action then)
     {
         Deadline deadline = new(at, _order++, then);

@@ -8,26 +8,44 @@ internal sealed class DepthCounter
     private readonly Dictionary<PeerIdentity, Depth> _members = [];
 
     /// <summary>Counts a message that was added or, with a negative size, removed.</summary>
-    public void Count(PeerId member, long row, long storedAt, int size)
+    public void Count(PeerId member, int size)
     {
-        if (!_members.TryGetValue(member, out Depth? depth))
-            _members[member] = depth = new();
-        _ = size > 0 ? depth.Messages.Add((storedAt, row)) : depth.Messages.Remove((storedAt, row));
-        if ((depth.Bytes += size) == 0)
-            _members.Remove(member);
+        Depth depth = DepthOf(member);
+        (depth.Waiting, depth.Bytes) = (depth.Waiting + Math.Sign(size), depth.Bytes + size);
+        RemoveIfEmpty(member, depth);
+    }
+
+    /// <summary>Notes the age of a message in memory. Spilled ones are younger.</summary>
+    public void Index(PeerId member, long row, long storedAt) => DepthOf(member).InMemory.Add((storedAt, row));
+
+    public void Unindex(PeerId member, long row, long storedAt)
+    {
+        Depth depth = DepthOf(member);
+        depth.InMemory.Remove((storedAt, row));
+        RemoveIfEmpty(member, depth);
     }
 
     public IEnumerable<QueueDepth> Report(long now, Func<PeerId, string?> nameOf) => _members.Select(member => new QueueDepth(
         nameOf(member.Key.Id) ?? member.Key.ToString(), member.Key.Id)
     {
-        Waiting = member.Value.Messages.Count,
+        Waiting = member.Value.Waiting,
         Bytes = member.Value.Bytes,
-        OldestAge = TimeSpan.FromMilliseconds(Math.Max(now - member.Value.Messages.Min.StoredAt, 0)),
+        OldestAge = TimeSpan.FromMilliseconds(Math.Max(now - member.Value.InMemory.Min.StoredAt, 0)),
     });
+
+    private Depth DepthOf(PeerId member) => _members.TryGetValue(member, out Depth? depth) ? depth : _members[member] = new();
+
+    private void RemoveIfEmpty(PeerId member, Depth depth)
+    {
+        if (depth is { Waiting: 0, InMemory.Count: 0 })
+            _members.Remove(member);
+    }
 
     private sealed class Depth
     {
-        public SortedSet<(long StoredAt, long Row)> Messages { get; } = [];
+        public SortedSet<(long StoredAt, long Row)> InMemory { get; } = [];
+
+        public int Waiting { get; set; }
 
         public long Bytes { get; set; }
     }

@@ -6,13 +6,13 @@ namespace PeerPigeon.Actors;
 
 /// <summary>
 /// Keeps the rows of durable messages as notes in a document storage that has no tables for them: the in-memory one, or an application's own.
-/// Their bodies stay in memory.
+/// They stay in memory.
 /// </summary>
 internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorage
 {
     private const string Head = "head", Body = "body";
 
-    private readonly Dictionary<long, byte[]> _bodies = [];
+    private readonly Dictionary<long, byte[]> _heads = [], _bodies = [];
 
     public async ValueTask<IReadOnlyList<QueueRow>> LoadQueueAsync(NetworkName network)
     {
@@ -22,13 +22,15 @@ internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorag
             long number = long.Parse(entry.Item, CultureInfo.InvariantCulture);
             byte[] content = entry.Value.TryGetString(out string? text) ? Convert.FromBase64String(text) : [];
             if (entry.Key.Label == Head)
-                rows.Add(new(number, content));
+                rows.Add(new(number, _heads[number] = content));
             else
                 _bodies[number] = content;
         }
 
         return rows;
     }
+
+    public byte[]? ReadQueueHead(NetworkName network, long number) => _heads.GetValueOrDefault(number);
 
     public byte[]? ReadQueueBody(NetworkName network, long number) => _bodies.GetValueOrDefault(number);
 
@@ -39,6 +41,9 @@ internal sealed class EntryQueueStorage(IDocumentStorage storage) : IQueueStorag
         foreach (QueueRow change in changes)
         {
             notes.Add(NoteOf(network, Head, change.Number, change.Head ?? []));
+            _heads.Remove(change.Number);
+            if (change.Head is { } head)
+                _heads[change.Number] = head;
             if (change.Body is not { } body)
                 continue;
             notes.Add(NoteOf(network, Body, change.Number, body));

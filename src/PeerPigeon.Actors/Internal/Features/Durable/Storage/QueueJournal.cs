@@ -46,7 +46,7 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     private readonly Dictionary<long, byte[]> _bodies = [];      // those that are not on the disk yet, and the latest that are
     private readonly Queue<(long Row, int Bytes)> _cached = [];
     private readonly ArrayBufferWriter<byte> _head = new();
-    private long _lastRow, _cachedBytes;
+    private long _lastRow, _lastOldRow, _cachedBytes;
     private bool _isBusy;
 
     /// <summary>Raised with the error of each failed commit.</summary>
@@ -85,7 +85,19 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
 
     public ValueTask<IReadOnlyList<QueueRow>> LoadAsync() => storage.LoadQueueAsync(network);
 
-    public void OnLoaded(IReadOnlyList<QueueRow> rows) => _lastRow = rows.Select(row => row.Number).DefaultIfEmpty().Max();
+    /// <summary>The rows of earlier runs. No row may be added until all have been read.</summary>
+    /// <param name="firstPage">The result of <see cref="LoadAsync"/>.</param>
+    public IEnumerable<QueueRow> ReadAll(IReadOnlyList<QueueRow> firstPage)
+    {
+        foreach (QueueRow row in storage.ReadAll(network, firstPage))
+        {
+            _lastOldRow = _lastRow = Math.Max(_lastRow, row.Number);
+            yield return row;
+        }
+    }
+
+    /// <summary>Whether an earlier run has added a row.</summary>
+    public bool IsOld(long row) => row <= _lastOldRow;
 
     public long NewRow() => ++_lastRow;
 
@@ -112,7 +124,15 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
             _bodies[row.Row] = body;
     }
 
-    public void Save(IJournaled row) => Open.Changes.TryAdd(row.Row, new(row, Body: null, OnRefused: null));
+    public void Save(IJournaled row)
+    {
+        // A spilled message has a new object each time that it is read.
+        Dictionary<long, Change> changes = Open.Changes;
+        if (!changes.TryGetValue(row.Row, out Change? earlier))
+            changes[row.Row] = new(row, Body: null, OnRefused: null);
+        else if (earlier.Head is not null && earlier.Head != row)
+            changes[row.Row] = earlier with { Head = row };
+    }
 
     public void SaveWithoutBody(IJournaled row) => Replace(row.Row, row, hasBody: true);
 
@@ -124,6 +144,29 @@ internal sealed class QueueJournal(IQueueStorage storage, NetworkName network, B
     /// <returns>Null if the body is damaged.</returns>
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public byte[]? ReadBody(long row) => _bodies.GetValueOrDefault(row) ?? storage.ReadQueueBody(network, row);
+
+    /// <summary>Reads the fields of a head that follow its kind, with the changes that are not on the disk yet.</summary>
+    /// <exception cref="InvalidDataException">
+    /// It cannot be read. No caller handles that: the actor restarts and loads all rows again, which reports a damaged one as lost.
+    /// </exception>
+    public BinaryFieldReader ReadHead(long row)
+    {
+        byte[]? head;
+        try
+        {
+            head = _batches.FindLast(batch => batch.Changes.ContainsKey(row)) is { } pending
+                ? Encode(pending.Changes[row].Head)
+                : storage.ReadQueueHead(network, row);
+        }
+        catch (IOException error)
+        {
+            throw new InvalidDataException($"a waiting durable message cannot be read: {error.Message}", error);
+        }
+
+        var fields = new BinaryFieldReader(head ?? throw new InvalidDataException($"the row {row} of a waiting durable message is damaged"));
+        fields.ReadCount();
+        return fields;
+    }
 
     private void Replace(long row, IJournaled? head, bool hasBody)
     {

@@ -62,7 +62,8 @@ internal sealed class CopyWaits
 
     // Finished messages need no copies, and the caller then waits for the copies of documents.
     private int CopiesOf(FlowKey key, QueueItem last) =>
-        _forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last) || (flow.UsesDocuments && !_isWritingDocuments(key.To))
+        _forwarder.FindFlow(key) is not { } flow || flow.StartsAfter(last)
+            || (flow is { UsesDocuments: true, Tail: null } && !_isWritingDocuments(key.To))
             ? int.MaxValue
             : flow.CopiesUpTo(last);
 

@@ -44,7 +44,7 @@ internal sealed class DeferredItems
         bool wasLast = _answered.TryGetValue(topic, out SortedSet<QueueItem>? answered) && answered.Remove(item) && answered.Count == 0;
         if (wasLast)
             _answered.Remove(topic);
-        return wasLast || item == _barrier;
+        return wasLast || item.Key == _barrier?.Key;
     }
 
     public QueueItem[] TakeAll()

@@ -8,6 +8,7 @@ internal sealed class Forwarder
     private readonly QueueContext _context;
     private readonly Dictionary<FlowKey, ItemFlow> _flows = [];
     private readonly Dictionary<ItemKey, QueueItem> _items = [];
+    private readonly Dictionary<FlowKey, FlowTail> _tails = [];
     private readonly Dictionary<long, Transfer> _rounds = [];
     private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private long _lastRound;
@@ -46,13 +47,30 @@ internal sealed class Forwarder
 
     public ItemFlow? FindFlow(FlowKey key) => _flows.GetValueOrDefault(key);
 
-    public void Add(QueueItem item)
+    public FlowTail? TailOf(FlowKey key) => _tails.Count == 0 ? null : _tails.GetValueOrDefault(key);
+
+    /// <summary>Adds an item to the window of its flow.</summary>
+    /// <param name="item">The item.</param>
+    /// <param name="isFromTail">Whether it has just left the flow's tail.</param>
+    public void Add(QueueItem item, bool isFromTail = false)
     {
         _items.Add(item.Key, item);
         if (!_flows.TryGetValue(item.Key.Flow, out ItemFlow? flow))
             _flows[item.Key.Flow] = flow = new(_context, this, item.Key.Flow);
-        flow.Add(item);
+        if (isFromTail && !flow.IsEmpty)
+            flow.Promote(item);
+        else
+            flow.Add(item);
     }
+
+    /// <summary>The holder has added an item to the tail of its flow.</summary>
+    public void OnSpilled(QueueItem item, FlowTail tail)
+    {
+        _tails[item.Key.Flow] = tail;
+        FindFlow(item.Key.Flow)?.OnSpilled(item);
+    }
+
+    public void OnTailEnded(FlowKey key) => _tails.Remove(key);
 
     /// <inheritdoc cref="ItemFlow.Remove" />
     public void Remove(QueueItem item, bool releases)
@@ -130,7 +148,8 @@ internal sealed class Forwarder
 
     public void OnProgress() => Progressed?.Invoke();
 
-    private bool Holds(QueueItem item) => _items.GetValueOrDefault(item.Key) == item;
+    // The holder looks a spilled item up by its key.
+    private bool Holds(QueueItem item) => item.IsSpilled ? _flows.ContainsKey(item.Key.Flow) : _items.GetValueOrDefault(item.Key) == item;
 
     // A disconnected peer still lists the members for a while, so their return would not repeat what it has sent in vain.
     private void OnMembersChanged()

@@ -12,7 +12,8 @@ internal sealed class HeldItems
 
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
-    private readonly Dictionary<ItemKey, Held> _items = [];
+    private readonly Dictionary<ItemKey, Held> _items = [];      // those in memory
+    private readonly Dictionary<FlowKey, FlowTail> _tails = [];
     private readonly List<Held> _stored = [];      // on the disk, but not forwarded yet
     private readonly QueueQuota _notices;
 
@@ -29,19 +30,16 @@ internal sealed class HeldItems
 
     public DepthCounter Depths { get; } = new();
 
-    public bool Contains(ItemKey key) => _items.ContainsKey(key);
+    public bool Contains(ItemKey key) => Find(key) is not null;
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
-        Held item = new(ItemKey.Read(ref fields), row, fields.ReadNumber(), fields.ReadCount())
-        {
-            StoredAt = fields.ReadNumber(), Body = fields.ReadBlock() is { IsEmpty: false } body ? body.ToArray() : null, IsOld = true,
-        };
+        Held item = Held.Read(row, ref fields, isOld: true);
         if (fields.HasFailed || Contains(item.Key))
             return false;
         item.Deadline = _context.Reload(item.Deadline, item.Key.Kind == ItemKind.Receipt ? item.Key.Id.RetainedUntil : item.Key.Id.Expires);
         Track(item);
-        _forwarder.Add(item);
+        Forward(item);
         return true;
     }
 
@@ -64,8 +62,8 @@ internal sealed class HeldItems
     public OfferAnswer OnOffer(PeerId member, QueuePacket.Offer offer, long deadline)
     {
         ItemKey key = offer.Key;
-        if (_items.TryGetValue(key, out Held? known) && member == key.From)
-            known.Deadline = Math.Max(known.Deadline, deadline);
+        if (member == key.From && Find(key) is { } known && deadline > known.Deadline)
+            Extend(known, deadline);
         if (IsStored(key))
             return OfferAnswer.Stored;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
@@ -78,7 +76,7 @@ internal sealed class HeldItems
             return OfferAnswer.Full;
         Add(key, offer.Body.ToArray(), deadline, mayBeRefused: true);
         if (key.Kind == ItemKind.Cancellation)
-            Remove(_items.GetValueOrDefault(key with { Kind = ItemKind.Message }));
+            Remove(Find(key with { Kind = ItemKind.Message }));
         return OfferAnswer.Stored;
     }
 
@@ -88,13 +86,32 @@ internal sealed class HeldItems
     public void OnRelease(PeerId member, ItemKey key)
     {
         if (key.From != _context.Self && (member == key.From || member == key.To))
-            Remove(_items.GetValueOrDefault(key));
+            Remove(Find(key));
     }
 
-    public void DropFrom(PeerId sender) => Array.ForEach([.. _items.Values.Where(item => item.Key.From == sender)], Remove);
+    public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
 
-    public void DropOf(Func<PeerId, bool> isEnd) =>
-        Array.ForEach([.. _items.Values.Where(item => isEnd(item.Key.From) || isEnd(item.Key.To))], Remove);
+    public void DropOf(Func<PeerId, bool> isEnd) => RemoveAll(key => isEnd(key.From) || isEnd(key.To));
+
+    // Each removal may move a spilled item into memory.
+    private void RemoveAll(Func<ItemKey, bool> matches)
+    {
+        while (_items.Values.Where(item => matches(item.Key)).ToArray() is [_, ..] found)
+            Array.ForEach(found, Remove);
+    }
+
+    private Held? Find(ItemKey key) => _items.GetValueOrDefault(key) ?? (_tails.GetValueOrDefault(key.Flow) is { } tail
+        ? (Held?)tail.Rows.WithSequence(key.Id.Sequence).Select(tail.Read).FirstOrDefault(item => item.Key == key)
+        : null);
+
+    private void Extend(Held item, long deadline)
+    {
+        item.Deadline = deadline;
+        if (!item.IsSpilled)
+            return;
+        _tails[item.Key.Flow].Rows.Remove(item.Position);
+        _tails[item.Key.Flow].Rows.Add(item.Position, deadline);
+    }
 
     private QueueQuota QuotaOf(ItemKey key) => key.IsNotice ? _notices : Quota;
 
@@ -119,15 +136,76 @@ internal sealed class HeldItems
     private void ForwardStored()
     {
         foreach (Held item in _stored.Where(item => _items.GetValueOrDefault(item.Key) == item))
-            _forwarder.Add(item);
+            Forward(item);
         _stored.Clear();
+    }
+
+    private void Forward(Held item)
+    {
+        FlowKey key = item.Key.Flow;
+        FlowTail? tail = _tails.GetValueOrDefault(key);
+        if (_forwarder.FindFlow(key) is not { } flow || item.Key.Id.Sequence <= flow.LastInWindow.Key.Id.Sequence
+            || (tail is null && _context.HasWindowRoom(_items.Count - _stored.Count, flow.Count)))
+        {
+            _forwarder.Add(item);
+            return;
+        }
+
+        tail ??= _tails[key] = new(new(_context.SteadyDeadlines, position => Remove(Read(key, position))), position => Read(key, position));
+        Unindex(item);
+        tail.Rows.Add(item.Position, item.Deadline);
+        item.IsSpilled = true;
+        _forwarder.OnSpilled(item, tail);
+    }
+
+    private Held Read(FlowKey flow, RowPosition position)
+    {
+        BinaryFieldReader fields = _context.Journal.ReadHead(position.Row);
+        Held item = Held.Read(position.Row, ref fields, _context.Journal.IsOld(position.Row));
+        (item.Deadline, item.IsSpilled, item.WasSent) = (_tails[flow].Rows.ExpiryOf(position, item.Deadline), true, flow.From != _context.Self);
+        return item;
+    }
+
+    private void Unspill(Held item)
+    {
+        QueueTail rows = _tails[item.Key.Flow].Rows;
+        rows.Remove(item.Position);
+        item.IsSpilled = false;
+        if (rows.Count == 0 && _tails.Remove(item.Key.Flow))
+            _forwarder.OnTailEnded(item.Key.Flow);
+    }
+
+    private void Refill(FlowKey flow)
+    {
+        while (_tails.GetValueOrDefault(flow)?.Rows.First is { } first && _context.HasWindowRoom(_items.Count, _forwarder.FindFlow(flow)?.Count ?? 0))
+        {
+            Held item = Read(flow, first);
+            Unspill(item);
+            Index(item);
+            _forwarder.Add(item, isFromTail: true);
+        }
     }
 
     private void Track(Held item)
     {
-        _items.Add(item.Key, item);
         Count(item, 1);
+        Index(item);
+    }
+
+    private void Index(Held item)
+    {
+        _items.Add(item.Key, item);
         Schedule(item);
+        if (!item.Key.IsNotice)
+            Depths.Index(item.Key.To, item.Row, item.StoredAt);
+    }
+
+    private void Unindex(Held item)
+    {
+        _items.Remove(item.Key);
+        _context.SteadyDeadlines.Cancel(item.Timer);
+        if (!item.Key.IsNotice)
+            Depths.Unindex(item.Key.To, item.Row, item.StoredAt);
     }
 
     private void Schedule(Held item) => item.Timer = _context.SteadyDeadlines.Add(item.Deadline, () =>
@@ -138,22 +216,25 @@ internal sealed class HeldItems
             Remove(item);
     });
 
-    private void Remove(Held? item)
+    private void Remove(Held? held)
     {
-        if (item is null || _items.GetValueOrDefault(item.Key) != item)
+        if (held is null || Find(held.Key) is not { } item || item.Row != held.Row)
             return;
-        _items.Remove(item.Key);
         Count(item, -1);
-        _context.SteadyDeadlines.Cancel(item.Timer);
         _context.Journal.Delete(item.Row, hasBody: !item.Key.IsNotice);
         _forwarder.Remove(item, releases: false);
+        if (item.IsSpilled)
+            Unspill(item);
+        else
+            Unindex(item);
+        Refill(item.Key.Flow);
     }
 
     private void Count(Held item, int sign)
     {
         QuotaOf(item.Key).Count(item.Key.From, item.Key.To, sign * item.Size);
         if (!item.Key.IsNotice)
-            Depths.Count(item.Key.To, item.Row, item.StoredAt, sign * item.Size);
+            Depths.Count(item.Key.To, sign * item.Size);
     }
 
     private sealed class Held(ItemKey key, long row, long deadline, int size) : QueueItem(key, row, deadline, size), IJournaled
@@ -163,6 +244,12 @@ internal sealed class HeldItems
         public long StoredAt { get; init; }
 
         public Deadline? Timer { get; set; }
+
+        public static Held Read(long row, ref BinaryFieldReader fields, bool isOld) =>
+            new(ItemKey.Read(ref fields), row, fields.ReadNumber(), fields.ReadCount())
+            {
+                StoredAt = fields.ReadNumber(), Body = fields.ReadBlock() is { IsEmpty: false } body ? body.ToArray() : null, IsOld = isOld,
+            };
 
         public override long TimeLeft(QueueContext context) => Deadline - context.Steady;
 

@@ -32,11 +32,24 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     private Transfer? _direct;
     private bool _isDepositDue, _isReplaceDue, _isReplicating, _isAwaited, _wasAwaited;
 
+    // Whether the custodians are given the tail of an own flow. They have been given its whole window then.
+    private bool _depositsTail;
+
     public FlowKey Key => key;
 
     public bool IsEmpty => _items.Count == 0;
 
-    public QueueItem Last => _items.Max!;
+    /// <summary>The number of items in its window.</summary>
+    public int Count => _items.Count;
+
+    public QueueItem LastInWindow => _items.Max!;
+
+    public QueueItem Last => Tail is { Rows.Last: { } last } tail ? tail.Read(last) : LastInWindow;
+
+    public FlowTail? Tail => forwarder.TailOf(key);
+
+    /// <summary>The last spilled item that any transfer has read.</summary>
+    public RowPosition SentUpTo { get; set; }
 
     /// <summary>Whether its messages also travel as documents, because the addressee or all possible custodians are of an older version.</summary>
     public bool UsesDocuments { get; private set; }
@@ -47,6 +60,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         : _direct?.TakingUntil + TakeTimeout - Now ?? TimeSpan.Zero;
 
     private bool IsOwn => key.From == context.Self;
+
+    private bool SharesTail => !IsOwn || _depositsTail;
 
     private bool DefersCopies => _direct is null
         ? _items.Count > SmallBacklog && context.Members.IsJoining
@@ -79,11 +94,36 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         ScheduleDeposit();
     }
 
+    /// <summary>Moves the first item of the tail into the window. Transfers that have read it already do not send it again.</summary>
+    public void Promote(QueueItem item)
+    {
+        (item.AddedAt, item.WasSent) = (Now, item.WasSent || !(item.Position > SentUpTo));
+        _items.Add(item);
+        _direct?.OnPromoted(item);
+        if (SharesTail)
+            _custodians.ForEach(custodian => custodian.OnPromoted(item));
+        else
+            (_direct?.Has(item) == true ? _taken : _untaken).Add(item);
+        ScheduleDeposit();
+    }
+
+    public void OnSpilled(QueueItem item)
+    {
+        _depositsTail &= Tail!.Rows.Count > 1;
+        _direct?.OnSpilled(item);
+        if (SharesTail)
+            _custodians.ForEach(custodian => custodian.OnSpilled(item));
+        ScheduleDeposit();
+    }
+
+    /// <summary>The tail, if a transfer has to send it.</summary>
+    public FlowTail? TailFor(Transfer transfer) => transfer.IsDirect || SharesTail ? Tail : null;
+
     /// <param name="item">The item.</param>
     /// <param name="releases">Whether to notify the custodians that they can drop it.</param>
     public void Remove(QueueItem item, bool releases)
     {
-        bool wasDeposited = !_untaken.Remove(item) && !_taken.Remove(item);
+        bool wasDeposited = item.IsSpilled ? SharesTail : !_untaken.Remove(item) && !_taken.Remove(item);
         _items.Remove(item);
         _direct?.Remove(item);
         foreach (Transfer custodian in _custodians)
@@ -120,7 +160,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     public void DepositAll()
     {
         _isAwaited = _wasAwaited = true;
-        Deposit([.. _taken, .. _untaken]);
+        DepositWithTail();
         ReviewCustodians(isUrgent: true);
         _isAwaited = false;
         _custodians.ForEach(custodian => custodian.OnDelayChanged());
@@ -165,7 +205,9 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     public QueueItem? FirstFor(Transfer transfer) => transfer.IsDirect ? _items.Min : Deposits.FirstOrDefault();
 
-    public QueueItem? Before(QueueItem item) => _items.GetViewBetween(_items.Min, item).Reverse().FirstOrDefault(other => other != item);
+    public QueueItem? Before(QueueItem item) => Tail is { } tail && tail.Rows.Before(item.Position) is { } spilled
+        ? tail.Read(spilled)
+        : _items.GetViewBetween(_items.Min, item).Reverse().FirstOrDefault(other => other.Key != item.Key);
 
     public void Resend(Transfer transfer) => transfer.Start(transfer.IsDirect ? _items : Deposits);
 
@@ -202,9 +244,13 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             Review();
         }
+        else if (Tail is not null)
+        {
+            ScheduleDeposit();
+        }
     }
 
-    private bool IsDeposited(QueueItem item) => !_untaken.Contains(item) && !_taken.Contains(item);
+    private bool IsDeposited(QueueItem item) => item.IsSpilled ? SharesTail : !_untaken.Contains(item) && !_taken.Contains(item);
 
     private void StopDirect()
     {
@@ -232,6 +278,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         // An absent addressee may return from a backup, and must not get later messages without the ones that it has lost.
         if (_direct is null && _taken.Count > 0 && HasDeposits)
             Deposit([.. _taken]);
+        if (!SharesTail && _untaken.Count == 0 && _direct is null or { IsFailing: true } && Tail is not null && !DefersCopies)
+            DepositWithTail();
         if (_isDepositDue || _untaken.Min is not { } next)
             return;
         _isDepositDue = true;
@@ -240,6 +288,13 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             _isDepositDue = false;
             ScheduleDeposit();
         });
+    }
+
+    private void DepositWithTail()
+    {
+        Deposit([.. _taken, .. _untaken]);
+        if (_depositsTail = Tail is not null)
+            _custodians.ForEach(custodian => custodian.PumpSoon());
     }
 
     private void Deposit(QueueItem[] items)

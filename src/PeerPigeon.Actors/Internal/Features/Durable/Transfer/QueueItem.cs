@@ -14,6 +14,11 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
 
     public long Row => row;
 
+    public RowPosition Position => new(key.Id.Sequence, row);
+
+    /// <summary>Whether it was read from a <see cref="FlowTail"/>. It may have entered the window or ended since.</summary>
+    public bool IsSpilled { get; set; }
+
     public long Deadline { get; set; } = deadline;
 
     public int Size => size;

@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Sends the items of one flow to one member, in order, until that member has stored them all.</summary>
 /// <remarks>
 /// It is go-back-N: after a refusal or a lost session, a new round starts with the first item that is not stored. An item that the member may
-/// already have is offered without its body first.
+/// already have is offered without its body first. Spilled items are read from the flow's tail as they are needed.
 /// </remarks>
 internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFlow flow, PeerId target)
 {
@@ -22,6 +22,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private readonly DeferredItems _deferred = new();
     private readonly object _delayTimer = new();
     private long _round, _sent, _bytes;
+    private RowPosition _readUpTo;      // in the tail
     private int _offers;
     private TimeSpan _activeAt = context.Clock.Monotonic, _quietSince = context.Clock.Monotonic, _timerAt = TimeSpan.MaxValue;
     private TimeSpan _storedAt;
@@ -46,15 +47,19 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private TimeSpan Now => context.Clock.Monotonic;
 
     /// <summary>Whether the member has stored an item that this transfer was given.</summary>
-    public bool Has(QueueItem item) => !_missing.Contains(item) && !_deferred.Contains(item);
+    public bool Has(QueueItem item) =>
+        !_missing.Contains(item) && !_deferred.Contains(item) && !(item.Position > _readUpTo && IsInTail(item));
 
-    public bool HasAllUpTo(QueueItem last) => IsAfter(_missing.Min, last) && IsAfter(_deferred.First, last);
+    public bool HasAllUpTo(QueueItem last) => IsAfter(_missing.Min, last) && IsAfter(_deferred.First, last)
+        && flow.Tail?.Rows.After(_readUpTo).Take(1).All(unread => unread > last.Position) != false;
 
     /// <summary>Starts with these items, and forgets what the member has confirmed.</summary>
     public void Start(IEnumerable<QueueItem> items, TimeSpan delay = default)
     {
+        _missing.Clear();
+        _deferred.TakeAll();
         _missing.UnionWith(items);
-        _failingSince = null;
+        (_failingSince, _readUpTo) = (null, default);
         Restart(delay);
     }
 
@@ -73,9 +78,28 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         PumpSoon();
     }
 
+    public void OnSpilled(QueueItem item)
+    {
+        if (item.Position < _readUpTo)
+            Add(item);
+        else if (_pausedUntil is null)
+            PumpSoon();
+        else
+            Resume();
+    }
+
+    public void OnPromoted(QueueItem item)
+    {
+        if (!(item.Position > _readUpTo))
+            return;
+        _readUpTo = item.Position;
+        Add(item);
+    }
+
     public void Remove(QueueItem item)
     {
-        _missing.Remove(item);
+        if (_missing.Remove(item) && flow.Tail is not null)
+            PumpSoon();
         if (_deferred.Remove(item))
             OfferDeferred();
     }
@@ -165,6 +189,13 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         }
     }
 
+    public void PumpSoon()
+    {
+        if (!_isPumping)
+            context.Clock.Next(Pump);
+        _isPumping = true;
+    }
+
     public void Stop()
     {
         _isStopped = true;
@@ -211,11 +242,20 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         PumpSoon();
     }
 
-    private void PumpSoon()
+    private bool IsInTail(QueueItem item) => flow.Tail?.Rows.First is { } first && !(item.Position < first);
+
+    private void ReadTail()
     {
-        if (!_isPumping)
-            context.Clock.Next(Pump);
-        _isPumping = true;
+        if (_missing.Count >= MaxPending || flow.TailFor(this) is not { } tail)
+            return;
+        foreach (RowPosition position in tail.Rows.After(_readUpTo).Take(MaxPending))
+        {
+            QueueItem item = tail.Read(_readUpTo = position);
+            _missing.Add(item);
+            _unsent.Enqueue((item, item.IsOld || !(position > flow.SentUpTo)));
+            flow.SentUpTo = position > flow.SentUpTo ? position : flow.SentUpTo;
+            PumpSoon();      // no answer comes for items that are held back or have expired
+        }
     }
 
     private void Pump()
@@ -225,6 +265,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         if (_needsRestart)
             Restart(TimeSpan.Zero);
+        ReadTail();
         TimeSpan delay = IsDirect || _unsent.Count == 0 ? TimeSpan.Zero : flow.CustodianDelay;
         if (delay > TimeSpan.Zero)
             context.Clock.Once(_delayTimer, delay, Pump);

@@ -1,0 +1,246 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Starts this peer's stored messages on their way, and keeps only a window of each queue in memory.</summary>
+/// <remarks>
+/// A queue is the messages to one addressee, or the work of one selection and topic. Its window is never empty while it has a
+/// <see cref="QueueTail"/>. Each lookup of a spilled message makes a new object, which must not be kept.
+/// </remarks>
+/// <param name="context">The shared components.</param>
+/// <param name="table">Indexes the messages in memory, and counts all.</param>
+/// <param name="forwarder">Sends the messages that have an addressee.</param>
+/// <param name="open">Reads the content of a message.</param>
+/// <param name="expire">Ends a message at its expiry.</param>
+internal sealed class OutboxWindow(
+    QueueContext context, OutgoingTable table, Forwarder forwarder, Func<OutgoingMessage, MessageContent?> open, Action<OutgoingMessage> expire)
+{
+    // Receipts that have waited for this peer at other members get this long to arrive, before a loaded message counts as expired.
+    private const long ReceiptGrace = 30_000;
+
+    private readonly Dictionary<(To To, string Topic), Lane> _lanes = [];
+    private readonly List<Lane> _spilled = [];      // those with a tail
+
+    // Parts and retried messages have their place in a tail, but stay in memory, because they are also found by other ids.
+    private readonly Dictionary<long, (OutgoingMessage Message, bool IsOld)> _pinned = [];
+    private readonly TwoGenerationDictionary<string, string> _texts = new(1024);
+    private long _graceEnd;
+    private int _active;
+    private bool _isSettled;
+
+    /// <summary>Raised when a message enters the window, with whether it is from an earlier run.</summary>
+    public event Action<OutgoingMessage, bool>? Entered;
+
+    /// <summary>The number of deduplication keys of spilled messages.</summary>
+    public int Keys => _spilled.Sum(lane => lane.Tail.Keys);
+
+    /// <summary>Returns one instance for equal topics, names and public keys.</summary>
+    public string Intern(string text)
+    {
+        if (!_texts.TryPromote(text, out string? known))
+            _texts.Set(text, known = text);
+        return known;
+    }
+
+    /// <summary>Spills a message of an earlier run at once, before <see cref="Start"/>.</summary>
+    public void Load(OutgoingMessage message)
+    {
+        _graceEnd = context.Now + ReceiptGrace;
+        table.Add(message);
+        Spill(LaneOf(message), message, isOld: true);
+    }
+
+    /// <summary>Call it after the loaded messages in memory have been sent.</summary>
+    public void Start()
+    {
+        if (_spilled.Count == 0)
+            return;
+        context.Endpoints.ExpectReceipts();
+        context.WhenSettled(() => _isSettled = true);
+        Array.ForEach([.. _spilled], Refill);
+    }
+
+    /// <summary>Takes a message that is on the disk.</summary>
+    public void Send(OutgoingMessage message, bool isOld)
+    {
+        context.Endpoints.ExpectReceipts();
+        Lane lane = LaneOf(message);
+
+        // Members of version 0.3.0 get messages as documents, which are written from the window.
+        bool spills = message.Id.Sequence > lane.LastEntered && (lane.Tail.First < message.Position
+            || (!context.HasWindowRoom(_active, lane.Active) && forwarder.FindFlow(message.Key.Flow)?.UsesDocuments != true));
+        if (!spills || IsPinned(message))
+            SetExpiry(message, isOld ? context.Now + ReceiptGrace : 0);
+        if (spills)
+            Spill(lane, message, isOld);
+        else
+            Enter(lane, message, isOld, isFromTail: false);
+        RemoveIfEmpty(lane);
+    }
+
+    /// <summary>Makes room in the window, because a message has finished or work has been assigned. The table then indexes it.</summary>
+    /// <remarks>Work that keeps failing must not fill the window, because later work may pass it.</remarks>
+    public void Release(OutgoingMessage message)
+    {
+        if (!message.IsSpilled && !message.IsInWindow)
+            return;
+        Lane lane = LaneOf(message);
+        if (message.IsSpilled)
+            Unspill(lane, message);
+        else
+            (_active, lane.Active, message.IsInWindow) = (_active - 1, lane.Active - 1, false);
+        Refill(lane);
+    }
+
+    /// <summary>Finds a message that the table does not index.</summary>
+    public OutgoingMessage? Find(DurableId id) => _spilled.Count == 0
+        ? null
+        : _spilled.SelectMany(lane => Read(lane.Tail.WithSequence(id.Sequence))).FirstOrDefault(message => message.Id == id);
+
+    /// <inheritdoc cref="Find" />
+    public OutgoingMessage? FindByKey(To to, UInt128 hash) =>
+        LanesOf(to).SelectMany(lane => Read(lane.Tail.WithKey(hash))).FirstOrDefault(message => message.KeyHash == hash);
+
+    /// <summary>The messages of each queue that the table does not index, in the order of their ids.</summary>
+    /// <param name="id">Only later ones; null for all.</param>
+    /// <param name="includes">Selects the queues by one of their messages.</param>
+    public IEnumerable<IEnumerable<OutgoingMessage>> After(DurableId? id, Func<OutgoingMessage, bool> includes) =>
+        _spilled.Where(lane => includes(Read(lane.Tail.First!.Value))).Select(lane => Read(lane.Tail.After(new(id?.Sequence ?? 0, 0)))
+            .Where(message => !IsPinned(message) && (id is null || DurableId.BySequence.Compare(message.Id, id) > 0)));
+
+    /// <summary>The later of an id and the last one that was spilled for an addressee or a selection.</summary>
+    public DurableId? Latest(To to, DurableId? id) =>
+        _spilled.Count == 0 ? id : LanesOf(to).Select(lane => lane.LastSpilled).Append(id).OfType<DurableId>().Max(DurableId.BySequence);
+
+    /// <summary>Whether work has to wait for a strict message that is spilled.</summary>
+    public bool HoldsBack(OutgoingMessage work) => _spilled.Count > 0 && LanesOf(work.To).Any(lane => lane.Tail.FirstStrict < work.Position);
+
+    private static bool IsPinned(OutgoingMessage message) => message.Parent is not null || message.Id != message.MessageId;
+
+    private IEnumerable<Lane> LanesOf(To to) => _spilled.Where(lane => lane.Key.To == to);
+
+    private Lane LaneOf(OutgoingMessage message)
+    {
+        (To, string) key = (message.To, message.IsWork ? message.Topic : "");
+        if (!_lanes.TryGetValue(key, out Lane? lane))
+            _lanes[key] = lane = new(key, new(context.Deadlines, position => expire(Read(position))));
+        return lane;
+    }
+
+    private void SetExpiry(OutgoingMessage message, long earliest) =>
+        table.SetTimer(message, Math.Max(message.Id.Expires, earliest), () => expire(message));
+
+    private void Enter(Lane lane, OutgoingMessage message, bool isOld, bool isFromTail)
+    {
+        if (message.IsInWindow = !message.IsWork || message.Outcome.Attempts == 0)
+            (_active, lane.Active) = (_active + 1, lane.Active + 1);
+        lane.LastEntered = Math.Max(lane.LastEntered, message.Id.Sequence);
+        if ((message.Item = ItemOf(message, isOld)) is { } item)
+            forwarder.Add(item, isFromTail);
+        Entered?.Invoke(message, isOld);
+    }
+
+    private void Spill(Lane lane, OutgoingMessage message, bool isOld)
+    {
+        bool isPinned = IsPinned(message);
+        long expires = isPinned ? DurableId.Never : Math.Max(message.Id.Expires, isOld ? _graceEnd : 0);
+        lane.Tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), isPinned ? 0 : message.KeyHash);
+        if (lane.Tail.Count == 1)
+            _spilled.Add(lane);
+        if (lane.Tail.Last == message.Position)
+            lane.LastSpilled = message.Id;
+        if (isPinned)
+            _pinned[message.Row] = (message, isOld);
+        else
+            table.Unindex(message);
+        message.IsSpilled = true;
+        if ((message.Item = ItemOf(message, isOld)) is { } item)
+            forwarder.OnSpilled(item, new(lane.Tail, position => Read(position).Item!));
+    }
+
+    private void Unspill(Lane lane, OutgoingMessage message)
+    {
+        lane.Tail.Remove(message.Position);
+        message.IsSpilled = false;
+        if (!_pinned.Remove(message.Row))
+            table.Index(message);
+        if (lane.Tail.Count > 0)
+            return;
+        _spilled.Remove(lane);
+        if (!message.IsWork)
+            forwarder.OnTailEnded(message.Key.Flow);
+    }
+
+    private void Refill(Lane lane)
+    {
+        while (lane.Tail.First is { } first && context.HasWindowRoom(_active, lane.Active))
+        {
+            OutgoingMessage message = Read(first);
+            bool isOld = _pinned.TryGetValue(first.Row, out (OutgoingMessage, bool IsOld) pinned) ? pinned.IsOld : context.Journal.IsOld(first.Row);
+            Unspill(lane, message);
+            if (!IsPinned(message))
+                SetExpiry(message, isOld ? _graceEnd : 0);
+
+            // Old work waits for receipts only at the start.
+            Enter(lane, message, isOld && !(_isSettled && message is { IsWork: true, Outcome.Attempts: 0 }), isFromTail: true);
+        }
+
+        RemoveIfEmpty(lane);
+    }
+
+    private void RemoveIfEmpty(Lane lane)
+    {
+        if (lane is { Active: 0, Tail.Count: 0 })
+            _lanes.Remove(lane.Key);
+    }
+
+    private IEnumerable<OutgoingMessage> Read(IEnumerable<RowPosition> positions) => positions.Select(Read);
+
+    private OutgoingMessage Read(RowPosition position)
+    {
+        if (_pinned.TryGetValue(position.Row, out (OutgoingMessage Message, bool) pinned))
+            return pinned.Message;
+        BinaryFieldReader fields = context.Journal.ReadHead(position.Row);
+        OutgoingMessage message = OutgoingMessage.Read(position.Row, ref fields, Intern)!;
+        message.IsSpilled = true;
+        message.Item = ItemOf(message, context.Journal.IsOld(position.Row));
+        return message;
+    }
+
+    private QueueItem? ItemOf(OutgoingMessage message, bool isOld)
+    {
+        if (message.IsWork)
+            return null;
+        QueueItem item = message.Parent is null
+            ? new QueueItem(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
+            : new PartItem(message, open) { IsOld = isOld, AddresseeKey = message.PublicKey };
+        (item.Topic, item.Terms, item.IsSpilled) = (message.Topic, message.Terms, message.IsSpilled);
+        return item;
+    }
+
+    private sealed class Lane((To To, string Topic) key, QueueTail tail)
+    {
+        public (To To, string Topic) Key => key;
+
+        public QueueTail Tail => tail;
+
+        /// <summary>The number of messages in its window.</summary>
+        public int Active { get; set; }
+
+        /// <summary>The highest sequence number that has been in its window.</summary>
+        public long LastEntered { get; set; }
+
+        public DurableId? LastSpilled { get; set; }
+    }
+
+    private sealed class PartItem(OutgoingMessage part, Func<OutgoingMessage, MessageContent?> open)
+        : QueueItem(part.Key, part.Row, part.Id.Expires, part.Parent!.Size)
+    {
+        // Each sealing has a new salt, so the signature of an earlier one does not fit.
+        public override byte[]? ReadBody(QueueContext context)
+        {
+            Signature = null;
+            return open(part) is { } content ? context.Cipher.Seal(Key, AddresseeKey!, content.Encode().Span) : null;
+        }
+    }
+}
