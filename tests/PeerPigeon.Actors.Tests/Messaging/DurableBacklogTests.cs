@@ -170,13 +170,50 @@ public sealed class DurableBacklogTests() : DurableSpec("peerpigeon.storage.queu
     [Fact]
     public void Work_that_keeps_failing_does_not_hold_back_the_rest()
     {
-        EnqueueMany(40, To.Any);
+        EnqueueMany(130, To.Any);
         HashSet<int> handled = [];
 
-        Edge.Mesh.Handle<int, bool>("work", (value, _) => Task.FromResult(value < 10 ? throw new InvalidOperationException() : handled.Add(value)));
+        Edge.Mesh.Handle<int, bool>("work", (value, _) => Task.FromResult(value < 100 ? throw new InvalidOperationException() : handled.Add(value)));
         Pass(900);
 
-        Assert.Equal(Enumerable.Range(10, 30), handled.Order());
+        Assert.Equal(Enumerable.Range(100, 30), handled.Order());
+    }
+
+    [Fact]
+    public void Spilled_messages_expire_at_an_addressee_that_was_suspended()
+    {
+        EnqueueMany(10);
+        for (var value = 10; value < 20; value++)
+            Enqueue(value, seconds: 3600);
+        Pass(10);
+        Array.ForEach([Office, Carrier], peer => peer.Leave());
+        Pass(10);
+
+        Edge.ClockOffset = TimeSpan.FromHours(2);
+        List<int> handled = Serve(Edge);
+        Pass(60);
+
+        Assert.Equal(Enumerable.Range(0, 10), handled);
+    }
+
+    [Fact]
+    public void Spilled_parts_whose_fan_out_is_lost_do_not_stop_the_others()
+    {
+        Edge.Leave();
+        EnqueueMany(10);
+        World.Run(() => Office.Mesh.EnqueueAllAsync(To.Tag("role", "edge"), "work", -1, TimeSpan.FromHours(1)));
+        Enqueue(10);
+        Office.Crash();
+        (VirtualDisk disk, Protocol.NetworkName home) = (Office.State!.Disk, Protocol.NetworkName.Parse("fleet"));
+        disk.WriteQueue(home, [disk.ReadQueue(home).Single(row => row.Head![0] == (int)RowKind.FanOut) with { Head = null }], mayUseReserve: true);
+        Carrier.Leave();
+
+        Array.ForEach([Office, Edge], peer => peer.Start());
+        List<int> handled = Serve(Edge);
+        Pass(120);
+
+        Assert.Equal(Enumerable.Range(0, 11), handled);
+        Assert.Single(List(new() { State = QueueState.Rejected }));
     }
 
     [Fact]

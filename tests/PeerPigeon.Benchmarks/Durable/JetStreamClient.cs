@@ -26,7 +26,8 @@ internal sealed class JetStreamClient(string url, string product) : QueueClient
         _ = ConsumeAsync(await _streams.CreateOrUpdateConsumerAsync(product, config));
     }
 
-    protected override async ValueTask EnqueueAsync(Sample message, string command) => (await _streams.PublishAsync(product, message)).EnsureSuccess();
+    protected override async ValueTask EnqueueAsync(Sample message, string command) =>
+        (await _streams.PublishAsync(product, message)).EnsureSuccess();
 
     private async Task ConsumeAsync(INatsJSConsumer consumer)
     {

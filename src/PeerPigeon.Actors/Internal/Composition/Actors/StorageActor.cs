@@ -196,7 +196,17 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             }
 
             (_isLoaded, _context.Memory.AwaitsKeys) = (true, _startedAsNewcomer && _keysAtStart is not null && HasUnreadable());
-            home.Start();
+            try
+            {
+                home.Start();
+            }
+            catch (IOException error)
+            {
+                // The later pages of a backlog are read only now.
+                Unload(home.Network, error.Message);
+                return new(_home, Use: null, error);
+            }
+
             Stash.UnstashAll();
             if (_watch is not null)
                 Self.Tell(RosterProtocol.Changed.Instance);
@@ -279,10 +289,15 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void Reload(NetworkName home, string reason, MeshException? error = null)
     {
+        Unload(home, reason, error);
+        Load();
+    }
+
+    private void Unload(NetworkName home, string reason, MeshException? error = null)
+    {
         _home.End(reason, error);
         (_isLoaded, _isListed, _knowsOtherQueues) = (false, false, false);
         _home = new(_context, _view, home);
-        Load();
     }
 
     // The registration is lost if the network's actors have not started; they request it again when they start.

@@ -12,6 +12,11 @@ internal sealed class InboxTails(QueueContext context, Action<IncomingMessage> e
 
     // Rows do not name their custodians, which are the same for most messages of a sender.
     private ImmutableArray<PeerId> _custodians = [];
+    private long _lastSequence;
+
+    /// <summary>All messages. The tails may change meanwhile.</summary>
+    public IEnumerable<IncomingMessage> All =>
+        _topics.Values.ToArray().SelectMany(tail => tail.After(default).Select(position => Read(tail, position)));
 
     public int CountOf(string topic) => _topics.GetValueOrDefault(topic)?.Count ?? 0;
 
@@ -21,7 +26,7 @@ internal sealed class InboxTails(QueueContext context, Action<IncomingMessage> e
     public bool HoldsBack(IncomingMessage message) =>
         _topics.Count > 0 && (FirstOf(message.Topic) < message.Position || _topics.Values.Any(tail => tail.FirstStrict < message.Position));
 
-    public IncomingMessage? Find(ItemKey key) => _topics.Count == 0 ? null : _topics.Values
+    public IncomingMessage? Find(ItemKey key) => key.Id.Sequence > _lastSequence ? null : _topics.Values
         .SelectMany(tail => tail.WithSequence(key.Id.Sequence).Select(position => Read(tail, position)))
         .FirstOrDefault(message => message.Key == key);
 
@@ -31,7 +36,7 @@ internal sealed class InboxTails(QueueContext context, Action<IncomingMessage> e
             _topics[message.Topic] = tail = new(context.SteadyDeadlines, position => expire(Read(_topics[message.Topic], position)));
         tail.Add(message.Position, message.Deadline, message.IsStrict);
         _custodians = message.Custodians.IsEmpty ? _custodians : [.. message.Custodians.Union(_custodians).Take(IncomingMessage.MaxCustodians)];
-        message.IsSpilled = true;
+        (message.IsSpilled, _lastSequence) = (true, Math.Max(_lastSequence, message.Key.Id.Sequence));
     }
 
     public void Remove(IncomingMessage message)

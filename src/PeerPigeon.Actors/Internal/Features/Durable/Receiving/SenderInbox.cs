@@ -136,10 +136,20 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         (_clockStep, IsUnconfirmed) = (context.ClockStep, true);
         context.WhenSettled(() =>
         {
-            while (!context.Members.IsPresent(sender) && Messages.Where(one => one.Key.Id.Expires <= context.Now).ToArray() is [_, ..] expired)
-                Array.ForEach(expired, inbox.Remove);
+            if (!context.Members.IsPresent(sender))
+                RemoveExpired();
             Confirm();
         });
+    }
+
+    // The tails come first, because each removal may move a spilled message into memory.
+    private void RemoveExpired()
+    {
+        foreach (IncomingMessage spilled in Tails.All.Where(HasExpired))
+            inbox.Remove(spilled);
+        Array.ForEach([.. Messages.Where(HasExpired)], inbox.Remove);
+
+        bool HasExpired(IncomingMessage message) => message.Key.Id.Expires <= context.Now;
     }
 
     /// <summary>Why the first message of a topic lets other topics pass; null if it does not.</summary>

@@ -22,6 +22,7 @@ internal sealed class DurableOutbox
     {
         (_context, _addresses, _forwarder, _held, Ids, Table) = (context, addresses, forwarder, held, new(context), new(context, describe));
         Window = new(context, Table, forwarder, Open, Expire);
+        forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), Outcome.Unreadable with { Reason = OwnCopyDamaged });
     }

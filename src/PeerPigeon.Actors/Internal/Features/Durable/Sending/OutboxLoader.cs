@@ -22,6 +22,8 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
 
         // A part whose fan-out is lost becomes a message with a damaged body.
         (message.Parent, message.After) = (_fanOuts.GetValueOrDefault(parentRow), after);
+        if (kind == RowKind.FanOutPart && message.Parent is null)
+            context.Journal.Save(message);
         if (kind == RowKind.FanOutPart || !TrySpill(message))
             _messages.Add(message);
         if (kind == RowKind.Kept && message.KeyHash != 0)

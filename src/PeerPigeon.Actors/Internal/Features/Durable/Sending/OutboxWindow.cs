@@ -45,7 +45,6 @@ internal sealed class OutboxWindow(
     /// <summary>Spills a message of an earlier run at once, before <see cref="Start"/>.</summary>
     public void Load(OutgoingMessage message)
     {
-        _graceEnd = context.Now + ReceiptGrace;
         table.Add(message);
         Spill(LaneOf(message), message, isOld: true);
     }
@@ -65,10 +64,7 @@ internal sealed class OutboxWindow(
     {
         context.Endpoints.ExpectReceipts();
         Lane lane = LaneOf(message);
-
-        // Members of version 0.3.0 get messages as documents, which are written from the window.
-        bool spills = message.Id.Sequence > lane.LastEntered && (lane.Tail.First < message.Position
-            || (!context.HasWindowRoom(_active, lane.Active) && forwarder.FindFlow(message.Key.Flow)?.UsesDocuments != true));
+        bool spills = message.Id.Sequence > lane.LastEntered && (lane.Tail.First < message.Position || !HasRoom(lane));
         if (!spills || IsPinned(message))
             SetExpiry(message, isOld ? context.Now + ReceiptGrace : 0);
         if (spills)
@@ -92,6 +88,19 @@ internal sealed class OutboxWindow(
         Refill(lane);
     }
 
+    /// <summary>Lets all messages to an addressee enter the window, now that they travel as documents.</summary>
+    public void OnDocumentsNeeded(PeerId addressee) => context.Clock.Next(() => Array.ForEach([.. LanesOf(addressee)], Refill));
+
+    /// <summary>Lets the newest work of a queue enter the window out of turn, because all the work in it may be of a kind that fails.</summary>
+    public void PromoteNewest(To to, string topic)
+    {
+        if (_lanes.GetValueOrDefault((to, topic)) is not { Tail: { Last: { } last, FirstStrict: null } } lane)
+            return;
+        long lastEntered = lane.LastEntered;
+        Promote(lane, last);
+        lane.LastEntered = lastEntered;
+    }
+
     /// <summary>Finds a message that the table does not index.</summary>
     public OutgoingMessage? Find(DurableId id) => _spilled.Count == 0
         ? null
@@ -105,17 +114,26 @@ internal sealed class OutboxWindow(
     /// <param name="id">Only later ones; null for all.</param>
     /// <param name="includes">Selects the queues by one of their messages.</param>
     public IEnumerable<IEnumerable<OutgoingMessage>> After(DurableId? id, Func<OutgoingMessage, bool> includes) =>
-        _spilled.Where(lane => includes(Read(lane.Tail.First!.Value))).Select(lane => Read(lane.Tail.After(new(id?.Sequence ?? 0, 0)))
-            .Where(message => !IsPinned(message) && (id is null || DurableId.BySequence.Compare(message.Id, id) > 0)));
+        _spilled.Where(lane => lane.Tail.Count > lane.Pinned && includes(Read(lane.Tail.First!.Value)))
+            .Select(lane => Read(lane.Tail.After(new(id?.Sequence ?? 0, 0)))
+                .Where(message => !IsPinned(message) && (id is null || DurableId.BySequence.Compare(message.Id, id) > 0)));
 
     /// <summary>The later of an id and the last one that was spilled for an addressee or a selection.</summary>
     public DurableId? Latest(To to, DurableId? id) =>
         _spilled.Count == 0 ? id : LanesOf(to).Select(lane => lane.LastSpilled).Append(id).OfType<DurableId>().Max(DurableId.BySequence);
 
-    /// <summary>Whether work has to wait for a strict message that is spilled.</summary>
-    public bool HoldsBack(OutgoingMessage work) => _spilled.Count > 0 && LanesOf(work.To).Any(lane => lane.Tail.FirstStrict < work.Position);
+    /// <summary>Whether a message up to this one is spilled.</summary>
+    public bool HasSpilledUpTo(To to, DurableId last) => LanesOf(to).Any(lane => lane.Tail.First?.Sequence <= last.Sequence);
+
+    /// <summary>Whether work has to wait for a spilled message, because one of the two is strict.</summary>
+    public bool HoldsBack(OutgoingMessage work) => _spilled.Count > 0 && LanesOf(work.To)
+        .Any(lane => (work.Terms.HasFlag(DeliveryTerms.Strict) ? lane.Tail.First : lane.Tail.FirstStrict) < work.Position);
 
     private static bool IsPinned(OutgoingMessage message) => message.Parent is not null || message.Id != message.MessageId;
+
+    // Members of version 0.3.0 get messages as documents, which are written from the window.
+    private bool HasRoom(Lane lane) => context.HasWindowRoom(_active, lane.Active)
+        || (lane.Key.To.MemberId is { } addressee && forwarder.FindFlow(new(context.Self, addressee, IsNotices: false))?.UsesDocuments == true);
 
     private IEnumerable<Lane> LanesOf(To to) => _spilled.Where(lane => lane.Key.To == to);
 
@@ -143,6 +161,7 @@ internal sealed class OutboxWindow(
     private void Spill(Lane lane, OutgoingMessage message, bool isOld)
     {
         bool isPinned = IsPinned(message);
+        _graceEnd = isOld ? context.Now + ReceiptGrace : _graceEnd;
         long expires = isPinned ? DurableId.Never : Math.Max(message.Id.Expires, isOld ? _graceEnd : 0);
         lane.Tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), isPinned ? 0 : message.KeyHash);
         if (lane.Tail.Count == 1)
@@ -150,7 +169,7 @@ internal sealed class OutboxWindow(
         if (lane.Tail.Last == message.Position)
             lane.LastSpilled = message.Id;
         if (isPinned)
-            _pinned[message.Row] = (message, isOld);
+            (_pinned[message.Row], lane.Pinned) = ((message, isOld), lane.Pinned + 1);
         else
             table.Unindex(message);
         message.IsSpilled = true;
@@ -162,7 +181,9 @@ internal sealed class OutboxWindow(
     {
         lane.Tail.Remove(message.Position);
         message.IsSpilled = false;
-        if (!_pinned.Remove(message.Row))
+        if (_pinned.Remove(message.Row))
+            lane.Pinned--;
+        else
             table.Index(message);
         if (lane.Tail.Count > 0)
             return;
@@ -173,19 +194,21 @@ internal sealed class OutboxWindow(
 
     private void Refill(Lane lane)
     {
-        while (lane.Tail.First is { } first && context.HasWindowRoom(_active, lane.Active))
-        {
-            OutgoingMessage message = Read(first);
-            bool isOld = _pinned.TryGetValue(first.Row, out (OutgoingMessage, bool IsOld) pinned) ? pinned.IsOld : context.Journal.IsOld(first.Row);
-            Unspill(lane, message);
-            if (!IsPinned(message))
-                SetExpiry(message, isOld ? _graceEnd : 0);
-
-            // Old work waits for receipts only at the start.
-            Enter(lane, message, isOld && !(_isSettled && message is { IsWork: true, Outcome.Attempts: 0 }), isFromTail: true);
-        }
-
+        while (lane.Tail.First is { } first && HasRoom(lane))
+            Promote(lane, first);
         RemoveIfEmpty(lane);
+    }
+
+    private void Promote(Lane lane, RowPosition position)
+    {
+        OutgoingMessage message = Read(position);
+        bool isOld = _pinned.TryGetValue(message.Row, out (OutgoingMessage, bool IsOld) pinned) ? pinned.IsOld : context.Journal.IsOld(message.Row);
+        Unspill(lane, message);
+        if (!IsPinned(message))
+            SetExpiry(message, isOld ? _graceEnd : 0);
+
+        // Old work waits for receipts only at the start.
+        Enter(lane, message, isOld && !(_isSettled && message is { IsWork: true, Outcome.Attempts: 0 }), isFromTail: true);
     }
 
     private void RemoveIfEmpty(Lane lane)
@@ -226,6 +249,9 @@ internal sealed class OutboxWindow(
 
         /// <summary>The number of messages in its window.</summary>
         public int Active { get; set; }
+
+        /// <summary>The number of messages in its tail that stay in memory.</summary>
+        public int Pinned { get; set; }
 
         /// <summary>The highest sequence number that has been in its window.</summary>
         public long LastEntered { get; set; }

@@ -38,8 +38,8 @@ internal sealed class WorkDispatcher
 
     private TimeSpan Now => _context.Clock.Monotonic;
 
-    public bool WaitsUpTo(To queue, DurableId last) =>
-        _orders.GetValueOrDefault(queue)?.First is { } first && DurableId.BySequence.Compare(first.Id, last) <= 0;
+    public bool WaitsUpTo(To queue, DurableId last) => _outbox.Window.HasSpilledUpTo(queue, last)
+        || (_orders.GetValueOrDefault(queue)?.First is { } first && DurableId.BySequence.Compare(first.Id, last) <= 0);
 
     public void OnActivity(PeerId member) => _workers.GetValueOrDefault(member)?.OnActivity(Now);
 
@@ -400,6 +400,8 @@ internal sealed class WorkDispatcher
         assignment.Slots.Window = 1;
         if (reason != Actors.Decline.Postponed)
             assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
+        if (message.Outcome.Attempts == 1 && assignment.Queue.IsBackingOff(assignment.Worker))
+            _outbox.Window.PromoteNewest(message.To, message.Topic);
         message.NotBefore = RetryTime.After(_context.Now, delay);
         _outbox.Note(message, message.Outcome.Attempts, reason);
         if (HasReachedLimit(message))

@@ -69,6 +69,9 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public bool IsAlternative(Worker worker, OutgoingMessage message) =>
         StreaksOf(worker).All is not { IsBackingOff: true } && !IsUnreadable(message, worker);
 
+    /// <summary>Whether first attempts keep failing at a worker.</summary>
+    public bool IsBackingOff(Worker worker) => StreaksOf(worker).Fresh is { IsBackingOff: true };
+
     public TimeSpan AvailableAt(Worker worker) => DeclinesOf(worker).Until is var until && until > worker.AvoidedUntil ? until : worker.AvoidedUntil;
 
     /// <summary>The times at which a worker may get more than it does now.</summary>

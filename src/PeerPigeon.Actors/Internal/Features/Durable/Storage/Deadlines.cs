@@ -44,7 +44,8 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
     private void OnTimer()
     {
         _armedFor = TimeSpan.MaxValue;
-        for (var i = 0; i < MaxPerTurn && _pending.Min is { } next && next.At <= now(); i++)
+        long started = now();
+        for (var i = 0; i < MaxPerTurn && _pending.Min is { } next && next.At <= started; i++)
         {
             _pending.Remove(next);
             next.Then();

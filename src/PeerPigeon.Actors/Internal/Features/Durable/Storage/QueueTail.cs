@@ -25,7 +25,7 @@ internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
 
     // A Bloom filter, because most keys are new, and a search for one passes every entry.
     private BitArray _keyFilter = new(0);
-    private int _filteredKeys, _strictCount;
+    private int _filteredKeys, _lastFound, _strictCount;
     private RowPosition? _firstStrict;
     private Deadline? _sweep;
 
@@ -97,22 +97,31 @@ internal sealed class QueueTail(Deadlines deadlines, Action<RowPosition> expire)
     public IEnumerable<RowPosition> WithSequence(long sequence) => After(new(sequence, 0)).TakeWhile(position => position.Sequence == sequence);
 
     /// <summary>The messages that may have this deduplication key.</summary>
-    public List<RowPosition> WithKey(UInt128 keyHash)
+    public IEnumerable<RowPosition> WithKey(UInt128 keyHash)
     {
-        List<RowPosition> found = [];
         uint tag = TagOf(keyHash);
         if (Keys == 0 || tag == 0 || !_keyFilter[BitOf(tag, 0)] || !_keyFilter[BitOf(tag, 1)] || !_keyFilter[BitOf(tag, 2)])
-            return found;
-        foreach (List<Entry> chunk in _chunks)
+            yield break;
+
+        // An application that repeats its calls does so in order, so the search starts where the last one succeeded.
+        for (int searched = 0, start = _lastFound; searched < _chunks.Count; searched++)
         {
-            foreach (ref Entry entry in CollectionsMarshal.AsSpan(chunk))
-            {
-                if (entry.KeyTag == tag)
-                    found.Add(entry.Position);
-            }
+            int chunk = (start + searched) % _chunks.Count;
+            for (var index = 0; (index = IndexOf(_chunks[chunk], tag, index)) >= 0; index++)
+                yield return _chunks[_lastFound = chunk][index].Position;
+        }
+    }
+
+    private static int IndexOf(List<Entry> chunk, uint tag, int start)
+    {
+        Span<Entry> entries = CollectionsMarshal.AsSpan(chunk);
+        for (int index = start; index < entries.Length; index++)
+        {
+            if (entries[index].KeyTag == tag)
+                return index;
         }
 
-        return found;
+        return -1;
     }
 
     private static uint TagOf(UInt128 keyHash) => keyHash == 0 ? 0 : Math.Max((uint)(keyHash & uint.MaxValue) & ~StrictMark, 2);

@@ -244,11 +244,23 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             Review();
         }
-        else if (Tail is not null)
+        else
         {
-            ScheduleDeposit();
+            OnNotTaken();
         }
     }
+
+    /// <summary>An item was refused or deferred. If it is in the tail, no timer would give it to the custodians.</summary>
+    public void OnNotTaken()
+    {
+        if (Tail is not null)
+            ScheduleDeposit();
+    }
+
+    /// <summary>The present deadline of a spilled item, which the author may have extended at a custodian since it was read.</summary>
+    public long DeadlineOf(QueueItem item) => IsOwn ? item.Deadline
+        : _items.TryGetValue(item, out QueueItem? promoted) ? promoted.Deadline
+        : Tail!.Rows.ExpiryOf(item.Position, item.Deadline);
 
     private bool IsDeposited(QueueItem item) => item.IsSpilled ? SharesTail : !_untaken.Contains(item) && !_taken.Contains(item);
 
@@ -278,7 +290,8 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         // An absent addressee may return from a backup, and must not get later messages without the ones that it has lost.
         if (_direct is null && _taken.Count > 0 && HasDeposits)
             Deposit([.. _taken]);
-        if (!SharesTail && _untaken.Count == 0 && _direct is null or { IsFailing: true } && Tail is not null && !DefersCopies)
+        if (!SharesTail && _untaken.Count == 0 && _direct is null or { IsFailing: true } or { HasDeferred: true }
+            && Tail is not null && !DefersCopies)
             DepositWithTail();
         if (_isDepositDue || _untaken.Min is not { } next)
             return;

@@ -36,6 +36,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     public bool IsComplete => _missing.Count == 0;
 
+    public bool HasDeferred => _deferred.First is not null;
+
     /// <summary>Whether it has been refused or unanswered for a while.</summary>
     public bool IsFailing => Now - _failingSince >= 2 * MinRetry;
 
@@ -63,7 +65,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         Restart(delay);
     }
 
-    public void Add(QueueItem item)
+    public void Add(QueueItem item, bool mayBeKnown = false)
     {
         bool isLast = flow.Key.IsNotices || _missing.Max is not { } last || QueueItem.InOrder.Compare(item, last) > 0;
         _missing.Add(item);
@@ -73,7 +75,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
             return;
         }
 
-        _unsent.Enqueue((item, item.IsOld));
+        _unsent.Enqueue((item, item.IsOld || mayBeKnown));
         _needsRestart |= !isLast;
         PumpSoon();
     }
@@ -93,7 +95,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         if (!(item.Position > _readUpTo))
             return;
         _readUpTo = item.Position;
-        Add(item);
+        Add(item, item.WasSent);
     }
 
     public void Remove(QueueItem item)
@@ -170,6 +172,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
                     _deferred.Add(sent.Item);
                 if (_missing.Count == 0)
                     _failingSince = null;
+                flow.OnNotTaken();
                 break;
             case OfferAnswer.Stored:
                 if (IsDirect && sent.Item.Terms.HasFlag(DeliveryTerms.TimeLimit))
@@ -235,7 +238,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         }
 
         // The addressee may have come back from a backup before membership shows its restart. No message must overtake those that it lost.
-        if (IsDirect && !flow.Key.IsNotices && _missing.Min is { } next && (_checked = flow.Before(next)) is { } confirmed)
+        if (IsDirect && !flow.Key.IsNotices && (_missing.Min ?? FirstUnread()) is { } next && (_checked = flow.Before(next)) is { } confirmed)
             _unsent.Enqueue((confirmed, NeedsOffer: true));
         foreach (QueueItem item in _missing)
             _unsent.Enqueue((item, item.IsOld || item.WasSent));
@@ -243,6 +246,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     }
 
     private bool IsInTail(QueueItem item) => flow.Tail?.Rows.First is { } first && !(item.Position < first);
+
+    private QueueItem? FirstUnread() => flow.Tail is { } tail ? tail.Rows.After(_readUpTo).Select(tail.Read).FirstOrDefault() : null;
 
     private void ReadTail()
     {
@@ -252,7 +257,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         {
             QueueItem item = tail.Read(_readUpTo = position);
             _missing.Add(item);
-            _unsent.Enqueue((item, item.IsOld || !(position > flow.SentUpTo)));
+            _unsent.Enqueue((item, item.IsOld || item.WasSent || !(position > flow.SentUpTo)));
             flow.SentUpTo = position > flow.SentUpTo ? position : flow.SentUpTo;
             PumpSoon();      // no answer comes for items that are held back or have expired
         }
@@ -266,6 +271,10 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
         if (_needsRestart)
             Restart(TimeSpan.Zero);
         ReadTail();
+
+        // A custodian may be delayed for as long as a backlog drains.
+        while (_unsent.TryPeek(out (QueueItem Item, bool) first) && first.Item != _checked && !_missing.Contains(first.Item))
+            _unsent.Dequeue();
         TimeSpan delay = IsDirect || _unsent.Count == 0 ? TimeSpan.Zero : flow.CustodianDelay;
         if (delay > TimeSpan.Zero)
             context.Clock.Once(_delayTimer, delay, Pump);
@@ -297,6 +306,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     {
         if (item != _checked && _deferred.First is not null && _missing.Contains(item) && _deferred.TryHold(item))
             _missing.Remove(item);
+        if (item.IsSpilled && _missing.Contains(item))
+            item.Deadline = flow.DeadlineOf(item);
         long timeLeft = item.TimeLeft(context);
         if ((item != _checked && !_missing.Contains(item)) || timeLeft <= 0 || (withBody ? forwarder.BodyOf(item, IsDirect) : []) is not { } body)
             return;
