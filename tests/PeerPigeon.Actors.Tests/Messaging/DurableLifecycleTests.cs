@@ -231,6 +231,110 @@ public sealed class DurableLifecycleTests : DurableSpec
     }
 
     [Fact]
+    public void Topics_that_fail_slowly_leave_time_for_the_others()
+    {
+        Edge.Mesh.Handle<int, int>("down.*", async (_, cancel) =>
+        {
+            await Delay(100, cancel);
+            throw new TimeoutException();
+        });
+        List<int> healthy = Serve(Edge, seconds: 1);
+        Enqueue(0, "down.a");
+        Enqueue(0, "down.b");
+        for (var value = 0; value < 50; value++)
+            Enqueue(value);
+
+        Pass(1200);
+
+        Assert.Equal(Enumerable.Range(0, 50), healthy);
+    }
+
+    [Fact]
+    public void Postponed_work_does_not_make_new_work_wait_for_a_slow_job()
+    {
+        List<int> handled = [];
+        Edge.Mesh.Handle<int, int>("work", async (value, message, cancel) =>
+        {
+            await Delay(value == 0 ? 200 : 0, cancel);
+            if (value == 1)
+                message.RetryAfter(TimeSpan.FromMinutes(10));
+            else
+                handled.Add(value);
+            return 0;
+        });
+        for (var value = 0; value < 3; value++)
+        {
+            Enqueue(value, to: To.Any);
+            Pass(5);
+        }
+
+        Assert.Equal([2], handled);
+    }
+
+    [Fact]
+    public void Work_survives_a_start_with_a_clock_that_is_briefly_ahead()
+    {
+        EnqueuedMessage work = Enqueue(1, to: To.Any);
+        Office.Crash();
+        List<int> handled = Serve(Edge);
+        Office.ClockOffset = TimeSpan.FromDays(1);
+        Office.Start();
+        Pass(20);
+
+        Office.ClockOffset = TimeSpan.Zero;
+        AwaitReceipt(work);
+
+        Assert.Equal([1], handled);
+    }
+
+    [Fact]
+    public void Worker_that_ignores_a_cancellation_stays_reported_and_holds_no_further_work()
+    {
+        ServeIgnoringToken(Edge, seconds: 7200, options: new() { MaxConcurrency = 1 });
+        EnqueuedMessage hung = Enqueue(0, to: To.Any);
+        Pass(310);
+        Cancel(hung);
+        Pass(30);
+        Assert.Equal(BlockedReason.LongRunning, Assert.Single(UsageOf(Edge).Blocked).Reason);
+
+        List<int> handled = Serve(Carrier);
+        for (var value = 0; value < 10; value++)
+            Enqueue(value, to: To.Any, options: Strict);
+        Pass(20);
+
+        Assert.Equal(Enumerable.Range(0, 10), handled);
+    }
+
+    [Fact]
+    public void Cancellation_reaches_every_worker_that_is_running_the_work()
+    {
+        Hang(Edge, seconds: 3000);
+        Hang(Carrier, seconds: 3000);
+        EnqueuedMessage work = Enqueue(1, to: To.Any);
+        Pass(330);
+
+        Cancel(work);
+        Pass(10);
+
+        Assert.Equal((2, 2), (_started.Count, _cancelled));
+    }
+
+    [Fact]
+    public void Strict_work_waits_until_the_outcome_before_it_is_on_the_disk()
+    {
+        Enqueue(1, to: To.Any, options: Strict);
+        Enqueue(2, to: To.Any, options: Strict);
+        Office.State!.Disk.Latency = TimeSpan.FromSeconds(4);
+        List<int> started = Serve(Edge);
+        World.WaitUntil(() => started.Count > 0);
+
+        Pass(2);
+        Assert.Equal([1], started);
+        Pass(30);
+        Assert.Equal([1, 2], started);
+    }
+
+    [Fact]
     public void Copies_are_not_confirmed_while_work_waits()
     {
         Enqueue(1, to: To.Any);

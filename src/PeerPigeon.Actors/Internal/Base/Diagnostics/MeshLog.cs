@@ -296,7 +296,7 @@ public static class MeshLog
     /// <remarks>Upgrade that member.</remarks>
     public static readonly LogLine TimeLimitIgnored = new(
         new(1716, nameof(TimeLimitIgnored)), LogLevel.WarningLevel,
-        "Member {Peer} runs version 0.4.0, which ignores the WorkTimeout of the messages that are addressed to it");
+        "Member {Peer} runs version 0.4.0, which does not cancel a handler that exceeds its WorkTimeout");
 
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>

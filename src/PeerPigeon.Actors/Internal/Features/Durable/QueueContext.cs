@@ -14,6 +14,7 @@ internal sealed class QueueContext
 
     private readonly StorageContext _storage;
     private readonly RateLimit _warnings = new(perSecond: 1, burst: 100);
+    private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private readonly long _startOffset;
     private int _suppressed;
 
@@ -106,6 +107,13 @@ internal sealed class QueueContext
     public bool HoldsBack(PeerId sender) =>
         Managed?.Roster is { } roster
         && (_storage.Transport.Network.AwaitsKeys || (!roster.IsMember(sender) && roster.RemovalOf(sender) is null));
+
+    /// <summary>Warns once if a member that has been given a message with a time limit is too old to enforce it.</summary>
+    public void CheckTimeLimits(PeerId member)
+    {
+        if (Members.IsV040(member) && _warnedOfTimeLimit.Add(member))
+            MeshLog.TimeLimitIgnored.To(Log, View.LabelOf(member));
+    }
 
     /// <summary>Logs a failed message. The rate is limited, because a whole backlog can expire at once.</summary>
     public void Warn(DurableId id, string reason)

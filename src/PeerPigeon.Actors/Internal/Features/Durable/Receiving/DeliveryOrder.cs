@@ -18,6 +18,10 @@ internal sealed class DeliveryOrder
 
     public IncomingMessage? Next => _ready.Min is { } next && _order.Allows(next) ? next : null;
 
+    /// <summary>The oldest message that may start, of those that meet a condition.</summary>
+    public IncomingMessage? NextThat(Func<IncomingMessage, bool> suits) =>
+        _ready.FirstOrDefault(suits) is { } next && _order.Allows(next) ? next : null;
+
     public IEnumerable<IncomingMessage> Of(string topic) => _topics.GetValueOrDefault(topic) ?? [];
 
     public IncomingMessage? FirstOf(string topic) => _topics.GetValueOrDefault(topic)?.Min;
@@ -27,7 +31,7 @@ internal sealed class DeliveryOrder
     /// <summary>The messages on the topic of <see cref="Next"/> that would follow it without a message of another topic between them.</summary>
     public IEnumerable<IncomingMessage> Following(IncomingMessage next)
     {
-        IncomingMessage? rival = _ready.Skip(1).FirstOrDefault();
+        IncomingMessage? rival = _ready.FirstOrDefault(other => other != next);
         using IEnumerator<IncomingMessage> all = All.GetEnumerator();
         var isContiguous = true;
         foreach (IncomingMessage message in _topics[next.Topic])

@@ -16,6 +16,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private DeliveryAttempt? _current;      // the one that holds back the other topics
     private Endpoint? _awaited;
     private long _clockStep = context.ClockStep;
+    private TimeSpan _startedAt, _retriesYieldUntil;
     private bool _isScheduled, _isQuerying;
 
     /// <summary>The messages in memory.</summary>
@@ -116,6 +117,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         });
     }
 
+    private static bool IsPassable(IncomingMessage message) => message.Attempts >= RetryPolicy.PersistentFailures || message.NotBefore.At > 0;
+
     private static void Withdraw(IncomingMessage message)
     {
         DeliveryItem? item = message.Item;
@@ -171,7 +174,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         if (Math.Abs(context.ClockStep - _clockStep) > MaxClockStep)
             OnClockStep();
         Endpoint? busy = null;
-        while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && _order.Next is { } message)
+        while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && ChooseNext() is { } message)
         {
             // A brief failure keeps the order across topics.
             if (message is { IsPaused: true, IsDeferred: false, NotBefore.At: 0, Attempts: < RetryPolicy.PersistentFailures }
@@ -195,6 +198,11 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         else if (_current is null)
             inbox.FlushHandled();
     }
+
+    // Two topics that fail slowly would otherwise take turns forever, and leave no time for the others.
+    private IncomingMessage? ChooseNext() => context.Clock.Monotonic < _retriesYieldUntil
+        ? _order.NextThat(message => !IsPassable(message) && !Tails.HoldsBack(message)) ?? _order.Next
+        : _order.Next;
 
     private void StopWaiting()
     {
@@ -230,6 +238,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         else
         {
             DeliveryAttempt attempt = _current = new(context, receivers, endpoint) { Ended = OnEnded, BecameLong = OnLongRun };
+            _startedAt = context.Clock.Monotonic;
             TryAdd(attempt, first, item);
             foreach (IncomingMessage next in attempt.HasRoom ? _order.Following(first) : [])
             {
@@ -314,6 +323,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
             context.Journal.Save(message);
         }
 
+        if (IsPassable(message))
+            _retriesYieldUntil = context.Clock.Monotonic + (context.Clock.Monotonic - _startedAt);
         Pause(message, asked ?? RetryPolicy.Backoff(message.Attempts));
         if (message.Attempts <= AttemptsAlwaysReported || message.Attempts >= message.ReportedAttempts * 1.25)
             Report(message);

@@ -10,12 +10,18 @@ internal sealed class WorkRunner
 
     private const int MaxJobs = 16_384, MaxFailingTopics = 1000;
 
+    // For how long senders avoid this worker while it cannot take any work.
+    private static readonly TimeSpan UnavailableFor = TimeSpan.FromMinutes(2);
+
     private readonly QueueContext _context;
     private readonly DurableInbox _inbox;
     private readonly Receivers _receivers;
     private readonly Dictionary<ItemKey, Job> _jobs = [];
     private readonly Dictionary<Endpoint, Line> _lines = [];
     private readonly Dictionary<string, Failures> _failures = new(Topics.Comparer);
+
+    // A receiver that ignores its token keeps its slot after its job has ended.
+    private readonly Dictionary<DeliveryAttempt, (string Topic, TimeSpan ArrivedAt)> _longRuns = [];
     private long _bytes;
 
     public WorkRunner(QueueContext context, DurableInbox inbox, Receivers receivers)
@@ -48,6 +54,14 @@ internal sealed class WorkRunner
         else if (MessageContent.Read(_context.Cipher.Open(key, assign.Body)) is { } content && assign.TimeLeft > age && _jobs.Count < MaxJobs
             && _bytes < _context.Mesh.Settings.Messaging.ReceiveBytes && _receivers.Find(content.Payload.Topic, isWork: true) is { } endpoint)
         {
+            // A disk that fails could not store the receipt, so the work would run again elsewhere.
+            if (_receivers.Slots.IsStuck(endpoint) || _context.Journal.Fault is not null)
+            {
+                QueuePacket.WorkReport busy = new(assign.Id, assign.Attempt, WorkStatus.Busy) { RetryAfter = UnavailableFor };
+                _context.Send(sender, busy, channel);
+                return;
+            }
+
             long deadline = _context.Steady + Math.Min((long)(assign.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
             Add(new(key, content, ItemCipher.PublicKeyOf(assign.Body), deadline, endpoint)
             {
@@ -66,8 +80,11 @@ internal sealed class WorkRunner
         // Senders probe a failing worker every minute, so without further failures, the work has finished or gone elsewhere.
         foreach ((string topic, _) in _failures.Where(topic => Now - topic.Value.LastAt > RetryPolicy.LongRun).ToArray())
             _failures.Remove(topic);
-        return _jobs.Values.Where(job => job.Run is { IsLong: true })
-            .Select(job => new BlockedTopic(job.Topic, BlockedReason.LongRunning) { Waiting = 1, OldestAge = Now - job.ArrivedAt })
+        Array.ForEach([.. _longRuns.Keys.Where(run => run.HasReturned)], run => _longRuns.Remove(run));
+        return _longRuns.Select(run => new BlockedTopic(run.Value.Topic, BlockedReason.LongRunning)
+            {
+                Waiting = Math.Max(run.Key.Pending.Count(), 1), OldestAge = Now - run.Value.ArrivedAt,
+            })
             .Concat(_failures.Where(topic => topic.Value.Count >= RetryPolicy.PersistentFailures).Select(topic =>
                 new BlockedTopic(topic.Key, BlockedReason.Failing)
                 {
@@ -111,7 +128,7 @@ internal sealed class WorkRunner
                 continue;
             }
 
-            DeliveryAttempt attempt = new(_context, _receivers, endpoint);
+            DeliveryAttempt attempt = new(_context, _receivers, endpoint) { BecameLong = run => _longRuns[run] = (first.Topic, first.ArrivedAt) };
             foreach (Job job in line.Jobs.SkipWhile(job => job != first).Take(endpoint.BatchSize).Where(attempt.TryAdd).ToArray())
             {
                 Dequeue(job);
@@ -160,6 +177,8 @@ internal sealed class WorkRunner
         if (outcome is not { State: QueueState.Rejected, Cause: RejectionCause.Content })
             _inbox.RecordWork(job.Key, outcome.State);
         _inbox.SendReceipt(job.Key, job.Content.MessageId, job.SenderKey, outcome with { Attempts = job.Attempt }, job.Deadline);
+        if (outcome.State == QueueState.Handled && _context.Journal.Fault is not null)
+            _context.Send(job.Key.From, new QueuePacket.WorkReport(job.Key.Id, job.Attempt, WorkStatus.Done) { State = outcome.State });
     }
 
     private void CountFailure(string topic, string reason)

@@ -16,6 +16,8 @@ internal sealed class WorkDispatcher
     private readonly Dictionary<(To To, string Topic), WorkQueue> _queues = [];
     private readonly Dictionary<PeerIdentity, Worker> _workers = [];
     private readonly Dictionary<OutgoingMessage, Assignment> _assigned = [];
+    private readonly Dictionary<OutgoingMessage, HashSet<PeerIdentity>> _overdue = [];      // the workers that may still be running it
+    private readonly Dictionary<To, int> _uncommitted = [];      // outcomes that later work must wait for
     private readonly Queue<WorkQueue> _due = [];
     private readonly List<OutgoingMessage> _loaded = [];
 
@@ -65,7 +67,7 @@ internal sealed class WorkDispatcher
                 (assignment.HasStarted, message.MaxAttempts) = (true, RetryPolicy.LimitOf(message.MaxAttempts, report.MaxAttempts));
                 WatchRun(assignment);
                 break;
-            case WorkStatus.Busy: Decline(assignment, WorkRunner.MaxWait / 4); break;
+            case WorkStatus.Busy: Decline(assignment, report.RetryAfter > TimeSpan.Zero ? report.RetryAfter : WorkRunner.MaxWait / 4); break;
             case WorkStatus.Declined: Decline(assignment); break;
             case WorkStatus.Failed: Fail(assignment, report.Reason, report.RetryAfter); break;
             case WorkStatus.Done:
@@ -85,7 +87,8 @@ internal sealed class WorkDispatcher
         if (fields.HasFailed || outcome is not { State: QueueState.Rejected, Cause: RejectionCause.Content })
             return false;
         queue.Unreadable.TryAdd(message, (outcome, []));
-        queue.Unreadable[message].Workers.Add(receipt.From);
+        if (_workers.TryGetValue(receipt.From, out Worker? worker))
+            queue.Unreadable[message].Workers.Add((worker, worker.Version));
         if (message.Worker == receipt.From)
             message.IsSuspended = false;
         if (_assigned.TryGetValue(message, out Assignment? assignment) && assignment.Worker.Id == receipt.From)
@@ -101,13 +104,14 @@ internal sealed class WorkDispatcher
 
     private static bool HasReachedLimit(OutgoingMessage message) => RetryPolicy.IsExhausted(message.Outcome.Attempts, message.MaxAttempts);
 
-    // Strict work must not run at two workers at once. With a limit, its worker gets the time to stop it. Without one, it stays with its
-    // worker like a named message, and repeating the assignment makes up for a lost report.
+    // Strict work must not run at two workers at once. With a limit that its worker enforces, that gets the time to stop it. Otherwise it stays
+    // with its worker like a named message, and repeating the assignment makes up for a lost report.
     private void WatchRun(Assignment assignment)
     {
         OutgoingMessage message = assignment.Message;
         bool isStrict = message.Terms.HasFlag(DeliveryTerms.Strict);
-        if (isStrict && !message.Terms.HasFlag(DeliveryTerms.TimeLimit))
+        bool isLimited = message.Terms.HasFlag(DeliveryTerms.TimeLimit) && !_context.Members.IsV040(assignment.Worker.Id);
+        if (isStrict && !isLimited)
         {
             _context.Clock.Once(message, message.WorkTimeout, () =>
             {
@@ -117,9 +121,14 @@ internal sealed class WorkDispatcher
             return;
         }
 
-        _context.Clock.Once(
-            message, message.WorkTimeout + (isStrict ? 2 * RetryPolicy.CancellationGrace : TimeSpan.Zero),
-            () => Fail(assignment, RetryPolicy.TimeLimitReason(message.WorkTimeout), TimeSpan.Zero));
+        // A worker that enforces the limit must do so first, or it would end the next attempt together with this one.
+        TimeSpan margin = isStrict ? 2 * RetryPolicy.CancellationGrace : TimeSpan.FromSeconds(isLimited ? 1 : 0);
+        _context.Clock.Once(message, message.WorkTimeout + margin, () =>
+        {
+            _overdue.TryAdd(message, []);
+            _overdue[message].Add(assignment.Worker.Id);
+            Fail(assignment, RetryPolicy.TimeLimitReason(message.WorkTimeout), TimeSpan.Zero);
+        });
     }
 
     private void OnArrived(Assignment assignment, QueuePacket.WorkReport report)
@@ -132,6 +141,8 @@ internal sealed class WorkDispatcher
     {
         if (!message.IsWork)
             return;
+        if (message.Terms.HasFlag(DeliveryTerms.Unknown))
+            message.Terms = ReadTerms(message);
         if (!_orders.TryGetValue(message.To, out MessageOrder<OutgoingMessage>? order))
             _orders[message.To] = order = new(OutgoingMessage.InOrder);
         if (!order.Add(message, message.Terms.HasFlag(DeliveryTerms.Strict)))
@@ -158,12 +169,26 @@ internal sealed class WorkDispatcher
         });
     }
 
+    // The head of a message from version 0.4.0 lacks them.
+    private DeliveryTerms ReadTerms(OutgoingMessage message)
+    {
+        try
+        {
+            return _outbox.Open(message)?.Terms ?? message.Terms;
+        }
+        catch (IOException)
+        {
+            return message.Terms;
+        }
+    }
+
     private void OnFinished(OutgoingMessage message)
     {
         if (!message.IsWork || !_queues.TryGetValue((message.To, message.Topic), out WorkQueue? queue))
             return;
-        if (message.State == QueueState.Cancelled)
-            Recall(message);
+        _overdue.Remove(message, out HashSet<PeerIdentity>? overdue);
+        if (message is { State: QueueState.Cancelled, Worker: { } last })
+            Array.ForEach([.. (overdue ?? []).Append(last).Distinct()], worker => Recall(message, worker.Id));
         bool hasStrict = queue.Order.HasStrict;
         if (!queue.Order.Remove(message))
         {
@@ -193,16 +218,26 @@ internal sealed class WorkDispatcher
 
         // After a crash, a strict message whose outcome was not stored would run again behind its successor.
         if (hasStrict)
-            _context.Journal.AfterCommit(() => Wake(_queues.Values.Where(other => other.Order == queue.Order)));
+            PauseUntilCommitted(queue.To);
         else
             Wake([queue]);
         Progressed?.Invoke();
     }
 
-    private void Recall(OutgoingMessage message)
+    private void PauseUntilCommitted(To selection)
     {
-        if (message.Worker is not { } worker
-            || (_workers.GetValueOrDefault(worker)?.PublicKey ?? _context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
+        _uncommitted[selection] = _uncommitted.GetValueOrDefault(selection) + 1;
+        _context.Journal.AfterCommit(() =>
+        {
+            if (--_uncommitted[selection] == 0)
+                _uncommitted.Remove(selection);
+            Wake(_queues.Values.Where(queue => queue.To == selection));
+        });
+    }
+
+    private void Recall(OutgoingMessage message, PeerId worker)
+    {
+        if ((_workers.GetValueOrDefault(worker)?.PublicKey ?? _context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
             return;
         long timeLeft = Math.Min(message.Id.Expires - _context.Now, CancellationLifetime);
         _held.AddNotice(message.Key with { To = worker, Kind = ItemKind.Cancellation }, key, [], _context.Steady + timeLeft);
@@ -277,9 +312,10 @@ internal sealed class WorkDispatcher
     {
         if (queue.Unreadable.Count == 0 || _loaded.Count > 0 || CandidatesOf(queue) is not [_, ..] candidates)
             return;
-        foreach ((OutgoingMessage message, (Outcome outcome, HashSet<PeerIdentity> tried)) in queue.Unreadable.ToArray())
+        foreach ((OutgoingMessage message, (Outcome outcome, _)) in queue.Unreadable.ToArray())
         {
-            if (!_assigned.ContainsKey(message) && candidates.TrueForAll(slots => tried.Contains(slots.Worker.Id) || queue.IsRefusedBy(slots.Worker)))
+            if (!_assigned.ContainsKey(message)
+                && candidates.TrueForAll(slots => queue.IsUnreadable(message, slots.Worker) || queue.IsRefusedBy(slots.Worker)))
                 _outbox.Finish(message, outcome);
         }
     }
@@ -289,7 +325,7 @@ internal sealed class WorkDispatcher
     // The least loaded worker, but the one that may still be running a message, and not the one that has just failed it.
     private (OutgoingMessage, WorkerSlots)? Choose(WorkQueue queue)
     {
-        if (!queue.HasReady)
+        if (!queue.HasReady || _uncommitted.ContainsKey(queue.To))
             return null;
         WorkerSlots[] available = [.. CandidatesOf(queue).Where(slots => queue.AvailableAt(slots.Worker) <= Now)];
         foreach (WorkerSlots slots in available.Where(slots => slots.HasRoom).OrderBy(slots => (slots.Load, slots.Worker.AssignedAt)))
@@ -347,7 +383,13 @@ internal sealed class WorkDispatcher
         if (content is null || HasReachedLimit(message))
             _outbox.Finish(message, content is null ? Outcome.Unreadable : message.Outcome with { State = QueueState.Dead });
         if (message.State != QueueState.Waiting || timeLeft <= 0)
+        {
+            MakeReady(message, WorkRunner.MaxWait);      // it does not expire if the clock is corrected in time
             return;
+        }
+
+        if (message.Terms.HasFlag(DeliveryTerms.TimeLimit))
+            _context.CheckTimeLimits(worker.Id);
         byte[] body = _context.Cipher.Seal(message.Key with { To = worker.Id }, worker.PublicKey, content!.Encode().Span);
         queue.OnAssigned(worker, isFirstAttempt: message.Outcome.Attempts == 0, Now);
         (message.Worker, message.NotBefore, message.IsSuspended) = (worker.Id, default, false);
@@ -397,7 +439,6 @@ internal sealed class WorkDispatcher
     {
         OutgoingMessage message = assignment.Message;
         Release(assignment);
-        assignment.Slots.Window = 1;
         if (reason != Actors.Decline.Postponed)
             assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
         if (message.Outcome.Attempts == 1 && assignment.Queue.IsBackingOff(assignment.Worker))

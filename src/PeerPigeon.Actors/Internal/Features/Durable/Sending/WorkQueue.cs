@@ -30,8 +30,8 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
 
     public bool HasReady => _fresh.Count + _failed.Count > 0;
 
-    /// <summary>The messages that some workers could not deserialize.</summary>
-    public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<PeerIdentity> Workers)> Unreadable { get; } = [];
+    /// <summary>The messages that some workers could not deserialize. A worker that has restarted or changed its receivers tries again.</summary>
+    public Dictionary<OutgoingMessage, (Outcome Outcome, HashSet<(Worker, long Version)> Workers)> Unreadable { get; } = [];
 
     /// <summary>Null until they have been looked up again.</summary>
     public List<WorkerSlots>? Candidates { get; set; }
@@ -53,16 +53,18 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
     public OutgoingMessage? NextFor(Worker worker, TimeSpan now, Func<OutgoingMessage, bool> suits)
     {
         (FailureStreak? fresh, FailureStreak? all) = StreaksOf(worker);
+        IEnumerable<OutgoingMessage> First(IEnumerable<OutgoingMessage> messages, int count = Lookahead) =>
+            messages.Where(message => !IsUnreadable(message, worker)).Take(count);
 
         // Probes vary, because the messages at the front may be the reason for the failures.
-        IEnumerable<OutgoingMessage> failed = all is not { IsBackingOff: true } ? _failed.Take(Lookahead)
+        IEnumerable<OutgoingMessage> failed = all is not { IsBackingOff: true } ? First(_failed)
             : all.Until > now ? []
-            : all.Probes % 2 == 0 ? _failed.Take(Lookahead)
-            : _failed.Reverse().Take(ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(_failed.Take(Lookahead));
-        IEnumerable<OutgoingMessage> untried = fresh is not { IsBackingOff: true } ? _fresh.Take(Lookahead)
+            : all.Probes % 2 == 0 ? First(_failed)
+            : First(_failed.Reverse(), ProbeLookahead).OrderBy(message => message.Outcome.Attempts).Concat(First(_failed));
+        IEnumerable<OutgoingMessage> untried = fresh is not { IsBackingOff: true } ? First(_fresh)
             : fresh.Until > now ? []
-            : _fresh.Reverse().Take(Lookahead).Concat(_fresh.Take(Lookahead));
-        return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && !IsUnreadable(message, worker) && suits(message));
+            : First(_fresh.Reverse()).Concat(First(_fresh));
+        return failed.Concat(untried).FirstOrDefault(message => order.Allows(message) && suits(message));
     }
 
     /// <summary>Whether a message that has failed elsewhere has a better chance at this worker.</summary>
@@ -106,11 +108,15 @@ internal sealed class WorkQueue(To to, string topic, MessageOrder<OutgoingMessag
             fresh.OnFailed(assignment.SentAt, now);
     }
 
-    /// <summary>A message has ended at a worker, which therefore gets its full window again.</summary>
-    public void OnProgress(Worker worker) => _streaks.Remove(worker.Id);
+    /// <summary>A message has ended at a worker, which ends its backoff.</summary>
+    public void OnProgress(Worker worker)
+    {
+        _streaks.Remove(worker.Id);
+        _declined.Remove(worker.Id);
+    }
 
-    private bool IsUnreadable(OutgoingMessage message, Worker worker) =>
-        Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains(worker.Id);
+    public bool IsUnreadable(OutgoingMessage message, Worker worker) =>
+        Unreadable.TryGetValue(message, out var tried) && tried.Workers.Contains((worker, worker.Version));
 
     // A worker that has restarted or changed its receivers starts afresh.
     private (FailureStreak? Fresh, FailureStreak? All) StreaksOf(Worker worker) =>

@@ -10,7 +10,6 @@ internal sealed class Forwarder
     private readonly Dictionary<ItemKey, QueueItem> _items = [];
     private readonly Dictionary<FlowKey, FlowTail> _tails = [];
     private readonly Dictionary<long, Transfer> _rounds = [];
-    private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private long _lastRound;
     private bool _hadLinks = true;
 
@@ -99,13 +98,6 @@ internal sealed class Forwarder
         FindFlow(new(_context.Self, addressee, IsNotices: false))?.ResendToAddressee();
         foreach (ItemFlow flow in _flows.Values.Where(flow => flow.Key.To == addressee))
             flow.OfferDeferred();
-    }
-
-    /// <summary>Warns once if an addressee that has stored a message with a time limit is too old to enforce it.</summary>
-    public void CheckTimeLimits(PeerId addressee)
-    {
-        if (_context.Members.IsV040(addressee) && _warnedOfTimeLimit.Add(addressee))
-            MeshLog.TimeLimitIgnored.To(_context.Log, _context.View.LabelOf(addressee));
     }
 
     public void OnSessionLost(PeerId member) =>

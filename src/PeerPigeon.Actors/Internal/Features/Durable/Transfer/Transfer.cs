@@ -176,7 +176,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
                 break;
             case OfferAnswer.Stored:
                 if (IsDirect && sent.Item.Terms.HasFlag(DeliveryTerms.TimeLimit))
-                    forwarder.CheckTimeLimits(target);
+                    context.CheckTimeLimits(target);
                 (_failingSince, _storedAt, _quietSince) = (null, Now, Now);
                 if (_missing.Remove(sent.Item))
                     flow.OnStored(this, sent.Item);
