@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>A clock that is briefly ahead hides expiring documents, and does nothing else to them.</summary>
+/// <summary>A clock that is briefly ahead only hides expiring documents, and one that is behind does not shorten their lives.</summary>
 public sealed class WrongClockTests : DocumentBench
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(8);
@@ -57,6 +57,58 @@ public sealed class WrongClockTests : DocumentBench
         Assert.Single(peer.Disk.VersionsOf("family:offer"));
         World.Advance((Day / 2) + (90 * Minute));
         Assert.Empty(peer.Disk.VersionsOf("family:offer"));
+    }
+
+    [Theory]
+    [InlineData(1, 12, false)]
+    [InlineData(1, 24 * 30, true)]
+    [InlineData(2, 12, false)]
+    [InlineData(2, 24 * 30, true)]
+    [InlineData(3, 24 * 30, false)]
+    public void Document_written_while_the_clock_is_behind_lives_for_its_whole_time(int members, int hoursBehind, bool restarts)
+    {
+        SimulatedPeer[] peers = Members(members);
+        Store(peers[0], "first", 1);
+        World.Advance(Minute);
+        peers[0].ClockSkew = TimeSpan.FromHours(-hoursBehind);
+        if (restarts)
+            Restart(peers[0]);
+
+        StoreOffer(peers[0]);
+        World.Advance(30 * Minute);
+        peers[0].ClockSkew = TimeSpan.Zero;
+        World.Advance(Lifetime - (60 * Minute));
+
+        Assert.All(peers, peer => Assert.Equal("2 for 1", Read(peer, "offer")));
+        World.Advance(60 * Minute);
+        Assert.All(peers, peer => Assert.Null(Read(peer, "offer")));
+    }
+
+    [Fact]
+    public void Clock_of_one_member_that_is_ahead_does_not_prolong_a_document()
+    {
+        SimulatedPeer[] peers = Members(2);
+        peers[1].ClockSkew = 30 * Day;
+        Restart(peers[1]);
+        Store(peers[1], "first", 1);
+        World.Advance(Minute);
+
+        StoreOffer(peers[0]);
+        World.Advance(Lifetime);
+
+        Assert.Null(Read(peers[0], "offer"));
+    }
+
+    [Fact]
+    public void Document_stays_expired_after_the_writer_has_slept()
+    {
+        SimulatedPeer peer = Members(1)[0];
+        StoreOffer(peer);
+
+        peer.ClockSkew = Day;      // the monotonic clock stands still during sleep
+        World.Advance(5 * Minute);
+
+        Assert.Null(Read(peer, "offer"));
     }
 
     private void StoreOffer(SimulatedPeer peer)

@@ -49,10 +49,11 @@ internal sealed class BucketStore
         OwnRemovals removals = new(mesh, _table, entries, run, HasV020Members);
         Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
         AgreedTime agreed = new(run, clock);
+        ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
-        _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
+        _writes = new(mesh, _table, _names, _catalogue, writers, expiryClock, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasV020Members, _pending.Contains));
-        (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, clock));
+        (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, expiryClock, clock));
         _horizon = new(mesh, _table, _pending, writers, agreed);
         Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
@@ -281,6 +282,16 @@ internal sealed class BucketStore
             default: _counters.Rewrite(head, end); break;
         }
     }
+
+    private void Postpone(EntryHead head, long expires, Action then) => Write(
+        new DeferredWrite(head.Description.Label ?? "", end =>
+        {
+            if (head.IsHeld)
+                _writes.Rewrite(head, end, expires: expires);
+            else
+                end(new Done());
+        }),
+        _ => then());
 
     // A document may arrive before the bucket's name.
     private IEnumerable<IDocumentFeed> Feeds => _context.FeedsOf(Bucket.Home).Where(feed => Bucket.Name is { } name

@@ -17,7 +17,13 @@ internal sealed class AgreedTime(RunClock run, IActorClock clock)
     public event Action? Known;
 
     /// <summary>The earliest of the clocks, in milliseconds since 1970; null until a member has reported its own.</summary>
-    public long? Now => _witnesses.Count == 0 ? null : Math.Min(run.Now, Monotonic + _witnesses.Min(witness => witness.Offset));
+    public long? Now => OfOthers is { } others ? Math.Min(run.Now, others) : null;
+
+    /// <summary>As <see cref="Now"/>, without this peer's clock.</summary>
+    public long? OfOthers => _witnesses.Count == 0 ? null : Monotonic + _witnesses.Min(witness => witness.Offset);
+
+    /// <summary>The number of other members whose clocks count.</summary>
+    public int Witnesses => _witnesses.Count;
 
     /// <summary><see cref="Now"/>, or at a peer that has met no other, its own clock once that <see cref="IsSteady"/>.</summary>
     public long? Confirmed => Now ?? (IsSteady ? run.Now : null);

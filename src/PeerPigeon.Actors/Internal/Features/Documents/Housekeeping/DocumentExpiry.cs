@@ -19,15 +19,16 @@ internal sealed class DocumentExpiry
     private readonly DocumentTable _table;
     private readonly Writers _writers;
     private readonly AgreedTime _agreed;
+    private readonly ExpiryClock _expiryClock;
     private readonly IActorClock _clock;
     private readonly SortedSet<(long Expires, ulong Place, ulong Id)> _valid = [], _hidden = [];
     private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];      // the next step of each hidden version, in monotonic time
     private readonly Dictionary<EntryHead, Progress> _progress = [];
     private bool _isStopped;
 
-    public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, AgreedTime agreed, IActorClock clock)
+    public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, AgreedTime agreed, ExpiryClock expiryClock, IActorClock clock)
     {
-        (_mesh, _table, _writers, _agreed, _clock) = (mesh, table, writers, agreed, clock);
+        (_mesh, _table, _writers, _agreed, _expiryClock, _clock) = (mesh, table, writers, agreed, expiryClock, clock);
         table.Replica.Added += OnAdded;
         table.Replica.Dropped += OnDropped;
         agreed.Known += OnTimeKnown;
@@ -84,6 +85,8 @@ internal sealed class DocumentExpiry
 
     private void OnTimeKnown()
     {
+        if (!_isStopped)
+            _expiryClock.Review();
         foreach ((long, ulong, ulong) key in _due.ToArray())
             SetDue(HeadOf(key), delay: 0);
         Schedule();
@@ -108,6 +111,7 @@ internal sealed class DocumentExpiry
 
     private bool UpdateVisibility()
     {
+        _expiryClock.Review();
         (long now, bool hasChanged) = (_writers.Run.Now, false);
         for (; _hidden.Count > 0 && _hidden.Max.Expires > now; hasChanged = true)
             Show(HeadOf(_hidden.Max));
@@ -141,7 +145,9 @@ internal sealed class DocumentExpiry
         {
             _due.Remove(next);
             EntryHead head = HeadOf(next);
-            if (_progress[head].IsConfirmed)
+            if (_expiryClock.IsCorrecting(head))
+                SetDue(head, MaxDelay);
+            else if (_progress[head].IsConfirmed)
                 Remove(head);
             else
                 Expire(head);

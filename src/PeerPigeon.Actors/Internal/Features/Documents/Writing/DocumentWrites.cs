@@ -12,10 +12,12 @@ namespace PeerPigeon.Actors;
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="catalogue">Reads documents.</param>
 /// <param name="writers">Write local entries.</param>
+/// <param name="expiryClock">The time from which a time to live counts.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
 /// <param name="log">Gets a warning about writes that will be orphaned.</param>
 internal sealed class DocumentWrites(
-    MeshContext mesh, DocumentTable table, DocumentNames names, DocumentCatalogue catalogue, Writers writers, CatchUp catchUp, ILoggingAdapter log)
+    MeshContext mesh, DocumentTable table, DocumentNames names, DocumentCatalogue catalogue, Writers writers, ExpiryClock expiryClock,
+    CatchUp catchUp, ILoggingAdapter log)
 {
     // Names of own documents that this run has deleted, so that a repeated call does not delete the shared one of that name.
     private const int MaxDeletedNames = 4096;
@@ -54,7 +56,7 @@ internal sealed class DocumentWrites(
             IsDefault = store.IsDefault,
             EndsOrigins = space == DocumentSpace.Private
                 && table.Entries.At(EntryHead.PlaceOf(key)).Any(head => head is { IsPrivate: false, IsDeleted: false }),
-            Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
+            Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, expiryClock.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
             AsOf = store.Options.AsOf,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.
@@ -89,13 +91,14 @@ internal sealed class DocumentWrites(
 
     /// <summary>Writes a version again with the same value: under the current network key, and for those who may read the document now.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
-    public void Rewrite(EntryHead head, Action<object> end, bool dropsUnreadable = false)
+    public void Rewrite(EntryHead head, Action<object> end, bool dropsUnreadable = false, long? expires = null)
     {
         DhtKey key = table.Cache.Load(head).Entry.Key;
         if (table.Open(head) is not { Value.IsAbsent: false } opened)
             throw new MeshException(MeshErrors.NotReadable, $"document '{head.DisplayName}' is incomplete, or this peer cannot decrypt it");
         Grants? grants = head.IsPrivate ? GrantsOf(key, head.DisplayName!) : null;
-        Write(VersionRequest.ForRewrite(key, head, dropsUnreadable), opened.Label, head.DisplayName!, opened.Value, grants, end);
+        var request = VersionRequest.ForRewrite(key, head, dropsUnreadable);
+        Write(request with { Expires = expires ?? request.Expires }, opened.Label, head.DisplayName!, opened.Value, grants, end);
     }
 
     /// <summary>A version of an own private document that is encrypted for a revoked reader, or a winner that lacks a granted one.</summary>
