@@ -30,10 +30,10 @@ internal sealed class DatabaseSnapshot : Stream
     /// <summary>Makes further reads fail, because the file is about to change.</summary>
     public void Revoke(string reason) => _endedBy ??= reason;
 
-    /// <summary>Checks the structure of the file, and reports damage. A snapshot that includes a log is not checked.</summary>
-    public Task CheckAsync(LossReport losses) => _log.Frames.Count > 0 ? Task.CompletedTask : Task.Run(() =>
+    /// <summary>Checks the structure of the file, and reports damage. Of a snapshot that includes a log, only that is checked.</summary>
+    public Task CheckAsync(LossReport losses) => Task.Run(() =>
     {
-        if (!IsIntactWithoutLog(_path) && IsOpen)
+        if ((_log.Frames.Count > 0 ? _log.HasGap : !IsIntactWithoutLog(_path)) && IsOpen)
             losses.Add($"'{_path}' is damaged, and so is its backup; restart the peer to salvage the valid rows, and keep earlier backups");
     });
 

@@ -34,8 +34,20 @@ internal sealed class DocumentFile : IDisposable
     public double Fill => (double)(_connection.Pragma("page_count") - _connection.Pragma("freelist_count")) / _maxPages;
 
     /// <inheritdoc cref="SqliteFileOpener.Open" />
-    public static DocumentFile Open(string file, SqliteRecordOptions options, LossReport losses) =>
-        new(SqliteFileOpener.Open(file, DocumentLayout.Current, options, losses), file, options);
+    public static DocumentFile Open(string file, SqliteRecordOptions options, LossReport losses)
+    {
+        SqliteDatabase database = SqliteFileOpener.Open(file, DocumentLayout.Current, options, losses);
+        try
+        {
+            QueueNetworks.Check(database, file, losses);
+            return new(database, file, options);
+        }
+        catch (SqliteException error)
+        {
+            database.Dispose();
+            throw SqliteFaults.Unusable(file, error);
+        }
+    }
 
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes) =>

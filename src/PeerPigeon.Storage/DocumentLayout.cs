@@ -23,7 +23,8 @@ internal static class DocumentLayout
 
     public static SqliteLayout Current { get; } = new(ApplicationId: 0x50504443, Version: 2, "documents and durable messages", Table)      // "PPDC"
     {
-        Tables = [Entries, .. QueueTables.Tables, DocumentMigration.Table], Migrate = DocumentMigration.Run, Shrinks = true,
+        Tables = [Entries, .. QueueTables.Tables, QueueNetworks.Table, DocumentMigration.Table],
+        Migrate = DocumentMigration.Run, Shrinks = true,
     };
 
     public static long ChecksumOf(long number, long proof, string? signer, byte[] content)

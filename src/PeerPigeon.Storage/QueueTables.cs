@@ -8,8 +8,9 @@ namespace PeerPigeon.Storage;
 /// <remarks>Bodies have their own table, so that updating a head never rewrites one.</remarks>
 internal sealed class QueueTables(SqliteConnection connection) : IDisposable
 {
+    public const string Heads = "queue_heads", Bodies = "queue_bodies";
+
     private const int PageRows = 16_384;
-    private const string Heads = "queue_heads", Bodies = "queue_bodies";
     private const string Columns = "network TEXT NOT NULL, number INTEGER NOT NULL, checksum INTEGER NOT NULL, content BLOB NOT NULL";
     private const string ColumnNames = "network, number, checksum, content";
 
@@ -17,6 +18,7 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
         + $"CREATE TABLE IF NOT EXISTS {Bodies} ({Columns}, UNIQUE (network, number))";
 
     private readonly Table _heads = new(connection, Heads), _bodies = new(connection, Bodies);
+    private NetworkName? _listed;
 
     public static IReadOnlyList<SqliteTable> Tables { get; } =
     [
@@ -60,7 +62,10 @@ internal sealed class QueueTables(SqliteConnection connection) : IDisposable
                 _bodies.Write(transaction, network, change.Number, body);
         }
 
+        if (_listed != network)
+            QueueNetworks.Update(connection);
         transaction.Commit();
+        _listed = changes.Any(change => change.Head is { Length: > 0 }) ? network : _listed;
     }
 
     public void Dispose()

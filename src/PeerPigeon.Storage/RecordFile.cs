@@ -80,12 +80,22 @@ internal sealed class RecordFile : IDisposable
         return records;
     }
 
-    /// <summary>Deletes the expired records of all networks.</summary>
-    public void Sweep(DateTimeOffset now)
+    /// <summary>Deletes the expired records of all networks, unless the disk is too full for that.</summary>
+    /// <param name="now">The time.</param>
+    /// <param name="mayBeAhead">Whether to spare the records that had not expired when the newest was written.</param>
+    public void Sweep(DateTimeOffset now, bool mayBeAhead)
     {
-        using SqliteCommand command = _connection.Command("DELETE FROM records WHERE expires <= $now", "$now");
-        command.Parameters[0].Value = now.ToUnixTimeMilliseconds();
-        Database.Write(() => command.ExecuteNonQuery());
+        using SqliteCommand command = _connection.Command(
+            "DELETE FROM records WHERE expires <= min($now, (SELECT max(expires) FROM records) - $spared)", "$now", "$spared");
+        (command.Parameters[0].Value, command.Parameters[1].Value) = (now.ToUnixTimeMilliseconds(), mayBeAhead ? DhtRecord.LifetimeMs : 0);
+        try
+        {
+            Database.Write(() => command.ExecuteNonQuery());
+        }
+        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
+        {
+            // The peer must start, to deliver what it has. Expired records are never returned.
+        }
     }
 
     public void Dispose()

@@ -11,6 +11,7 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
     private const int PagesPerCheckpoint = 1000, MaxLogBytesDuringSnapshot = 256 << 20;
 
     private readonly List<DatabaseSnapshot> _snapshots = [];
+    private readonly CommitCount _commits = new(file);
 
     // On Unix, closing any handle of a file releases the process's locks on it, so this one stays open as long as the connection.
     private SafeFileHandle? _reader;
@@ -32,8 +33,12 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
         else if (!_isStamped)
             BeginLog();
         HasChanges = true;
+        int before = CountLoggedPages(reset: false);
         commit();
-        if (CountLoggedPages(reset: false) >= (HasSnapshot ? MaxLogBytesDuringSnapshot / SqliteFileOpener.PageBytes : PagesPerCheckpoint))
+        int pages = CountLoggedPages(reset: false);
+        if (pages > before)
+            _commits.Increment();
+        if (pages >= (HasSnapshot ? MaxLogBytesDuringSnapshot / SqliteFileOpener.PageBytes : PagesPerCheckpoint))
             TryCheckpoint();
     }
 
@@ -75,6 +80,7 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
         HasChanges = false;
         connection.Dispose();
         _reader?.Dispose();
+        _commits.Dispose();
     }
 
     private static bool Try(Action action)
@@ -94,7 +100,8 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
     private void BeginLog()
     {
         _isStamped = true;
-        Try(() => LogStamp.Repeat(connection));
+        if (!Try(() => _commits.Restart(LogStamp.Repeat(connection))))
+            _commits.Restart(stamp: null);
     }
 
     private int CountLoggedPages(bool reset)

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using Microsoft.Win32.SafeHandles;
 using SQLitePCL;
 
 namespace PeerPigeon.Storage;
@@ -10,7 +11,7 @@ internal static class SqliteFileOpener
     public const int PageBytes = 4096;
     public const int LogBytes = 4 << 20;
 
-    private const int BusySeconds = 1, MaxFaultLength = 160;
+    private const int BusySeconds = 1, MaxFaultLength = 160, WriteVersionAt = 18, MaxWriteVersion = 2;
     private const int NoCheckpointOnClose = 1006;      // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
 
     /// <param name="file">The full path.</param>
@@ -24,9 +25,10 @@ internal static class SqliteFileOpener
         {
             Salvage.Finish(file);
             CheckPresence(file, layout, losses);
-            (bool? isOwnLog, bool hasCommits, string? damage) = Inspect(file);
+            (bool? isOwnLog, bool hasCommits, string? damage) = Inspect(file, layout, losses);
             if (isOwnLog == false && IsIntactWithoutLog(file))
                 return OpenWithoutForeignLog();
+            damage ??= isOwnLog == false ? "its log belongs to another state of it" : null;
             try
             {
                 return Connect(file, layout, options, damage);
@@ -105,14 +107,40 @@ internal static class SqliteFileOpener
     }
 
     // Finds what SQLite accepts without an error. An interrupted checkpoint can leave a partial page too, but the log then has it.
-    private static (bool? IsOwnLog, bool HasCommits, string? Damage) Inspect(string file)
+    private static (bool? IsOwnLog, bool HasCommits, string? Damage) Inspect(string file, SqliteLayout layout, LossReport losses)
     {
         using var log = LogFile.Open(file);
         long length = File.Exists(file) ? new FileInfo(file).Length : 0;
+        bool? isOwnLog = LogStamp.Matches(file, log);
+        bool lacksCommits = isOwnLog != false && CommitCount.Exceeds(file, log);
         string? damage = log.HasGap ? "its log has commits after a damaged part"
+            : lacksCommits && log.HasTail ? "the last commit in its log is damaged"
             : length % PageBytes > 0 && log.Frames.All(frame => frame.Page != (length / PageBytes) + 1) ? "it ends in the middle of a page"
+            : length > 0 && ReadWriteVersion(file) > MaxWriteVersion ? "its header forbids writing"
             : null;
-        return (LogStamp.Matches(file, log), log.Frames.Count > 0, damage);
+        if (lacksCommits && damage is null)
+        {
+            losses.Add(
+                $"the log of '{file}' is missing or ends early; the newest {layout.Content} that only this peer had may be lost", mustPersist: true);
+        }
+
+        return (isOwnLog, log.Frames.Count > 0, damage);
+    }
+
+    private static int ReadWriteVersion(string file)
+    {
+        Span<byte> version = [0];
+        using SafeFileHandle handle = PrivateFiles.OpenUnlocked(file);
+        try
+        {
+            handle.ReadPadded(version, WriteVersionAt);
+        }
+        catch (IOException)
+        {
+            // SQLite meets the bad block too, which leads to a salvage.
+        }
+
+        return version[0];
     }
 
     private static SqliteDatabase Connect(string file, SqliteLayout layout, SqliteRecordOptions options, string? damage = null)
@@ -120,6 +148,7 @@ internal static class SqliteFileOpener
         CreateIfMissing(file);
         bool hasLog = new FileInfo(LogFile.PathOf(file)) is { Exists: true, Length: > 0 };
         SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file);
+        CommitCount.Delete(file);
         if (hasLog)
             database.TryCheckpoint(truncate: true);
         return database;
@@ -198,6 +227,9 @@ internal static class SqliteFileOpener
     private static void CheckOwner(SqliteConnection connection, SqliteLayout layout, string file)
     {
         long version = connection.Pragma("user_version"), owner = connection.Pragma("application_id");
+        // Otherwise one flipped bit would make the file look foreign, and the advice would be to move it away.
+        if (long.PopCount(unchecked((uint)(owner ^ layout.ApplicationId))) == 1 || (owner == layout.ApplicationId && version > byte.MaxValue))
+            throw new SqliteException("its header is invalid", SqliteFaults.Corrupt);
         if (owner != layout.ApplicationId && (owner != 0 || version != 0))
             throw new RecordStorageException($"'{file}' is a database of another program; choose another directory, or move it away");
         if (version > layout.Version)
@@ -234,7 +266,8 @@ internal static class SqliteFileOpener
     private static void CheckTables(SqliteConnection connection, SqliteLayout layout)
     {
         bool isCurrent = connection.Pragma("user_version") == layout.Version;
-        foreach (SqliteTable table in layout.Tables.Where(table => (isCurrent && table.CreateOnDemand is null) || connection.HasTable(table.Name)))
+        foreach (SqliteTable table in layout.Tables.Append(LogStamp.Table)
+            .Where(table => (isCurrent && table.CreateOnDemand is null) || connection.HasTable(table.Name)))
             connection.Execute($"SELECT {table.Columns} FROM {table.Name} LIMIT 0");
     }
 }

@@ -39,6 +39,9 @@ public sealed record SqliteRecordOptions
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxPending must be positive");
     } = 16_384;
 
+    /// <summary>Whether opening the file deletes only the records that had already expired when the newest was written.</summary>
+    internal bool ClockMayBeAhead { get; init; }
+
     /// <summary>The time without a commit after which the log is merged into the file.</summary>
     internal TimeSpan IdleDelay { get; init; } = TimeSpan.FromSeconds(3);
 }

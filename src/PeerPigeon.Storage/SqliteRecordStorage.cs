@@ -57,7 +57,7 @@ public sealed class SqliteRecordStorage : IRecordStorage
         {
             await writer.ReadAsync(opened =>
             {
-                opened.Sweep(now);
+                opened.Sweep(now, options.ClockMayBeAhead);
                 return true;
             });
             return storage;

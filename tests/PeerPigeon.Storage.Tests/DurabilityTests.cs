@@ -84,6 +84,18 @@ public class DurabilityTests
     }
 
     [Fact]
+    public async Task Clock_that_may_be_ahead_deletes_only_what_had_expired_before_the_last_write()
+    {
+        using var directory = new StorageDirectory();
+        await using (SqliteRecordStorage storage = await directory.OpenAsync())
+            await KeepAsync(await StoreAsync(storage), Record("a", lifetime: 1000), Record("b", at: 2));
+
+        await (await directory.OpenAsync(new() { ClockMayBeAhead = true }, Now.AddDays(30))).DisposeAsync();
+
+        Assert.Equal(["b=\"v\""], (await directory.ReopenAsync()).Records);
+    }
+
+    [Fact]
     public async Task A_clock_that_was_set_back_and_smaller_bounds_lose_nothing()
     {
         using var directory = new StorageDirectory();

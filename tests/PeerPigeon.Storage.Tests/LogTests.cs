@@ -10,6 +10,9 @@ public sealed class LogTests : IDisposable
 
     private readonly QueueStore _store = new();
 
+    // The commit counts before and after the last commit of CrashAsync.
+    private byte[] _countBefore = [], _count = [];
+
     public void Dispose() => _store.Dispose();
 
     [Theory]
@@ -59,13 +62,91 @@ public sealed class LogTests : IDisposable
             // A disk may write the blocks of one flush in any order.
             foreach (byte[] torn in (byte[][])[log[..(frame + 100)], [.. log[..frame], .. new byte[Frame], .. log[(frame + Frame)..]]])
             {
-                _store.Reset(file, torn);
+                _store.Reset(file, torn, _countBefore);
 
                 Found found = await _store.ReopenAsync();
 
                 Assert.Equal((Count - 1, 0), (found.Whole.Length, found.Losses.Length));
             }
         }
+    }
+
+    [Theory]
+    [InlineData(3)]      // the page number
+    [InlineData(7)]      // the commit mark
+    [InlineData(9)]      // the salt
+    [InlineData(17)]      // the checksum
+    [InlineData(4000)]      // the content
+    [InlineData(null)]      // the whole frame
+    public async Task Damage_to_the_last_confirmed_commit_is_reported_and_spares_earlier_commits(int? position)
+    {
+        (byte[] file, byte[] log, int lastCommitAt) = await CrashAsync();
+        var recovered = 0;
+        for (int frame = lastCommitAt; frame < log.Length; frame += Frame)
+        {
+            byte[] damaged = [.. log];
+            if (position is { } at)
+                damaged[frame + at] ^= 1;
+            else
+                Array.Clear(damaged, frame, Frame);
+            _store.Reset(file, damaged, _count);
+
+            Found found = await _store.ReopenAsync();
+
+            Assert.Single(found.Losses);
+            Assert.Empty(Enumerable.Range(1, Count - 1).Except(found.Whole));
+            recovered += found.Whole.Length - (Count - 1);
+        }
+
+        Assert.True(recovered > 0, "the intact frames of the last commit were not used");
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(50, 3)]
+    [InlineData(99, Count - 1)]
+    public async Task Log_that_has_lost_confirmed_commits_is_reported_once(int percent, int atLeast)
+    {
+        (byte[] file, byte[] log, _) = await CrashAsync();
+        _store.Reset(file, percent == 0 ? null : log[..(log.Length * percent / 100)], _count);
+
+        Found found = await _store.ReopenAsync();
+
+        Assert.Single(found.Losses);
+        Assert.InRange(found.Whole.Length, atLeast, Count);
+        File.Delete(_store.File + LossReport.Extension);
+        Assert.Empty((await _store.ReopenAsync()).Losses);
+    }
+
+    [Fact]
+    public async Task Commit_count_is_void_if_it_is_damaged_or_another_program_has_merged_the_log()
+    {
+        (byte[] file, byte[] log, _) = await CrashAsync();
+        _store.Reset(file, log, _count);
+        using (SqliteConnection connection = new($"Data Source={_store.File};Pooling=False"))
+        {
+            connection.Open();
+            connection.Execute("PRAGMA wal_checkpoint(TRUNCATE)");
+        }
+
+        Assert.Empty((await _store.ReopenAsync()).Losses);
+
+        _count[8] ^= 1;
+        _store.Reset(file, log, _count);
+        Assert.Empty((await _store.ReopenAsync()).Losses);
+    }
+
+    [Fact]
+    public async Task Writes_that_change_nothing_are_not_counted()
+    {
+        using QueueStore copy = new();
+        await using SqliteDocumentStorage storage = _store.Open();
+        await AddAsync(storage, 1);
+        await RemoveAsync(storage, [2]);
+        (byte[] file, byte[] log) = _store.Capture();
+        copy.Reset(file, log, _store.CaptureCount());
+
+        Assert.Empty((await copy.ReopenAsync()).Losses);
     }
 
     [Fact]
@@ -82,7 +163,7 @@ public sealed class LogTests : IDisposable
         byte[] after = File.ReadAllBytes(_store.File);
         for (var written = 0; written <= after.Length; written += SqliteFileOpener.PageBytes)
         {
-            _store.Reset([.. after[..written], .. before.Skip(written)], log);
+            _store.Reset([.. after[..written], .. before.Skip(written)], log, _count);
 
             Found found = await _store.ReopenAsync();
 
@@ -173,7 +254,7 @@ public sealed class LogTests : IDisposable
         {
             await AddAsync(storage, Enumerable.Range((round * 150) + 1, 150).Select(number => number * 10));
             (byte[] file, byte[] log) = _store.Capture();
-            copy.Reset(file, log);
+            copy.Reset(file, log, _store.CaptureCount());
 
             Found found = await copy.ReopenAsync();
 
@@ -225,7 +306,9 @@ public sealed class LogTests : IDisposable
         for (var number = 2; number < Count; number++)
             await AddAsync(storage, number);
         int lastCommitAt = _store.Capture().Log.Length;
+        _countBefore = _store.CaptureCount();
         await AddAsync(storage, Count);
+        _count = _store.CaptureCount();
         (byte[] file, byte[] log) = _store.Capture();
         return (file, log, lastCommitAt);
     }

@@ -35,13 +35,17 @@ internal sealed class QueueStore : IDisposable
     /// <summary>The files as a crash would leave them.</summary>
     public (byte[] File, byte[] Log) Capture() => (ReadShared(File), ReadShared(Log));
 
+    public byte[] CaptureCount() => ReadShared(CommitCount.PathOf(File));
+
     /// <summary>Replaces everything in the directory.</summary>
-    public void Reset(byte[] file, byte[]? log = null)
+    public void Reset(byte[] file, byte[]? log = null, byte[]? count = null)
     {
         Array.ForEach(Directory.GetFiles(_directory.Path), System.IO.File.Delete);
         System.IO.File.WriteAllBytes(File, file);
         if (log is not null)
             System.IO.File.WriteAllBytes(Log, log);
+        if (count is not null)
+            System.IO.File.WriteAllBytes(CommitCount.PathOf(File), count);
     }
 
     public async Task<Found> ReopenAsync()

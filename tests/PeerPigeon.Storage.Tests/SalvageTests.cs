@@ -1,4 +1,6 @@
+using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 using static PeerPigeon.Storage.Tests.QueueStore;
 using static PeerPigeon.Storage.Tests.StorageDirectory;
 
@@ -59,6 +61,77 @@ public sealed class SalvageTests : IDisposable
             Assert.Equal(Waiting, found.Whole);
             Assert.Equal(Documents, found.Documents);
         }
+    }
+
+    [Fact]
+    public async Task Flipped_bit_in_the_header_costs_nothing()
+    {
+        const int LayoutNumberAt = 63;      // a small change of it looks like a later version, whose file is refused
+        byte[] sound = await FillAsync();
+        foreach (int position in Enumerable.Range(16, 56).Where(position => position != LayoutNumberAt))
+        {
+            byte[] damaged = [.. sound];
+            damaged[position] ^= 4;
+            _store.Reset(damaged);
+
+            await using (SqliteDocumentStorage storage = _store.Open())
+                await AddAsync(storage, 101);
+
+            Assert.Equal(Waiting.Length + 1, (await _store.ReopenAsync()).Whole.Length);
+        }
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, true)]
+    [InlineData(3, false)]
+    public async Task Flipped_bit_in_the_key_of_the_first_or_last_head_is_reported(int number, bool hasBody)
+    {
+        await using (SqliteDocumentStorage storage = _store.Open())
+        {
+            QueueRow[] rows = [.. Enumerable.Range(1, 3).Select(Message).Select(row => hasBody ? row : row with { Body = null })];
+            Assert.Null(await ((IQueueStorage)storage).WriteQueueAsync(Work, rows, mayUseReserve: true));
+        }
+
+        byte[] sound = File.ReadAllBytes(_store.File);
+        int name = sound.AsSpan(0, sound.AsSpan().IndexOf(Message(number).Head)).LastIndexOf("work"u8);
+
+        // The types of the columns precede the name.
+        foreach ((int position, int bit) in from position in Enumerable.Range(name - 5, 9) from bit in (int[])[1, 2, 128] select (position, bit))
+        {
+            byte[] damaged = [.. sound];
+            damaged[position] ^= (byte)bit;
+            _store.Reset(damaged);
+
+            Found found = await _store.ReopenAsync();
+
+            int left = found.Whole.Length + found.WithoutBody.Length;
+            Assert.True(left == 3 || found.Losses.Length > 0, $"bit {bit} at {position - name} was not reported");
+            Assert.True(left == 3 || !hasBody || position < name || bit == 128, $"bit {bit} at {position - name} was not corrected");
+            File.Delete(_store.File + LossReport.Extension);
+            Assert.Empty((await _store.ReopenAsync()).Losses);
+        }
+    }
+
+    [Fact]
+    public async Task Lone_head_in_a_network_with_a_similar_name_stays_there()
+    {
+        var other = NetworkName.Parse("worj");
+        await using (SqliteDocumentStorage storage = _store.Open())
+        {
+            await AddAsync(storage, 1, 2);
+            Assert.Null(await ((IQueueStorage)storage).WriteQueueAsync(other, [Message(2) with { Body = null }], mayUseReserve: true));
+        }
+
+        using (SqliteConnection connection = new($"Data Source={_store.File};Pooling=False"))
+        {
+            connection.Open();
+            connection.Execute("DELETE FROM queue_heads WHERE network = 'work' AND number = 2");
+        }
+
+        Found found = await _store.ReopenAsync();
+
+        Assert.Equal((1, 0), (Assert.Single(found.Whole), found.Losses.Length));
     }
 
     [Theory]

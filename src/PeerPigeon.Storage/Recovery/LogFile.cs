@@ -6,7 +6,8 @@ namespace PeerPigeon.Storage;
 /// <summary>Reads the frames of a SQLite write-ahead log, including those after a damaged one, which SQLite drops without an error.</summary>
 /// <remarks>
 /// The checksum of a frame continues from that of the frame before, so the chain can be resumed after a damaged frame. A power failure can tear
-/// only the last transaction, because the next one begins after the flush. A gap is therefore damage only if another transaction follows it.
+/// only the last transaction, because the next one begins after the flush. A gap is therefore damage only if another transaction follows it,
+/// or if the <see cref="CommitCount"/> includes it.
 /// </remarks>
 internal sealed class LogFile : IDisposable
 {
@@ -30,15 +31,23 @@ internal sealed class LogFile : IDisposable
     /// <summary>Whether SQLite would drop transactions that were complete.</summary>
     public bool HasGap { get; private set; }
 
+    /// <summary>The number of transactions that SQLite replays.</summary>
+    public long Commits { get; private set; }
+
+    /// <summary>Whether frames of an incomplete transaction follow the last commit.</summary>
+    public bool HasTail { get; private set; }
+
     public static string PathOf(string database) => $"{database}-wal";
 
+    /// <param name="database">The path of the database.</param>
+    /// <param name="withTail">Whether an incomplete last transaction counts as committed.</param>
     /// <exception cref="IOException">The log exists, but cannot be opened.</exception>
-    public static LogFile Open(string database)
+    public static LogFile Open(string database, bool withTail = false)
     {
         if (new FileInfo(PathOf(database)) is not { Exists: true, Length: >= HeaderBytes + FrameBytes } file)
             return None;
         LogFile log = new(PrivateFiles.OpenUnlocked(file.FullName));
-        log.Scan((file.Length - HeaderBytes) / FrameBytes);
+        log.Scan((file.Length - HeaderBytes) / FrameBytes, withTail);
         return log;
     }
 
@@ -62,7 +71,7 @@ internal sealed class LogFile : IDisposable
             isBigEndian ? BinaryPrimitives.ReadUInt32BigEndian(word) : BinaryPrimitives.ReadUInt32LittleEndian(word);
     }
 
-    private void Scan(long count)
+    private void Scan(long count, bool withTail)
     {
         var bytes = new byte[FrameBytes];
         ReadOrClear(bytes.AsSpan(0, HeaderBytes), offset: 0);
@@ -96,6 +105,7 @@ internal sealed class LogFile : IDisposable
             {
                 recoverable = (_frames.Count, pagesAfterCommit);
                 accepted = isUnbroken ? recoverable : accepted;
+                Commits += isUnbroken ? 1 : 0;
             }
 
             followsDroppedCommit = (!hasHeader && salt is null) || (!isUnbroken && pagesAfterCommit > 0 && (isIntact || isCurrent));
@@ -103,7 +113,11 @@ internal sealed class LogFile : IDisposable
         }
 
         (int kept, PageCount) = HasGap ? recoverable : accepted;
-        _frames.RemoveRange(kept, _frames.Count - kept);
+        HasTail = _frames.Count > kept;
+        if (!withTail)
+            _frames.RemoveRange(kept, _frames.Count - kept);
+        else if (PageCount is { } before)
+            PageCount = _frames.Where(frame => frame.IsIntact).Select(frame => frame.Page).Append(before).Max();
 
         ulong NumberAt(int position) => BinaryPrimitives.ReadUInt64BigEndian(bytes.AsSpan(position));
 

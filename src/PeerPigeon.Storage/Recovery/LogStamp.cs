@@ -16,10 +16,17 @@ internal static class LogStamp
 
     private static ReadOnlySpan<byte> Magic => "peerpigeon-log-1"u8;
 
-    public static bool Exists(SqliteConnection connection) => connection.HasTable("log_stamp");
+    /// <summary>A salvage does not copy it, because the new file continues no log.</summary>
+    public static SqliteTable Table { get; } = new("log_stamp", "stamp", static _ => false)
+    {
+        CreateOnDemand = "CREATE TABLE IF NOT EXISTS log_stamp (stamp BLOB NOT NULL)",
+    };
+
+    public static bool Exists(SqliteConnection connection) => connection.HasTable(Table.Name);
 
     /// <summary>Begins a log.</summary>
-    public static void Repeat(SqliteConnection connection) => Write(connection, isNewState: false);
+    /// <returns>The nonce of the stamp that it replaces; null if there was none.</returns>
+    public static long? Repeat(SqliteConnection connection) => Write(connection, isNewState: false);
 
     /// <summary>Ends a log, before its checkpoint.</summary>
     public static void Advance(SqliteConnection connection) => Write(connection, isNewState: true);
@@ -33,16 +40,22 @@ internal static class LogStamp
         {
             // The only row of a table is at the end of its page.
             log.Read(frame, page);
-            if (page is [_, _, _, 0, 1, ..] && Decode(page.AsSpan(^Bytes)) is var (previous, current))
+            if (page is [_, _, _, 0, 1, ..] && Decode(page.AsSpan(^Bytes)) is var (previous, current, _))
                 mentioned.UnionWith([previous, current]);
         }
 
-        if (mentioned.Count == 0)
-            return null;
+        return mentioned.Count > 0 && ReadWithoutLog(file) is { } stamp ? mentioned.Contains(stamp.Current) : null;
+    }
+
+    /// <summary>The nonce in a file that is not open, which changes whenever a log is merged; null if it has none.</summary>
+    public static long? NonceIn(string file) => ReadWithoutLog(file)?.Nonce;
+
+    private static Stamp? ReadWithoutLog(string file)
+    {
         try
         {
             using SqliteConnection alone = SqliteFileOpener.OpenWithoutLog(file);
-            return Read(alone) is { } number ? mentioned.Contains(number) : null;
+            return Read(alone);
         }
         catch (SqliteException)
         {
@@ -51,17 +64,17 @@ internal static class LogStamp
     }
 
     // A file without the table has the number 0.
-    private static long? Read(SqliteConnection connection)
+    private static Stamp? Read(SqliteConnection connection)
     {
         if (!Exists(connection))
-            return 0;
+            return new(Previous: 0, Current: 0, Nonce: null);
         using SqliteCommand select = connection.Command("SELECT * FROM log_stamp");
-        return Decode(select.ExecuteScalar() as byte[])?.Current;
+        return Decode(select.ExecuteScalar() as byte[]);
     }
 
-    private static void Write(SqliteConnection connection, bool isNewState)
+    private static long? Write(SqliteConnection connection, bool isNewState)
     {
-        long previous = Read(connection) ?? 0;
+        (_, long previous, long? nonce) = Read(connection) ?? default;
         byte[] stamp = [.. Magic, .. RandomNumberGenerator.GetBytes(Bytes - Magic.Length)];
         BinaryPrimitives.WriteInt64BigEndian(stamp.AsSpan(PreviousAt), previous);
         if (!isNewState)
@@ -69,17 +82,22 @@ internal static class LogStamp
         BinaryPrimitives.WriteInt64BigEndian(stamp.AsSpan(ChecksumAt), ChecksumOf(stamp));
 
         using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
-        connection.Execute("CREATE TABLE IF NOT EXISTS log_stamp (stamp BLOB NOT NULL)");
+        connection.Execute(Table.CreateOnDemand!);
         using SqliteCommand put = connection.Command("INSERT OR REPLACE INTO log_stamp (rowid, stamp) VALUES (1, $stamp)", "$stamp");
         put.Parameters[0].Value = stamp;
         put.ExecuteNonQuery();
         transaction.Commit();
+        return nonce;
     }
 
-    private static (long Previous, long Current)? Decode(ReadOnlySpan<byte> stamp) =>
+    private static Stamp? Decode(ReadOnlySpan<byte> stamp) =>
         stamp.Length == Bytes && stamp.StartsWith(Magic) && BinaryPrimitives.ReadInt64BigEndian(stamp[ChecksumAt..]) == ChecksumOf(stamp)
-            ? (BinaryPrimitives.ReadInt64BigEndian(stamp[PreviousAt..]), BinaryPrimitives.ReadInt64BigEndian(stamp[CurrentAt..NonceAt]))
+            ? new(
+                BinaryPrimitives.ReadInt64BigEndian(stamp[PreviousAt..]), BinaryPrimitives.ReadInt64BigEndian(stamp[CurrentAt..]),
+                BinaryPrimitives.ReadInt64BigEndian(stamp[NonceAt..]))
             : null;
 
     private static long ChecksumOf(ReadOnlySpan<byte> stamp) => BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(stamp[..ChecksumAt]));
+
+    private readonly record struct Stamp(long Previous, long Current, long? Nonce);
 }

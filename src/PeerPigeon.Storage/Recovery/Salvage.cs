@@ -64,6 +64,11 @@ internal static class Salvage
     {
         using SafeFileHandle source = PrivateFiles.OpenUnlocked(file);
         using var log = LogFile.Open(file);
+
+        // The rest of a damaged last commit may have moved rows to a page that is gone, so the state before it is read too.
+        using LogFile? withTail =
+            log is { HasTail: true, HasGap: false } && CommitCount.Exceeds(file, log) ? LogFile.Open(file, withTail: true) : null;
+        RowScanner[] scanners = withTail is null ? [new(new(source, log))] : [new(new(source, withTail)), new(new(source, log))];
         File.Delete(target);
         using SqliteConnection connection = SqliteFileOpener.CreateUnlogged(target, layout);
         using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
@@ -71,7 +76,7 @@ internal static class Salvage
         long rows = 0;
         try
         {
-            foreach ((bool hasRowid, object?[] values) in new RowScanner(new(source, log)).Scan())
+            foreach ((bool hasRowid, object?[] values) in scanners.SelectMany(scanner => scanner.Scan()))
             {
                 if (layout.Tables.FirstOrDefault(known => known.HasRowid == hasRowid && known.IsValid(values)) is not { } table)
                     continue;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Formats.Tar;
 using System.Runtime.Versioning;
 using Akka.Hosting;
@@ -226,6 +227,66 @@ public sealed class BackupVerbTests : IDisposable
         Assert.Equal(["no losses were reported"], await RunAsync(0, again, "store", "clear-losses"));
     }
 
+    [Fact]
+    public async Task Key_that_is_damaged_while_the_peer_runs_is_reported_and_backed_up_intact()
+    {
+        await using ApiHost host = await StartAsync(State);
+        await SellAsync(MeshOf(host), 1);
+        File.WriteAllText(Path.Combine(State, "peer.json"), "damaged");
+
+        MeshBackup backup = await MeshOf(host).BackUpAsync(Backup);
+
+        Assert.Contains("peer.json", Assert.Single(backup.Losses), StringComparison.Ordinal);
+        await IPeerPigeonMesh.RestoreAsync(Backup, PathOf("new"));
+        using var restored = PeerState.Open(PathOf("new"));
+        Assert.Equal(MeshOf(host).PeerId, restored.Key.Id);
+    }
+
+    [Fact]
+    public async Task Damage_to_each_page_in_turn_lets_every_message_arrive_or_is_reported()
+    {
+        const int Count = 12, Page = 4096;
+        await using (ApiHost host = await StartAsync(State))
+        {
+            // A message to the peer itself is in both its outbox and its inbox.
+            To self = To.Peer(MeshOf(host).PeerId);
+            for (var sale = 0; sale < Count; sale++)
+                await MeshOf(host).EnqueueAsync(self, "sales", new string((char)('a' + sale), 600), TimeSpan.FromDays(1));
+        }
+
+        Random random = new(82);
+        byte[] sound = File.ReadAllBytes(Path.Combine(State, "documents.db"));
+        await Task.WhenAll(Enumerable.Range(0, sound.Length / Page).Select(TryAsync));
+
+        async Task TryAsync(int page)
+        {
+            string state = _root.CreateSubdirectory($"page {page}").FullName;
+            byte[] damaged = [.. sound];
+            int start = random.Next(2) * random.Next(Page / 2, Page);      // the whole page, or one byte of its rows
+            random.NextBytes(damaged.AsSpan((page * Page) + start, start == 0 ? Page : 1));
+            File.Copy(Path.Combine(State, "peer.json"), Path.Combine(state, "peer.json"));
+            File.WriteAllBytes(Path.Combine(state, "documents.db"), damaged);
+
+            await using ApiHost host = await StartAsync(state);
+            ConcurrentBag<string> arrived = [];
+            await using IAsyncDisposable handler = MeshOf(host).Handle<string, bool>("sales", (sale, _) =>
+            {
+                arrived.Add(sale);
+                return Task.FromResult(true);
+            });
+            using CancellationTokenSource hang = new(TimeSpan.FromMinutes(5));
+            while (await MeshOf(host).Queue.GetUsageAsync() is var usage && usage.Outgoing.Concat(usage.Incoming).Any(queue => queue.Waiting > 0))
+                await Task.Delay(250, hang.Token);
+
+            int failed = (await MeshOf(host).Queue.ListAsync(new() { State = QueueState.Rejected })).Count;
+            Assert.All(arrived, sale => Assert.Equal(new string(sale[0], 600), sale));
+            Assert.Distinct(arrived);
+            Assert.True(
+                arrived.Count + failed == Count || !MeshOf(host).GetStatus().StorageLosses.IsEmpty,
+                $"page {page + 1}: {arrived.Count} of {Count} messages arrived, {failed} are listed as failed, and no loss is reported");
+        }
+    }
+
     private static IPeerPigeonMesh MeshOf(ApiHost host) => host.Services.GetRequiredService<IPeerPigeonMesh>();
 
     private static async Task<ApiHost> StartAsync(string? state, string? token = Token)
@@ -233,6 +294,7 @@ public sealed class BackupVerbTests : IDisposable
         ApiHost host = await ApiHost.StartAsync(
             services => services.AddAkka("test", akka => akka
                 .AddHocon(HoconConfig.Parse("peerpigeon.links = [direct], akka { loglevel = OFF, stdout-loglevel = OFF }"), HoconAddMode.Prepend)
+                .AddHocon(HoconConfig.Parse("peerpigeon.storage.catch-up-timeout = 1 s"), HoconAddMode.Prepend)      // delivery waits for it
                 .WithPeerPigeon(mesh => (mesh.NetworkName, mesh.StatePath, mesh.AutoConnect) = ("gaming", state, false))),
             endpoints => endpoints.MapPeerPigeonApi(new() { Token = token }));
         host.Http.DefaultRequestHeaders.Authorization = new("Bearer", Token);

@@ -12,7 +12,7 @@ internal static class StateRestore
 {
     private const string Extracting = "restore.partial", Complete = "restore.complete", MovingIn = "restore.moving", Former = "restore.former";
 
-    private static readonly string[] Companions = ["", "-wal", "-shm", "-journal", ".salvaged"];
+    private static readonly string[] Companions = ["", "-wal", "-confirmed", "-shm", "-journal", ".salvaged"];
 
     private static IEnumerable<string> StateFileNames =>
         BackupArchive.SmallFiles.Concat(BackupArchive.Databases.SelectMany(name => Companions.Select(suffix => name + suffix)));
@@ -60,7 +60,12 @@ internal static class StateRestore
         }
 
         if (!Directory.Exists(PathOf(MovingIn)))
+        {
+            if (Directory.Exists(PathOf(Former)) && Directory.GetFileSystemEntries(PathOf(Former)) is [])
+                Directory.Delete(PathOf(Former));
             return null;
+        }
+
         foreach (string file in Directory.GetFiles(PathOf(MovingIn)))
             MoveDurably(file, PathOf(Path.GetFileName(file)));
         string? kept = Directory.Exists(PathOf(Former)) ? StateFiles.FreeName(PathOf("before-restore")) : null;
@@ -81,6 +86,10 @@ internal static class StateRestore
             await BackupArchive.ExtractAsync(source, staging, stop);
             if (PeerState.FindKeyId(staging) is null)
                 throw new InvalidDataException($"its {PeerState.KeyFileName} holds no key that this version can read");
+
+            // This needs space too, and a restore that has failed must not take effect at the next start.
+            if (StateFileNames.Any(name => File.Exists(Path.Combine(directory, name))))
+                PrivateFiles.CreateDirectory(Path.Combine(directory, Former));
             Rename(staging, Path.Combine(directory, Complete));
         }
         catch (IOException error)

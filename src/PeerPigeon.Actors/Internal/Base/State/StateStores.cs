@@ -7,6 +7,9 @@ namespace PeerPigeon.Actors;
 /// <summary>The state directory of a running peer as a whole: reports its losses, and backs it up.</summary>
 internal sealed class StateStores(string directory, SqliteRecordStorage records, SqliteDocumentStorage documents, TimeProvider time)
 {
+    // The key is written once, so a backup can have it although the file is damaged later.
+    private readonly byte[] _key = StateFiles.Read(Path.Combine(directory, PeerState.KeyFileName));
+
     /// <inheritdoc cref="MeshStatus.StorageLosses" />
     public ImmutableArray<string> Losses => documents.Losses.Losses.AddRange(records.Losses.Losses);
 
@@ -34,7 +37,7 @@ internal sealed class StateStores(string directory, SqliteRecordStorage records,
         List<(string Name, Stream Content)> files = [];
         foreach (string name in BackupArchive.SmallFiles)
         {
-            if (await ReadAsync(name, stop) is { } content)
+            if (Verify(name, await ReadAsync(name, stop)) is { } content)
                 files.Add((name, new MemoryStream(content, 0, name == RosterFiles.LogName ? RosterFiles.IntactLength(content) : content.Length)));
         }
 
@@ -56,10 +59,25 @@ internal sealed class StateStores(string directory, SqliteRecordStorage records,
         }
     }
 
+    // A peer cannot start with a damaged key or profile. The loss also keeps this backup from replacing an earlier one.
+    private byte[]? Verify(string name, byte[]? content)
+    {
+        string path = Path.Combine(directory, name);
+        if (name == PeerState.KeyFileName && !_key.AsSpan().SequenceEqual(content))
+        {
+            documents.Losses.Add($"'{path}' is damaged or missing; new backups still have the key, so stop this peer only to restore one");
+            return _key;
+        }
+
+        if (name == RosterFiles.ProfileName && content is not null && !RawJson.TryParse(content, ProtocolLimits.Default, out _, out _))
+            documents.Losses.Add($"'{path}' is damaged, and so is its backup; take that file from an earlier backup before this peer restarts");
+        return content;
+    }
+
     private async Task<byte[]?> ReadAsync(string name, CancellationToken stop)
     {
         string path = Path.Combine(directory, name);
-        if (name != PeerState.KeyFileName && !File.Exists(path))
+        if (!File.Exists(path))
             return null;
         await using FileStream file = new(PrivateFiles.OpenUnlocked(path), FileAccess.Read);
         using MemoryStream content = new();

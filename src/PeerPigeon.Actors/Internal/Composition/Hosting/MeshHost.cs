@@ -180,7 +180,7 @@ internal sealed class MeshHost
             {
                 _records = await SqliteRecordStorage.OpenAsync(
                     Path.Combine(directory, SqliteRecordStorage.FileName),
-                    new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes },
+                    new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, ClockMayBeAhead = true },
                     TimeProvider.System.GetUtcNow());
                 _documents = SqliteDocumentStorage.Of(
                     Path.Combine(directory, SqliteDocumentStorage.FileName),

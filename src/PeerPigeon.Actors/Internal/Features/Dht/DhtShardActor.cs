@@ -22,6 +22,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private readonly List<DhtKey> _recentlyChanged = [];
     private IRecordStore? _store;
     private ShardCommits? _commits;
+    private SweepClock? _sweepClock;
     private RosterWatch? _watch;
     private Roster? _roster;
     private int _held;
@@ -41,6 +42,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
     private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
+    private static TimeSpan Monotonic => Context.System.Scheduler.HighResMonotonicClock;
+
     private IRecordStore Store => _store!;
 
     private ShardCommits Commits => _commits!;
@@ -50,8 +53,9 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
     protected override void PreStart()
     {
+        // The store would erase what has expired by the time that it is given, so that is left to the sweep clock.
         ValueTask<IRecordStore> opening = _mesh.Ports.Records.OpenAsync(
-            new(_network) { MaxValueBytes = (int)_settings.ValueBytes }, _settings.Store, Now, _slice, _settings.Shards);
+            new(_network) { MaxValueBytes = (int)_settings.ValueBytes }, _settings.Store, DateTimeOffset.UnixEpoch, _slice, _settings.Shards);
         if (opening.IsCompletedSuccessfully)
             OnOpened(new(opening.Result));
         else
@@ -102,6 +106,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private void OnOpened(Opened opened)
     {
         _store = opened.Store;
+        _sweepClock = new(Store.Records(), Now, Monotonic);
+        Store.Sweep(_sweepClock.Confirm(Now, Monotonic));
         _commits = new(opened.Store, Self, Context.Parent);
         _watch = RosterWatch.Start(_mesh.ManagedIn(_network), Self);
         DropForbidden();
@@ -200,8 +206,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         IReadOnlyList<ProvenRecord> records = Store.Records();
         foreach (ProvenRecord expired in records.Where(record => record.Record.Expires <= now.ToUnixTimeMilliseconds()))
             _replication.Remove(expired.Record.StoredKey);
-        if (Store.Sweep(now) > 0)
-            records = Store.Records();
+        Store.Sweep(_sweepClock!.Confirm(now, Monotonic));
+        records = [.. records.Where(record => record.Record.Expires > now.ToUnixTimeMilliseconds())];
         Replicate(records, scan.Holders, now);
         foreach (ProvenRecord due in records.Where(record => IsDueForRenewal(record, now)))
             Context.Parent.Tell(new IsDue(due));
