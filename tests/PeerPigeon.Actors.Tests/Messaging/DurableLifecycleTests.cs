@@ -76,6 +76,24 @@ public sealed class DurableLifecycleTests : DurableSpec
         Assert.Equal([1], started);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Handler_that_ignores_its_token_is_reported_until_it_returns(bool isWork)
+    {
+        ServeIgnoringToken(Edge, seconds: 100, options: new() { MaxConcurrency = 1 });
+        Enqueue(1, to: ToOf(isWork), options: new() { WorkTimeout = TimeSpan.FromSeconds(20) });
+        Pass(24);
+        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Warning);
+
+        Pass(6);
+        Assert.Equal(BlockedReason.LongRunning, UsageOf(Edge).Blocked.Single().Reason);
+        Assert.EndsWith("keeps a slot; restart this peer", MeshProbe.QueueOf(Edge.Mesh)!.Warning, StringComparison.Ordinal);
+
+        Pass(80);
+        Assert.Null(MeshProbe.QueueOf(Edge.Mesh)!.Warning);
+    }
+
     [Fact]
     public void Work_without_a_time_limit_is_not_cut_off()
     {

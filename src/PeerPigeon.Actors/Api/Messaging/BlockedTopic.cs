@@ -12,7 +12,7 @@ public sealed record BlockedTopic(string Topic, BlockedReason Reason)
     /// <summary>How long the oldest has been at this peer. For failing work, the time since the first failure.</summary>
     public TimeSpan OldestAge { get; init; }
 
-    /// <summary>For <see cref="BlockedReason.Failing"/>, why an attempt has failed; otherwise null.</summary>
+    /// <summary>For <see cref="BlockedReason.Failing"/>, why an attempt has failed. It also tells if a receiver ignores its token.</summary>
     public string? LastError { get; init; }
 }
 
@@ -29,6 +29,6 @@ public enum BlockedReason
     /// <summary>The receiver has asked for a later retry.</summary>
     Postponed,
 
-    /// <summary>The receiver has been running for more than five minutes.</summary>
+    /// <summary>The receiver has been running for more than five minutes, or keeps running although its token was cancelled.</summary>
     LongRunning,
 }

@@ -56,7 +56,7 @@ internal sealed class DurableQueues
         (_dispatcher, _runner) = (new(context, _outbox, _receivers, _held), new(context, _inbox, _receivers));
         _intake = new(context, _held, _inbox, _outbox, _dispatcher, blocked.Blocks);
         _copies = new(context, _forwarder, _dispatcher, _v030Outbox.IsWriting);
-        _monitor = new(context, _outbox.Table, _reports, _inbox, _held, new(_inbox, _runner));
+        _monitor = new(context, _outbox.Table, _reports, _inbox, _held, new(_inbox, _runner, _receivers));
         _receivers.BlocksChanged += _monitor.PublishSoon;
         _v030Outbox.Written += _copies.Review;
         context.Looped += packet => OnPacket(context.Self, packet, TimeSpan.Zero, channel: null);

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Sums up the topics whose durable messages are not getting through at this peer.</summary>
-internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner)
+internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Receivers receivers)
 {
     /// <summary>How long a topic may lack a receiver without a warning, as it does while the application starts.</summary>
     public static readonly TimeSpan StartupTime = TimeSpan.FromMinutes(1);
@@ -17,6 +17,7 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner)
             {
                 BlockedReason.NoReceiver => "the topic has no receiver; register one, or cancel the messages at their senders",
                 BlockedReason.Failing => $"its receiver keeps failing ({first.LastError ?? "the process stopped"}); fix it, or cancel the message",
+                _ when first.LastError is { } error => $"{error}; restart this peer",
                 _ => $"{RetryPolicy.LongRunReason}; cancel the message at its sender, or restart this peer",
             }
             : null;
@@ -26,7 +27,7 @@ internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner)
 
     public BlockedTopic[] Measure() =>
     [
-        .. inbox.Blocked.Concat(runner.FindBlocked()).GroupBy(topic => (Topics.Normalize(topic.Topic), topic.Reason))
+        .. inbox.Blocked.Concat(runner.FindBlocked()).Concat(receivers.Abandoned).GroupBy(topic => (Topics.Normalize(topic.Topic), topic.Reason))
             .Select(same => same.MaxBy(topic => topic.OldestAge)! with { Waiting = same.Sum(topic => topic.Waiting) })
             .OrderByDescending(topic => topic.OldestAge).ThenBy(topic => topic.Topic, StringComparer.Ordinal).Take(MaxListed),
     ];

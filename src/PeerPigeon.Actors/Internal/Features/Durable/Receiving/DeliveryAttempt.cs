@@ -16,6 +16,7 @@ internal sealed class DeliveryAttempt
     private readonly CancellationTokenSource _cancel = new();
     private Deadline? _longTimer, _limitTimer;
     private string? _interruption;
+    private long? _graceEndsAt;
     private int _pending, _bytes;
 
     /// <summary>Takes a slot of the receiver.</summary>
@@ -97,6 +98,7 @@ internal sealed class DeliveryAttempt
     public void Cancel()
     {
         _context.SteadyDeadlines.Cancel(_limitTimer);
+        _graceEndsAt ??= _context.Steady + (long)RetryPolicy.CancellationGrace.TotalMilliseconds;
         _ = Task.Factory.StartNew(_cancel.Cancel, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Current);
     }
 
@@ -117,6 +119,7 @@ internal sealed class DeliveryAttempt
     private void OnReturned(AttemptResult[] results)
     {
         HasReturned = true;
+        _receivers.OnReturned(this);
         _context.SteadyDeadlines.Cancel(_longTimer);
         _context.SteadyDeadlines.Cancel(_limitTimer);
         bool hasEnded = _pending == 0;
@@ -147,6 +150,8 @@ internal sealed class DeliveryAttempt
             _context.Clock.Next(() => _receivers.Slots.Release(Endpoint, wasLong: false));      // its owner may be in the middle of a change
         else if (HasReturned)
             _receivers.Slots.Release(Endpoint, IsLong);
+        else
+            _limitTimer = _context.SteadyDeadlines.Add(_graceEndsAt ?? _context.Steady, () => _receivers.OnAbandoned(this, _items[0].Topic));
         Ended?.Invoke(this);
     }
 }

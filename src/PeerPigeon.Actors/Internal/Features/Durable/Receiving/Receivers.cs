@@ -12,6 +12,7 @@ internal sealed class Receivers
     private static readonly TimeSpan DeniedRetry = TimeSpan.FromMinutes(1);
 
     private readonly QueueContext _context;
+    private readonly OrderedDictionary<DeliveryAttempt, (string Topic, TimeSpan Since)> _abandoned = [];
     private EndpointRegistry.Snapshot? _snapshot;
     private TopicIndex<Endpoint> _index = new([]);
     private volatile bool _isUsed;
@@ -31,6 +32,12 @@ internal sealed class Receivers
     public event Action? BlocksChanged;
 
     public ReceiverSlots Slots { get; }
+
+    /// <summary>The calls that delivery has continued without. Each keeps a slot, so enough of them stop their receiver for good.</summary>
+    public IEnumerable<BlockedTopic> Abandoned => _abandoned.Values.Select(call => new BlockedTopic(call.Topic, BlockedReason.LongRunning)
+    {
+        Waiting = 1, OldestAge = _context.Clock.Monotonic - call.Since, LastError = "its receiver ignores its cancelled token, and keeps a slot",
+    });
 
     private EndpointRegistry Registry => _context.Endpoints;
 
@@ -77,6 +84,18 @@ internal sealed class Receivers
             : new(0, batch[0].Decline is null ? ReplyStatus.Busy : ReplyStatus.Ok);
         AttemptResult[] results = Array.ConvertAll(batch, delivery => AttemptResult.Of(delivery, delivery.OwnReply ?? reply));
         _context.Clock.Next(() => then(results));
+    }
+
+    public void OnAbandoned(DeliveryAttempt attempt, string topic)
+    {
+        _abandoned[attempt] = (topic, _context.Clock.Monotonic);
+        OnBlocksChanged();
+    }
+
+    public void OnReturned(DeliveryAttempt attempt)
+    {
+        if (_abandoned.Remove(attempt))
+            OnBlocksChanged();
     }
 
     public void OnBlocksChanged() => BlocksChanged?.Invoke();
