@@ -33,4 +33,9 @@ internal static partial class DatabaseLog
     /// <remarks>Check that the database is up, has room and has the tables. The keys are kept until the next attempt.</remarks>
     [LoggerMessage(2205, LogLevel.Warning, "The inbox cannot delete its old keys")]
     public static partial void InboxCleanupFailed(this ILogger logger, Exception error);
+
+    /// <summary>A message has needed three attempts, and is still being delivered again.</summary>
+    /// <remarks>Fix its receiver, or discard the message.</remarks>
+    [LoggerMessage(2206, LogLevel.Warning, "Outbox message {Id} on '{Topic}' keeps failing at its receiver: {Error}")]
+    public static partial void OutboxMessageFailing(this ILogger logger, Guid id, string topic, string error);
 }

@@ -38,7 +38,7 @@ public static class MeshDatabaseServices
     }
 
     /// <summary>
-    /// Adds a check that is degraded while the outbox has messages that have failed, cannot be enqueued, or belong to another network.
+    /// Adds a check that is degraded while the outbox has messages that have failed, keep failing, cannot be enqueued, or belong to another network.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="name">The name of the check.</param>

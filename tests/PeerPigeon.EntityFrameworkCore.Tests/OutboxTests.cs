@@ -97,6 +97,43 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.False(await shop.OperateAsync((outbox, db) => outbox.DiscardAsync(db, ids[0])));
     }
 
+    [Theory, OnSqlite, OnPostgres]
+    public async Task Failed_message_is_sent_with_a_corrected_value_under_its_key(Provider provider)
+    {
+        (Site office, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop", provider));
+        Guid id = await shop.OperateAsync(async (outbox, db) =>
+        {
+            Guid added = outbox.Add(db, office.Address, "sales.a", "seven");
+            await db.SaveChangesAsync();
+            return added;
+        });
+        await UntilStatesAsync(shop, Failed);
+
+        Assert.True(await shop.OperateAsync((outbox, db) => outbox.ReplaceAsync(db, id, 7)));
+        Assert.False(await shop.OperateAsync((outbox, db) => outbox.ReplaceAsync(db, id, 8)));
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([7], office.Database.Booked);
+        Assert.Equal($"outbox/{id}", office.Received.Single().DeduplicationKey);
+    }
+
+    [Fact]
+    public async Task Message_that_keeps_failing_without_an_attempt_limit_is_reported_until_it_is_handled()
+    {
+        Site shop = await StartSiteAsync("shop");      // it is its own worker
+        shop.OnBooking = _ => throw new InvalidOperationException("a bug");
+        shop.Send(To.Any, [1]);
+        await UntilAsync(() => shop.Warnings.Any(warning => warning.Id == 2206));
+
+        HealthReportEntry health = await shop.CheckHealthAsync();
+        Assert.Equal((HealthStatus.Degraded, 1), (health.Status, (int)health.Data["outbox.failing"]));
+        Assert.EndsWith("a bug", health.Description, StringComparison.Ordinal);
+
+        shop.OnBooking = null;
+        await UntilEmptyAsync(shop);
+        Assert.Equal(HealthStatus.Healthy, (await shop.CheckHealthAsync()).Status);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -59,13 +59,30 @@ public sealed class MeshOutbox<TContext>
     /// <param name="cancellationToken">Cancels the update.</param>
     /// <returns>False if there is no such message, or it has not failed.</returns>
     public async Task<bool> RetryAsync(TContext db, Guid id, bool renew = false, CancellationToken cancellationToken = default) =>
-        await RetryAsync(RowsOf(db).Where(row => row.Id == id), renew, cancellationToken) > 0;
+        await RetryAsync(RowsOf(db).Where(row => row.Id == id), renew, payload: null, cancellationToken) > 0;
 
     /// <summary>Sends all failed messages again, in their order.</summary>
     /// <returns>The number of those messages.</returns>
     /// <inheritdoc cref="RetryAsync(TContext, Guid, bool, CancellationToken)" />
     public Task<int> RetryAllAsync(TContext db, bool renew = false, CancellationToken cancellationToken = default) =>
-        RetryAsync(RowsOf(db), renew, cancellationToken);
+        RetryAsync(RowsOf(db), renew, payload: null, cancellationToken);
+
+    /// <summary>Sends a failed message again with a corrected value, as after a version of the sender that wrote unreadable ones.</summary>
+    /// <remarks>It keeps its key, so an inbox that has handled the former value ignores it.</remarks>
+    /// <param name="db">Any instance of the context. The database changes at once, without <c>SaveChanges</c>.</param>
+    /// <param name="id">The <see cref="OutboxMessage.Id"/> of the message.</param>
+    /// <param name="value">The new value, of at most 1 MiB.</param>
+    /// <param name="serializer">The default is the serializer of the mesh.</param>
+    /// <param name="cancellationToken">Cancels the update.</param>
+    /// <returns>False if there is no such message, or it has not failed.</returns>
+    /// <exception cref="MeshException">The value cannot be serialized, or is too large.</exception>
+    public async Task<bool> ReplaceAsync<T>(
+        TContext db, Guid id, T value, PayloadSerializer? serializer = null, CancellationToken cancellationToken = default)
+    {
+        IQueryable<OutboxMessage> message = RowsOf(db).Where(row => row.Id == id);
+        return await message.Select(row => row.Topic).SingleOrDefaultAsync(cancellationToken) is { } topic && await RetryAsync(
+            message, renew: false, Payloads.Create(topic, value, _serializer.Or(serializer)).Bytes.ToArray(), cancellationToken) > 0;
+    }
 
     /// <summary>Gives up a message: the outbox cancels it, and deletes its row. One that is already on its way may still be handled.</summary>
     /// <param name="db">Any instance of the context. The database changes at once, without <c>SaveChanges</c>.</param>
@@ -117,7 +134,7 @@ public sealed class MeshOutbox<TContext>
         return row.Id;
     }
 
-    private async Task<int> RetryAsync(IQueryable<OutboxMessage> rows, bool renew, CancellationToken cancel)
+    private async Task<int> RetryAsync(IQueryable<OutboxMessage> rows, bool renew, byte[]? payload, CancellationToken cancel)
     {
         DateTimeOffset now = Time.GetUtcNow();
         int count = await rows.Where(row => row.State == OutboxState.Failed).ExecuteUpdateAsync(
@@ -127,6 +144,8 @@ public sealed class MeshOutbox<TContext>
                     .SetProperty(row => row.Retries, row => row.Retries + 1);
                 if (renew)
                     set.SetProperty(row => row.CreatedAt, now);
+                if (payload is not null)
+                    set.SetProperty(row => row.Payload, payload);
             },
             cancel);
         Wake();

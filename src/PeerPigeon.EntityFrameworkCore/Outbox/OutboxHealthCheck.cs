@@ -13,16 +13,20 @@ internal sealed class OutboxHealthCheck<TContext>(MeshOutbox<TContext> outbox, T
         IQueryable<OutboxMessage> all = db.Set<OutboxMessage>(), own = all.Where(row => row.Network == network);
         int total = await own.CountAsync(cancellationToken);
         int failed = await own.CountAsync(row => row.State == OutboxState.Failed, cancellationToken);
+        int failing = await own.CountAsync(row => row.State == OutboxState.Enqueued && row.Error != null, cancellationToken);
         int deferred = await own.CountAsync(row => row.State == OutboxState.Pending && row.Error != null, cancellationToken);
         int foreign = await all.CountAsync(row => row.Network != network, cancellationToken);
         Dictionary<string, object> data = new(StringComparer.Ordinal)
         {
-            ["outbox.messages"] = total, ["outbox.failed"] = failed, ["outbox.deferred"] = deferred, ["outbox.otherNetworks"] = foreign,
+            ["outbox.messages"] = total, ["outbox.failed"] = failed, ["outbox.failing"] = failing, ["outbox.deferred"] = deferred,
+            ["outbox.otherNetworks"] = foreign,
         };
 
         List<string> problems = [];
         if (failed > 0)
             problems.Add($"{failed} outbox messages have failed; retry or discard them. The first: {await FirstErrorAsync(OutboxState.Failed)}");
+        if (failing > 0)
+            problems.Add($"{failing} outbox messages keep failing; fix their receiver. The first: {await FirstErrorAsync(OutboxState.Enqueued)}");
         if (deferred > 0)
             problems.Add($"{deferred} outbox messages cannot be enqueued yet. The first: {await FirstErrorAsync(OutboxState.Pending)}");
         if (foreign > 0)
@@ -32,6 +36,7 @@ internal sealed class OutboxHealthCheck<TContext>(MeshOutbox<TContext> outbox, T
             : HealthCheckResult.Healthy($"{total} outbox messages are waiting", data);
 
         Task<string?> FirstErrorAsync(OutboxState state) => own.Where(row => row.State == state && row.Error != null)
-            .OrderBy(row => row.Sequence).Select(row => row.Error).FirstOrDefaultAsync(cancellationToken);
+            .OrderBy(row => row.Error!.EndsWith(OutboxRelay.UnknownReason)).ThenBy(row => row.Sequence)
+            .Select(row => row.Error).FirstOrDefaultAsync(cancellationToken);
     }
 }

@@ -38,7 +38,7 @@ public class OutboxMessage
     /// <summary>Its id in the queue of the peer that has last enqueued it; otherwise null.</summary>
     public string? MessageId { get; internal set; }
 
-    /// <summary>Why it has failed, or cannot be enqueued yet; otherwise null.</summary>
+    /// <summary>Why it has failed, keeps failing at its receiver, or cannot be enqueued yet; otherwise null.</summary>
     public string? Error { get; internal set; }
 
     /// <summary>The JSON of <see cref="StoredOptions"/>.</summary>

@@ -12,6 +12,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal sealed class OutboxRelay(
     IPeerPigeonMesh mesh, NetworkName network, MeshOutboxOptions options, TimeProvider time, ILogger logger, Action wake) : IAsyncDisposable
 {
+    /// <summary>A receiver remembers only the state of an outcome, and repeats that if its receipt has not arrived.</summary>
+    public const string UnknownReason = "the reason has not reached this peer; a retry shows it again";
+
     private const int MaxBatches = 256;
     private const long MaxBytes = 16 * 1024 * 1024;
 
@@ -143,13 +146,19 @@ internal sealed class OutboxRelay(
             new(row, OutboxState.Pending, row.MessageId),
         (OutboxState.Enqueued, { State: QueueState.Rejected }) => Fail(row, MeshErrors.Rejected, message),
         (OutboxState.Enqueued, { State: QueueState.Dead }) => Fail(row, MeshErrors.Dead, message),
+        (OutboxState.Enqueued, { State: QueueState.Waiting }) when FailureOf(message) is var error && error != row.Error =>
+            new(row, OutboxState.Enqueued, row.MessageId, error),
         (OutboxState.Failed, { State: QueueState.Waiting }) => new(row, OutboxState.Enqueued, row.MessageId),
         (OutboxState.Failed, null) => new(row, OutboxState.Failed, MessageId: null, row.Error),
         _ => null,
     };
 
+    // Without an attempt limit such a message never fails, and a worker that handles other messages in between does not report it.
+    private static string? FailureOf(QueuedMessage waiting) =>
+        waiting is { Attempts: >= RetryPolicy.PersistentFailures, Reason: not Decline.Postponed and var reason } ? reason : null;
+
     private static RowChange Fail(RowHead row, string code, QueuedMessage message) =>
-        new(row, OutboxState.Failed, row.MessageId, $"{code}: {message.Reason}");
+        new(row, OutboxState.Failed, row.MessageId, $"{code}: {message.Reason ?? UnknownReason}");
 
     private async Task<QueuedMessage?> FindAsync(string messageId, CancellationToken cancel)
     {
@@ -177,7 +186,9 @@ internal sealed class OutboxRelay(
         {
             if (state == OutboxState.Failed && row.State != state)
                 logger.OutboxMessageFailed(row.Id, row.Topic, error!);
-            else if (error is not null && CodeOf(error) != CodeOf(row.Error))
+            else if (error is not null && state == OutboxState.Enqueued && row.Error is null)
+                logger.OutboxMessageFailing(row.Id, row.Topic, error);
+            else if (error is not null && state != OutboxState.Enqueued && CodeOf(error) != CodeOf(row.Error))
                 logger.OutboxMessageDeferred(row.Id, row.Topic, error);
         }
     }

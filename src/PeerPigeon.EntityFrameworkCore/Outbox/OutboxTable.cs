@@ -20,7 +20,8 @@ internal sealed class OutboxTable(DbContext db, NetworkName network)
     /// <returns>Whether more may be left.</returns>
     public async Task<bool> ResetSomeAsync(CancellationToken cancel) =>
         await Rows.Where(row => row.State == OutboxState.Enqueued).OrderBy(row => row.Sequence).Take(Tables.MaxRowsPerStatement)
-            .ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Pending), cancel) == Tables.MaxRowsPerStatement;
+            .ExecuteUpdateAsync(set => set.SetProperty(row => row.State, OutboxState.Pending).SetProperty(row => row.Error, (string?)null), cancel)
+        == Tables.MaxRowsPerStatement;
 
     /// <summary>Reads the first pending rows, until their payloads reach a size.</summary>
     /// <remarks>There is no cursor, because a transaction can commit after one that has later sequence numbers.</remarks>
