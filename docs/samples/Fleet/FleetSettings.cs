@@ -20,6 +20,9 @@ internal sealed class FleetSettings
     /// <summary>How long the outbox and the download wait after a failure.</summary>
     public TimeSpan RetryDelay { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long an office may take to book a sale of this shop, before the sale goes to another.</summary>
+    public TimeSpan BookingTimeout { get; set; } = TimeSpan.FromMinutes(1);
+
     public string UpdatesPath => Path.Combine(DataPath, "updates");
 
     public static FleetSettings Read(IConfiguration configuration)

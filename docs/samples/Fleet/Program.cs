@@ -1,5 +1,6 @@
 using Fleet;
 using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 var settings = FleetSettings.Read(builder.Configuration);
@@ -10,6 +11,7 @@ else
     builder.AddShop(settings);
 
 WebApplication app = builder.Build();
+app.MapPeerPigeonApi(new() { Token = app.Configuration["ApiToken"] });
 if (settings.Role is Role.Office)
     app.UseOffice(settings);
 else

@@ -12,6 +12,8 @@ internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, 
     private readonly List<(PeerId Peer, ILinkTransport Links)> _meshes = [];
     private bool _isCut;
 
+    public DateTimeOffset GetUtcNow() => machine.Time.GetUtcNow();
+
     public MeshConnectors Connect(PeerId self, bool usesLan)
     {
         lock (_gate)

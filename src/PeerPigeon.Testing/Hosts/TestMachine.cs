@@ -19,6 +19,7 @@ public sealed class TestMachine
 
     private readonly RealTimeWorld _world;
     private readonly MemoryLan _lan;
+    private readonly MachineClock _clock = new();
     private readonly Dictionary<string, string?> _settings;
     private volatile HostRun? _run;
     private (Assembly Assembly, Action<IServiceCollection>? Configure)? _program;
@@ -48,6 +49,16 @@ public sealed class TestMachine
     /// <c>Name</c> and <c>StatePath</c> in the section <c>PeerPigeon</c>.
     /// </summary>
     public IDictionary<string, string?> Settings => _settings;
+
+    /// <summary>How far the machine's wall clock is ahead, or behind if negative. A change applies at once, and does not affect timers.</summary>
+    public TimeSpan ClockOffset
+    {
+        get => _clock.Offset;
+        set => _clock.Offset = value;
+    }
+
+    /// <summary>The clock with <see cref="ClockOffset"/>. The meshes use it; for the application, register it as a service.</summary>
+    public TimeProvider Time => _clock;
 
     /// <summary>Whether a host has started, and has neither stopped nor crashed.</summary>
     public bool IsRunning => Running is not null;

@@ -26,6 +26,9 @@ internal sealed class Chain : IAsyncDisposable
     /// <summary>The configuration of the machines that are added from now on.</summary>
     public Dictionary<string, string> Settings { get; } = new(StringComparer.Ordinal) { ["Fleet:RetryDelay"] = "00:00:01" };
 
+    /// <summary>By name, what is wrong with the version that a machine runs from its next start.</summary>
+    public ConcurrentDictionary<string, Action<IServiceCollection>?> Defects { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Whether offices are servers, and shops leaves.</summary>
     public bool HasLeaves { get; init; }
 
@@ -46,6 +49,8 @@ internal sealed class Chain : IAsyncDisposable
 
     /// <summary>The machine that has a name now.</summary>
     public TestMachine this[string name] => _machines[name];
+
+    public static string StateOf(TestMachine machine) => machine.Settings["PeerPigeon:StatePath"]!;
 
     public static string DataOf(TestMachine shop) => Path.Combine(shop.Directory, "state-data");
 
@@ -111,32 +116,18 @@ internal sealed class Chain : IAsyncDisposable
     {
         await machine.StartAsync<Program>(services =>
         {
-            services.AddLogging(logging => logging.ClearProviders().AddProvider(new WarningLog(this, machine.Name)));
+            WarningLog log = new(warning => OnWarning(machine, warning));
+            services.AddSingleton(machine.Time).AddSingleton(log).AddLogging(logging => logging.ClearProviders().AddProvider(log));
             configure?.Invoke(services);
+            Defects.GetValueOrDefault(name)?.Invoke(services);
         });
         _machines[name] = machine;
     }
 
-    private sealed class WarningLog(Chain chain, string machine) : ILoggerProvider, ILogger
+    private void OnWarning(TestMachine machine, string warning)
     {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            if (!IsEnabled(logLevel))
-                return;
-            chain._warnings.Enqueue($"{chain.Time} {machine} {logLevel}: {formatter(state, exception)} {exception?.Message}");
-            if (chain._warnings.Count > MaxWarnings)
-                chain._warnings.TryDequeue(out _);
-        }
-
-        public void Dispose()
-        {
-        }
+        _warnings.Enqueue($"{Time} {machine.Name} {warning}");
+        if (_warnings.Count > MaxWarnings)
+            _warnings.TryDequeue(out _);
     }
 }

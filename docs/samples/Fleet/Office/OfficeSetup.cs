@@ -38,7 +38,6 @@ internal static class OfficeSetup
         });
 
         // Shops reach this web server through the mesh, so everything else has to refuse them. The mesh's own API does that by itself.
-        app.MapPeerPigeonApi(new() { Token = app.Configuration["ApiToken"] });
         RouteGroupBuilder local = app.MapGroup("").RequireAuthorization(policy => policy.RequireAssertion(
             request => request.Resource is HttpContext { Connection.RemoteIpAddress: { } caller } && IPAddress.IsLoopback(caller)));
         local.MapGet("/sales", (Ledger ledger) => ledger.Bookings.AsNoTracking().OrderBy(sale => sale.Shop).ThenBy(sale => sale.Receipt));

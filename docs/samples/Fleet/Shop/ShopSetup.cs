@@ -28,6 +28,7 @@ internal static class ShopSetup
             sale.Receipt, sale.Amount, sale.Cashier, IsBooked = !journal.Outbox.Any(message => message.Id == sale.OutboxId),
         }));
         app.MapPost("/outbox/retry", (Journal journal, MeshOutbox<Journal> outbox, bool renew = false) => outbox.RetryAllAsync(journal, renew));
+        app.MapPost("/outbox/rebuild", RebuildAsync);
         app.MapHealthChecks("/health", new HealthCheckOptions
         {
             ResponseWriter = (http, report) => http.Response.WriteAsync(
@@ -50,8 +51,8 @@ internal static class ShopSetup
 
         if (await journal.Sales.SingleOrDefaultAsync(entry => entry.Receipt == sale.Receipt, cancel) is not { } known)
         {
-            object message = settings.SaleVersion == 1 ? new SaleV1(sale.Receipt, sale.Amount) : sale;
-            Guid id = outbox.Add(journal, To.Role("office"), $"sales.{mesh.GetStatus().Name}", message);
+            CallOptions options = new() { WorkTimeout = settings.BookingTimeout };
+            Guid id = outbox.Add(journal, To.Role("office"), $"sales.{mesh.GetStatus().Name}", MessageOf(sale, settings), options);
             journal.Sales.Add(new() { Receipt = sale.Receipt, Amount = sale.Amount, Cashier = sale.Cashier, OutboxId = id });
             await journal.SaveChangesAsync(cancel);
         }
@@ -62,4 +63,21 @@ internal static class ShopSetup
 
         return Results.Accepted();
     }
+
+    // The journal has every sale, so it can replace the messages that a bad version has written.
+    private static async Task<int> RebuildAsync(Journal journal, MeshOutbox<Journal> outbox, FleetSettings settings, CancellationToken cancel)
+    {
+        IQueryable<Guid> failed = journal.Outbox.Where(message => message.State == OutboxState.Failed).Select(message => message.Id);
+        int count = 0;
+        foreach (JournalEntry entry in await journal.Sales.Where(sale => failed.Contains(sale.OutboxId)).OrderBy(sale => sale.Id).ToListAsync(cancel))
+        {
+            object message = MessageOf(new(entry.Receipt, entry.Amount, entry.Cashier), settings);
+            if (await outbox.ReplaceAsync(journal, entry.OutboxId, message, cancellationToken: cancel))
+                count++;
+        }
+
+        return count;
+    }
+
+    private static object MessageOf(SaleV2 sale, FleetSettings settings) => settings.SaleVersion == 1 ? new SaleV1(sale.Receipt, sale.Amount) : sale;
 }

@@ -4,27 +4,44 @@ using PeerPigeon.TestKit;
 namespace Fleet.RealTime.Drill;
 
 /// <summary>One run of the drill: the tills sell while events happen, and then the ledger is audited.</summary>
-internal sealed class DrillRun(Chain chain, int seed)
+internal sealed class DrillRun
 {
-    private const int ConcurrentEvents = 2;
+    private const int ConcurrentEvents = 3;
 
+    private readonly int _seed;
     private readonly ConcurrentQueue<string> _history = [];
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _reservations = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(TestMachine Machine, string Receipt), bool> _destroyed = [];
 
-    public Chain Chain => chain;
+    public DrillRun(Chain chain, int seed)
+    {
+        (Chain, _seed, Operator) = (chain, seed, new(chain, Log));
+        Tills = [.. chain.Shops.Select((shop, number) => new Till(chain, shop, new(seed * 1000 + number)))];
+    }
 
-    public IReadOnlyList<Till> Tills { get; } = [.. chain.Shops.Select((shop, number) => new Till(chain, shop, new(seed * 1000 + number)))];
+    public Chain Chain { get; }
+
+    public Operator Operator { get; }
+
+    public IReadOnlyList<Till> Tills { get; }
 
     public IEnumerable<string> History => _history;
 
-    public void Log(string text) => _history.Enqueue($"{chain.Time} {text}");
+    public void Log(string text) => _history.Enqueue($"{Chain.Time} {text}");
 
     /// <summary>Excuses sales that a machine has confirmed. Call it only for those of which the drill has destroyed every readable copy.</summary>
     public void Excuse(TestMachine shop, IEnumerable<string> receipts)
     {
         foreach (string receipt in receipts)
             _destroyed[(shop, receipt)] = true;
+    }
+
+    /// <summary>Waits until a shop has confirmed some more sales.</summary>
+    public Task SellAsync(string shop, int count)
+    {
+        Till till = Tills.Single(till => till.Shop == shop);
+        int goal = till.Confirmed.Count + count;
+        return Chain.WaitUntilAsync(() => till.Confirmed.Count >= goal);
     }
 
     /// <summary>Keeps other events away from some machines, lines or the hub during an action.</summary>
@@ -62,7 +79,7 @@ internal sealed class DrillRun(Chain chain, int seed)
         Log("the tills close");
         try
         {
-            await chain.WaitUntilAsync(() => chain.Shops.TrueForAll(shop => Chain.JournalOf(chain[shop]).ReadOutbox().Count == 0));
+            await Chain.WaitUntilAsync(() => Chain.Shops.TrueForAll(shop => Chain.JournalOf(Chain[shop]).ReadOutbox().Count == 0));
             Log("the outboxes are empty");
         }
         catch (TimeoutException)
@@ -71,12 +88,12 @@ internal sealed class DrillRun(Chain chain, int seed)
         }
 
         var confirmed = Tills.SelectMany(till => till.Confirmed).ToDictionary();
-        return Audit.Of(confirmed.Keys, chain.Ledger.ReadBookings(), sale => _destroyed.ContainsKey((confirmed[sale], sale.Receipt)));
+        return Audit.Of(confirmed.Keys, Chain.Ledger.ReadBookings(), sale => _destroyed.ContainsKey((confirmed[sale], sale.Receipt)));
     }
 
     private async Task RunEventsAsync(int count)
     {
-        await chain.WaitUntilAsync(() => Tills.All(till => till.Confirmed.Count > 0));
+        await Chain.WaitUntilAsync(() => Tills.All(till => till.Confirmed.Count > 0));
         await Parallel.ForEachAsync(Draw().Take(count), new ParallelOptions { MaxDegreeOfParallelism = ConcurrentEvents }, async (next, cancel) =>
         {
             await Task.Delay(next.Random.Next(1500), cancel);
@@ -87,7 +104,7 @@ internal sealed class DrillRun(Chain chain, int seed)
     // Shuffled rounds give even a short drill every event. Each event has its own generator, so that timing does not change its choices.
     private IEnumerable<(Func<Events, Task> Event, Random Random)> Draw()
     {
-        Random random = new(seed);
+        Random random = new(_seed);
         while (true)
         {
             Func<Events, Task>[] round = [.. Events.All];

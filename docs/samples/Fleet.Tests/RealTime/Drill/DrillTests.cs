@@ -1,4 +1,5 @@
 using System.Globalization;
+using PeerPigeon.TestKit;
 using Xunit.Abstractions;
 
 namespace Fleet.RealTime.Drill;
@@ -19,15 +20,21 @@ public sealed class DrillTests(ITestOutputHelper output)
         int events = Environment.GetEnvironmentVariable("DRILL_EVENTS") is { } count
             ? int.Parse(count, CultureInfo.InvariantCulture)
             : Events.All.Count;
-        await using Chain chain = new() { HasLeaves = seed % 2 == 0, Settings = { ["Fleet:SaleVersion"] = "1" } };
+        await using Chain chain = new()
+        {
+            HasLeaves = seed % 2 == 0,
+            Settings = { ["Fleet:SaleVersion"] = "1", ["Fleet:BookingTimeout"] = "00:00:05", ["ApiToken"] = Operator.Token },
+        };
         DrillRun? drill = null;
         try
         {
             for (int i = 0; i < OfficeCount; i++)
-                await chain.AddOfficeAsync();
+                await chain.AddOfficeAsync(LedgerConnection.Install);
             for (int i = 0; i < ShopCount; i++)
                 await chain.AddShopAsync();
             drill = new(chain, seed);
+            foreach (TestMachine machine in chain.World.Machines)
+                await drill.Operator.BackUpAsync(machine);
 
             Audit audit = await drill.RunAsync(events);
 

@@ -3,11 +3,15 @@ using PeerPigeon.TestKit;
 namespace Fleet.RealTime.Drill;
 
 /// <summary>What can happen during the drill. Each event reserves what it affects, and leaves it working.</summary>
-internal sealed class Events(DrillRun drill, Random random)
+internal sealed partial class Events(DrillRun drill, Random random)
 {
     private const string Version = "Fleet:SaleVersion";
 
+    // Reserved by the events that deploy or that make sales fail, so that each report has one cause. It sorts before machines and lines.
+    private const string Incident = "incident";
+
     private readonly Chain _chain = drill.Chain;
+    private readonly Operator _operator = drill.Operator;
 
     public static IReadOnlyList<Func<Events, Task>> All { get; } =
     [
@@ -21,11 +25,28 @@ internal sealed class Events(DrillRun drill, Random random)
         events => events.StopHubAsync(),
         events => events.DeployAsync(),
         events => events.LoseDiskAsync(events.AnyShop()),
+        events => events.DeployOfficesThatThrowAsync(),
+        events => events.DeployOfficesThatCannotReadAsync(),
+        events => events.DeployShopThatWritesNonsenseAsync(events.AnyShop()),
+        events => events.SellPoisonAsync(events.AnyShop()),
+        events => events.HangHandlerAsync(events.AnyOffice()),
+        events => events.StopLedgerAsync(),
+        events => events.ExceedRetentionAsync(events.AnyShop(), -events.Years()),
+        events => events.ExceedRetentionAsync(events.AnyOffice(), events.Years()),
+        events => events.SetWrongDateAsync(events.AnyShop(), events.OneOf([events.Days(), -events.Days(), events.Years()])),
+        events => events.SetWrongDateAsync(events.AnyOffice(), events.OneOf([events.Days(), -events.Days(), -events.Years()])),
+        events => events.DamageDatabaseAsync(events.AnyShop()),
+        events => events.DamageDatabaseAsync(events.AnyOffice()),
+        events => events.DamageRosterAsync(events.OneOf([events.AnyShop(), events.AnyOffice()])),
+        events => events.DestroyKeysAsync(events.AnyShop()),
+        events => events.DestroyKeysAsync(events.AnyOffice()),
     ];
 
-    private string AnyShop() => _chain.Shops[random.Next(_chain.Shops.Count)];
+    private T OneOf<T>(IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
 
-    private string AnyOffice() => _chain.Offices[random.Next(_chain.Offices.Count)];
+    private string AnyShop() => OneOf(_chain.Shops);
+
+    private string AnyOffice() => OneOf(_chain.Offices);
 
     private Task OutageAsync() => Task.Delay(random.Next(500, 5000));
 
@@ -57,7 +78,7 @@ internal sealed class Events(DrillRun drill, Random random)
         drill.Log("the hub is back");
     });
 
-    private Task DeployAsync() => drill.ReserveAsync(["deployment"], async () =>
+    private Task DeployAsync() => drill.ReserveAsync([Incident], async () =>
     {
         string version = _chain.Settings[Version] = _chain.Settings[Version] == "1" ? "2" : "1";
         string[] order = [.. _chain.Offices, .. _chain.Shops];
@@ -74,10 +95,9 @@ internal sealed class Events(DrillRun drill, Random random)
         }
     });
 
-    private Task LoseDiskAsync(string name) => drill.ReserveAsync(["deployment", name, $"line of {name}", _chain.Offices[0]], async () =>
+    private Task LoseDiskAsync(string name) => drill.ReserveAsync([Incident, name, $"line of {name}", _chain.Offices[0]], async () =>
     {
         TestMachine lost = _chain[name];
-        Till till = drill.Tills.Single(till => till.Shop == name);
 
         // Otherwise the loss would also excuse sales that are stuck because of a fault in the mesh.
         List<string> earlier = Chain.JournalOf(lost).ReadOutbox();
@@ -87,8 +107,7 @@ internal sealed class Events(DrillRun drill, Random random)
         drill.Log($"{name} sells without a line");
         using (_chain.World.Disconnect(lost))
         {
-            int sold = till.Confirmed.Count;
-            await _chain.WaitUntilAsync(() => till.Confirmed.Count >= sold + 3);
+            await drill.SellAsync(name, 3);
             await lost.CrashAsync(isNoticed: false);
         }
 
@@ -97,6 +116,9 @@ internal sealed class Events(DrillRun drill, Random random)
         drill.Excuse(lost, waiting);
         drill.Log($"{name} loses its disk with {waiting.Count} sales in the outbox");
         await _chain.ReplaceShopAsync(name);
+
+        // A wrong date at the admin would end an invitation that is still open.
+        await _chain[name].Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(Chain.HangGuard);
         drill.Log($"{name} has a new machine");
     });
 }

@@ -26,7 +26,7 @@ internal sealed class Till(Chain chain, string shop, Random random)
             // As if the answer had been lost.
             if (random.Next(10) == 0)
                 await SellAsync(sale, abort);
-            await Task.Delay(random.Next(100, 700), abort);
+            await Task.Delay(random.Next(200, 2000), abort);
         }
     }
 

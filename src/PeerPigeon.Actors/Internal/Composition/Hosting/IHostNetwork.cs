@@ -7,6 +7,9 @@ namespace PeerPigeon.Actors;
 /// <summary>A service that replaces the sockets of a host's meshes, so that a test can run the host on a simulated network.</summary>
 internal interface IHostNetwork
 {
+    /// <summary>The wall clock of the simulated machine.</summary>
+    DateTimeOffset GetUtcNow();
+
     MeshConnectors Connect(PeerId self, bool usesLan);
 }
 

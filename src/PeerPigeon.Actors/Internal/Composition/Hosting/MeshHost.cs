@@ -213,6 +213,7 @@ internal sealed class MeshHost
                 Documents = _documents ?? (IDocumentStorage)new MemoryDocumentStorage(),
                 DocumentsClosing = _closing.Token,
                 NewRandom = static () => new SecureRandom(),
+                WallClock = network is null ? null : network.GetUtcNow,
             };
             var context = new MeshContext(Mesh.PeerId, ports, settings, new())
             {
