@@ -68,6 +68,11 @@ internal static class StateRestore
 
         foreach (string file in Directory.GetFiles(PathOf(MovingIn)))
             MoveDurably(file, PathOf(Path.GetFileName(file)));
+
+        // A reserve proves that there was a database, so that its loss is reported even before the first write.
+        string documents = PathOf(SqliteDocumentStorage.FileName);
+        if (new FileInfo(documents) is { Exists: true, Length: > 0 } && !File.Exists(DiskReserve.PathOf(documents)))
+            PrivateFiles.Create(DiskReserve.PathOf(documents), FileMode.CreateNew).Dispose();
         string? kept = Directory.Exists(PathOf(Former)) ? StateFiles.FreeName(PathOf("before-restore")) : null;
         if (kept is not null)
             Rename(PathOf(Former), kept);

@@ -19,9 +19,6 @@ internal sealed class WorkRunner
     private readonly Dictionary<ItemKey, Job> _jobs = [];
     private readonly Dictionary<Endpoint, Line> _lines = [];
     private readonly Dictionary<string, Failures> _failures = new(Topics.Comparer);
-
-    // A receiver that ignores its token keeps its slot after its job has ended.
-    private readonly Dictionary<DeliveryAttempt, (string Topic, TimeSpan ArrivedAt)> _longRuns = [];
     private long _bytes;
 
     public WorkRunner(QueueContext context, DurableInbox inbox, Receivers receivers)
@@ -80,11 +77,8 @@ internal sealed class WorkRunner
         // Senders probe a failing worker every minute, so without further failures, the work has finished or gone elsewhere.
         foreach ((string topic, _) in _failures.Where(topic => Now - topic.Value.LastAt > RetryPolicy.LongRun).ToArray())
             _failures.Remove(topic);
-        Array.ForEach([.. _longRuns.Keys.Where(run => run.HasReturned)], run => _longRuns.Remove(run));
-        return _longRuns.Select(run => new BlockedTopic(run.Value.Topic, BlockedReason.LongRunning)
-            {
-                Waiting = Math.Max(run.Key.Pending.Count(), 1), OldestAge = Now - run.Value.ArrivedAt,
-            })
+        return _jobs.Values.Where(job => job.Run is { IsLong: true })
+            .Select(job => new BlockedTopic(job.Topic, BlockedReason.LongRunning) { Waiting = 1, OldestAge = Now - job.ArrivedAt })
             .Concat(_failures.Where(topic => topic.Value.Count >= RetryPolicy.PersistentFailures).Select(topic =>
                 new BlockedTopic(topic.Key, BlockedReason.Failing)
                 {
@@ -128,7 +122,7 @@ internal sealed class WorkRunner
                 continue;
             }
 
-            DeliveryAttempt attempt = new(_context, _receivers, endpoint) { BecameLong = run => _longRuns[run] = (first.Topic, first.ArrivedAt) };
+            DeliveryAttempt attempt = new(_context, _receivers, endpoint);
             foreach (Job job in line.Jobs.SkipWhile(job => job != first).Take(endpoint.BatchSize).Where(attempt.TryAdd).ToArray())
             {
                 Dequeue(job);
