@@ -7,6 +7,9 @@ public sealed class LargeScenarioTests
     [Theory]
     [InlineData("storage", 12, 5)]
     [InlineData("storage", 40, 1)]
-    [InlineData("fleet", 500, 1)]
     public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds) => ScenarioTests.CheckSeeds(name, nodes, seeds);
+
+    [Fact]
+    [Trait("Size", "Huge")]
+    public void All_invariants_hold_with_five_hundred_shops() => ScenarioTests.CheckSeeds("fleet", 500, 1);
 }

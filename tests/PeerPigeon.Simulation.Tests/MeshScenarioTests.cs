@@ -8,16 +8,20 @@ public sealed class MeshScenarioTests
     [InlineData(10, 5, 10)]
     [InlineData(50, 3, 3)]
     [InlineData(50, 5, 3)]
-    [InlineData(200, 5, 1)]      // ReplayTests checks the same with three links per peer
     public void Network_is_connected_and_delivers_every_broadcast_once_to_its_own_members(int nodes, int maxPeers, int seeds)
     {
         for (var seed = 1; seed <= seeds; seed++)
             ScenarioAssert.NoViolations(Run(nodes, (ulong)seed, maxPeers), "mesh", nodes, (ulong)seed, maxPeers);
     }
 
-    [Fact]
+    // ReplayTests checks 200 peers with three links each.
+    [Theory]
     [Trait("Category", "Long")]
-    public void Four_hundred_peers_form_one_network() => ScenarioAssert.NoViolations(Run(400, 7, maxPeers: 3), "mesh", 400, 7);
+    [Trait("Size", "Huge")]
+    [InlineData(200, 5, 1)]
+    [InlineData(400, 3, 7)]
+    public void Hundreds_of_peers_form_one_network(int nodes, int maxPeers, ulong seed) =>
+        ScenarioAssert.NoViolations(Run(nodes, seed, maxPeers), "mesh", nodes, seed, maxPeers);
 
     [Fact]
     public void The_same_seed_gives_the_same_run_and_another_seed_another()

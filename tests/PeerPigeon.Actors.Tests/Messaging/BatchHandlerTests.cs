@@ -78,6 +78,28 @@ public sealed class BatchHandlerTests : DurableSpec
         return sent;
     }
 
+    [Fact]
+    public void Return_after_a_cancellation_confirms_nothing()
+    {
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 5).Select(value => Enqueue(value))];
+        Pass(5);
+        HashSet<int> booked = [];
+        Handle(async (batch, cancel) =>
+        {
+            foreach (TopicMessage<int> message in batch.TakeWhile(_ => !cancel.IsCancellationRequested))
+            {
+                booked.Add(message.Value);
+                await Delay(2, CancellationToken.None);
+            }
+        });
+        Pass(1);
+
+        Cancel(sent[2]);
+        Pass(60);
+
+        Assert.Equal([0, 1, 3, 4], booked.Order());
+    }
+
     private void Handle(Func<IReadOnlyList<TopicMessage<int>>, CancellationToken, Task> act, ReceiveOptions? options = null, string topic = "work") =>
         Edge.Mesh.HandleBatch<int>(
             topic,

@@ -123,6 +123,10 @@ internal sealed class DeliveryAttempt
         _context.SteadyDeadlines.Cancel(_longTimer);
         _context.SteadyDeadlines.Cancel(_limitTimer);
         bool hasEnded = _pending == 0;
+
+        // A batch handler that returns after a cancellation may have skipped the rest.
+        if (_graceEndsAt is not null && Endpoint.BatchSize > 1)
+            results = Array.ConvertAll(results, one => one.Outcome?.State == QueueState.Handled ? new(Outcome: null, ReplyStatus.Cancelled) : one);
         foreach (DeliveryItem late in _items.Where((item, i) => item.Run != this && results[i].Outcome?.State == QueueState.Handled).ToArray())
             late.HandledLate(late);
         Deliver(i => results[i] is { Outcome: null, HasRun: true } && _interruption is { } reason ? results[i] with { Reason = reason } : results[i]);

@@ -24,6 +24,7 @@ internal sealed class DurableInbox
     private readonly Receivers _receivers;
     private readonly HandledMessages _handled;
     private readonly IncomingTable _table;
+    private readonly OrphanedMessages _orphans;
     private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
     private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
 
@@ -34,6 +35,8 @@ internal sealed class DurableInbox
     {
         (_context, _held, _receivers, _handled) = (context, held, receivers, new(context, FinishHandled));
         _table = new(context, describe, sender => new(context, this, receivers, sender));
+        _orphans = new(context, _table);
+        receivers.Changed += _orphans.RestoreUnreadable;
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
     }
@@ -46,7 +49,7 @@ internal sealed class DurableInbox
 
     public QueueQuota Quota => _table.Quota;
 
-    public IEnumerable<BlockedTopic> Blocked => Senders.Values.SelectMany(sender => sender.Blocked);
+    public IEnumerable<BlockedTopic> Blocked => Senders.Values.SelectMany(sender => sender.Blocked).Concat(_orphans.Blocked);
 
     public DepthCounter Depths => _table.Depths;
 
@@ -57,7 +60,7 @@ internal sealed class DurableInbox
     public QueueState OutcomeOf(ItemKey key) => _handled.Contains(key) ? QueueState.Handled : _context.Ledger.Get(key.From, key.Id);
 
     /// <summary>Whether a message is here, or has been here.</summary>
-    public bool Knows(ItemKey key) => Find(key) is not null || OutcomeOf(key) != QueueState.Waiting;
+    public bool Knows(ItemKey key) => Find(key) is not null || _orphans.Contains(key) || OutcomeOf(key) != QueueState.Waiting;
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
@@ -67,6 +70,12 @@ internal sealed class DurableInbox
         message.Deadline = _context.Reload(message.Deadline, message.Key.Id.Expires);
         if (message.IsHandled)
             return _handled.Load(message);
+        if (message is { IsDeferred: false, IsCancelled: false } && message.Deadline <= _context.Steady)
+        {
+            _orphans.AddExpired(message);
+            return true;
+        }
+
         _table.Add(message).IsUnconfirmed = true;
         _table.SpillIfBeyondWindow(message);
         return true;
@@ -87,6 +96,8 @@ internal sealed class DurableInbox
     public OfferAnswer OnOffer(PeerId member, QueuePacket.Offer offer, long deadline)
     {
         (ItemKey key, bool isDirect) = (offer.Key, member == offer.Key.From);
+        if (isDirect)
+            _orphans.OnOffered(key);
         IncomingMessage? known = Find(key);
         if (known is not null)
             OnRepeated(known, member, deadline);
@@ -151,6 +162,7 @@ internal sealed class DurableInbox
     {
         var state when key.IsNotice => (OfferAnswer.Done, state),
         _ when Find(key) is { } message => (!message.IsDeferred ? OfferAnswer.Stored : mayDefer ? OfferAnswer.Deferred : OfferAnswer.Full, default),
+        _ when _orphans.Contains(key) => (OfferAnswer.Stored, default),
         QueueState.Waiting => result == OfferAnswer.Done ? (result, QueueState.Rejected) : (OfferAnswer.Full, default),
 
         // The receipt, which has the details, is on its way.
@@ -183,6 +195,7 @@ internal sealed class DurableInbox
     public void OnCancellation(ItemKey cancellation)
     {
         ItemKey key = cancellation with { Kind = ItemKind.Message };
+        _orphans.Restore(key);
         if (Find(key) is not { } message)
         {
             if (!Knows(key))
@@ -248,6 +261,8 @@ internal sealed class DurableInbox
             return;
         }
 
+        if (outcome is { State: QueueState.Rejected, Cause: RejectionCause.Content } && _orphans.TryAddUnreadable(message, outcome.Reason))
+            return;
         _handled.Flush();      // receipts keep their order
         Finish(message, outcome.State);
         if (!message.IsDocument)
@@ -315,6 +330,7 @@ internal sealed class DurableInbox
 
     public void DropFrom(PeerId sender)
     {
+        _orphans.RestoreFrom(from => from == sender);
         if (!Senders.TryGetValue(sender, out SenderInbox? inbox))
             return;
         while (inbox.Messages.FirstOrDefault() is { } message)
@@ -324,6 +340,7 @@ internal sealed class DurableInbox
 
     public void OnRosterChanged(Func<PeerId, bool> isRemoved)
     {
+        _orphans.RestoreFrom(isRemoved);
         foreach (SenderInbox sender in Senders.Where(sender => isRemoved(sender.Key.Id)).Select(sender => sender.Value).ToArray())
         {
             while (sender.Messages.FirstOrDefault() is { } message)

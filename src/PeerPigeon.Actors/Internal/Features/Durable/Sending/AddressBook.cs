@@ -134,7 +134,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
                 .ToArray())
             {
                 if (known.Pinned != known.Id && !acceptsChange)
-                    throw NameChanged("a name in the selection", known.Pinned, known.Id);
+                    throw NameChanged($"the name of the selected member {context.View.LabelOf(known.Id)}", known.Pinned, known.Id);
                 SaveItem(item, known with { Pinned = known.Id });
                 found[known.Id] = known.Key;
             }
@@ -153,6 +153,10 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         bool Matches(PeerId id, Address? known, IReadOnlyList<string>? roles = null) => !id.SameBytes(Mesh.Self) && !blocked.Blocks(id)
             && to.Matches(id, name: null, Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : TagsOf(known?.Tags), roles);
     }
+
+    /// <summary>Whether a member was removed or, without a roster, the application has accepted another id for its name.</summary>
+    public bool IsReplaced(string name, PeerId id) =>
+        Mesh.Ports.Managed is { } managed ? managed.Roster.RemovalOf(id) is not null : Find(name) is { } known && known.Pinned != id;
 
     /// <summary>The id that a name is pinned to. The application uses the name, so it is added even if the table is full.</summary>
     public PeerId? FindPin(string name)

@@ -1,0 +1,102 @@
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>A mistake at the addressee does not destroy a message whose sender no longer has it.</summary>
+public sealed class LostSenderTests : DurableSpec
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Unreadable_messages_are_kept_and_reported_until_a_rollback(bool isSenderRestored)
+    {
+        Action restore = Office.BackUp();
+        EnqueueAndCrash();
+        if (isSenderRestored)
+        {
+            restore();
+            Office.Start();
+        }
+
+        Edge.Mesh.Handle<int[], int>("work", (_, _) => Task.FromResult(0));
+        Pass(120);
+        BlockedTopic blocked = Assert.Single(UsageOf(Edge).Blocked);
+        Assert.Equal((BlockedReason.Failing, 3), (blocked.Reason, blocked.Waiting));
+
+        Restart(Edge);
+        List<int> handled = Serve(Edge);
+        Pass(120);
+
+        Assert.Equal([0, 1, 2], handled);
+        Assert.Equal(0, World.Peers.Where(peer => peer.IsRunning).Sum(Bodies));
+    }
+
+    [Fact]
+    public void Unreadable_messages_are_rejected_when_their_sender_returns_with_them()
+    {
+        EnqueuedMessage[] sent = EnqueueAndCrash();
+        Edge.Mesh.Handle<int[], int>("work", (_, _) => Task.FromResult(0));
+        Pass(120);
+
+        Office.Start();
+
+        Assert.All(sent, message => Fails(MeshErrors.BadContent, () => AwaitReceipt(message)));
+        Pass(10);
+        Assert.Equal((3, 0), (Bodies(Office), Bodies(Edge)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Start_with_a_clock_that_is_briefly_ahead_destroys_nothing(bool restartsAgain)
+    {
+        EnqueueAndCrash();
+        Carrier.Leave();
+        Edge.ClockOffset = TimeSpan.FromDays(30);
+        Restart(Edge);
+        Pass(120);
+
+        Edge.ClockOffset = TimeSpan.Zero;
+        if (restartsAgain)
+            Restart(Edge);
+        List<int> handled = Serve(Edge);
+        Pass(120);
+
+        Assert.Equal([0, 1, 2], handled);
+    }
+
+    [Fact]
+    public void Messages_that_expired_while_the_addressee_was_off_are_not_delivered_and_leave_its_disk()
+    {
+        EnqueueAndCrash();
+        Edge.Crash();
+        Pass(4000);
+        Edge.Start();
+        List<int> handled = Serve(Edge);
+        Pass(4000);
+
+        Assert.Equal((0, 0), (handled.Count, Bodies(Edge)));
+    }
+
+    [Fact]
+    public void Retry_follows_a_name_once_its_new_id_is_accepted()
+    {
+        Edge.Leave();
+        Enqueue(1, seconds: 10);
+        List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
+        Pass(60);
+        Enqueue(2, options: new() { AcceptChangedId = true });
+
+        World.Run(() => Office.Mesh.Queue.RetryAllAsync());
+        Pass(5);
+
+        Assert.Equal([2, 1], handled);
+    }
+
+    private EnqueuedMessage[] EnqueueAndCrash()
+    {
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 3).Select(value => Enqueue(value))];
+        AwaitCopies(1);
+        Office.Crash();
+        Pass(120);
+        return sent;
+    }
+}
