@@ -11,7 +11,7 @@ internal sealed class HandledMessages(QueueContext context, Action<IncomingMessa
 {
     private const int MaxMessages = 256, MaxBytes = 1 << 20;
 
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
 
     private readonly OrderedDictionary<ItemKey, (IncomingMessage Message, DeliveryItem? Item)> _messages = [];
     private long _bytes;
