@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Security.Cryptography;
 using PeerPigeon.Actors;
 
@@ -198,7 +197,7 @@ public sealed class TransferTests : IDisposable
         TestPeer receiver = peers[0];
         TestPeer[] distant = [.. peers.Where(peer => AreApart(receiver, peer))];
         receiver.Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
-        Task<SentStream> hung = Begin(() => distant[0].Mesh.SendStreamAsync(receiver.Id, new Pipe().Reader.AsStream(), Confirmed));
+        Task<SentStream> hung = Begin(() => distant[0].Mesh.SendStreamAsync(receiver.Id, new HungSource(), Confirmed));
         _world.WaitUntil(() => _streams.Count > 0);
 
         Assert.True(Finish(Send(distant[1], receiver)).IsConfirmed);
@@ -211,7 +210,7 @@ public sealed class TransferTests : IDisposable
         TestPeer[] peers = Start(2);
         peers[1].Mesh.StreamReceived += (_, stream) => _ = stream.CopyToAsync(Stream.Null);
         using CancellationTokenSource cancel = new();
-        _ = Begin(() => peers[0].Mesh.SendStreamAsync(peers[1].Id, new Pipe().Reader.AsStream()));
+        _ = Begin(() => peers[0].Mesh.SendStreamAsync(peers[1].Id, new HungSource()));
         _world.WaitUntil(() => _streams.Count > 0);
 
         Finish(Begin(async () =>
@@ -289,4 +288,13 @@ public sealed class TransferTests : IDisposable
     }
 
     private T Finish<T>(Task<T> task) => _world.Run(() => task, TimeSpan.FromMinutes(10));
+
+    /// <summary>Content of unknown size that never arrives. A pipe would complete its cancelled read on the thread pool, outside the world.</summary>
+    private sealed class HungSource : MemoryStream
+    {
+        public override bool CanSeek => false;
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            new(new TaskCompletionSource<int>().Task);
+    }
 }
