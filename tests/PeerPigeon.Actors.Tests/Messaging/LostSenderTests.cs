@@ -77,10 +77,10 @@ public sealed class LostSenderTests : DurableSpec
     }
 
     [Fact]
-    public void Retry_follows_a_name_once_its_new_id_is_accepted()
+    public void Retry_of_a_message_for_an_id_does_not_go_to_another_machine_with_its_name()
     {
         Edge.Leave();
-        Enqueue(1, seconds: 10);
+        Enqueue(1, seconds: 10, to: Edge.Id);
         List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
         Pass(60);
         Enqueue(2, options: new() { AcceptChangedId = true });
@@ -88,7 +88,7 @@ public sealed class LostSenderTests : DurableSpec
         World.Run(() => Office.Mesh.Queue.RetryAllAsync());
         Pass(5);
 
-        Assert.Equal([2, 1], handled);
+        Assert.Equal([2], handled);
     }
 
     private EnqueuedMessage[] EnqueueAndCrash()

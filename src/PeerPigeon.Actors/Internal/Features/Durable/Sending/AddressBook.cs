@@ -154,10 +154,6 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             && to.Matches(id, name: null, Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : TagsOf(known?.Tags), roles);
     }
 
-    /// <summary>Whether a member was removed or, without a roster, the application has accepted another id for its name.</summary>
-    public bool IsReplaced(string name, PeerId id) =>
-        Mesh.Ports.Managed is { } managed ? managed.Roster.RemovalOf(id) is not null : Find(name) is { } known && known.Pinned != id;
-
     /// <summary>The id that a name is pinned to. The application uses the name, so it is added even if the table is full.</summary>
     public PeerId? FindPin(string name)
     {

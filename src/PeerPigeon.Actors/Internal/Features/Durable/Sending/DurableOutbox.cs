@@ -131,7 +131,7 @@ internal sealed class DurableOutbox
     public void Retry(OutgoingMessage message, long? lifetime)
     {
         (To to, string publicKey) = (message.To, message.PublicKey);
-        if (to.MemberId is { } former && message.Name.Length > 0 && _addresses.IsReplaced(message.Name, former))
+        if (to.MemberId is { } former && _context.Managed?.Roster.RemovalOf(former) is not null && message.Name.Length > 0)
             (to, publicKey) = _addresses.Resolve(To.Name(message.Name), acceptsChange: false);
         RequireSubscriber(to, message.Topic);
         RequireRoom(to, size: 0);
