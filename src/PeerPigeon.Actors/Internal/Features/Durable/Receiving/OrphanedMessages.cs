@@ -110,8 +110,7 @@ internal sealed class OrphanedMessages
         _table.Quota.Count(message.Key.From, message.Key.To, message.Size);
         message.Timer = _context.SteadyDeadlines.Add(until, () =>
         {
-            if (error is not null)
-                _context.Warn(message.Key.Id, $"it has expired unread, and its sender {_context.View.LabelOf(message.Key.From)} may not have it");
+            _context.Warn(message.Key.Id, $"it has expired here unhandled, and its sender {_context.View.LabelOf(message.Key.From)} may not have it");
             Forget(orphan);
             _context.Journal.Delete(message.Row, hasBody: true);
         });
