@@ -7,13 +7,14 @@ public sealed class ManagedScenarioTests
     [Theory]
     [Trait("Category", "Long")]
     [MemberData(nameof(Seeds))]
-    public void Removals_and_the_policy_hold_against_stolen_members(ulong seed)
+    public void Removals_and_the_policy_hold_against_stolen_members_and_mistakes_lose_nothing(ulong seed)
     {
         using var trace = new SimulationTrace();
         ScenarioResult result = ManagedScenario.Run(new(Nodes: 9, seed), trace);
 
         ScenarioAssert.NoViolations(result, "managed", nodes: 9, seed);
         Assert.Contains(result.Measures, measure => measure is { Name: "keyTests", Value: > 0 });
+        Assert.Contains(result.Measures, measure => measure is { Name: "storedMessages", Value: > 7 });
     }
 
     [Fact]

@@ -1,12 +1,14 @@
 """Builds and runs the processes of a mixed-version test."""
 import atexit
 import glob
+import itertools
 import json
 import os
 import re
 import shutil
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
 from typing import Any
@@ -79,3 +81,63 @@ class Peer:
         assert self.process.stdin and self.process.stdout
         print(json.dumps([verb, name, f"{value}{PADDING}" if isinstance(value, str) else value]), file=self.process.stdin, flush=True)
         return json.loads(self.process.stdout.readline())
+
+
+class JsonPeer:
+    """`pigeon join --json`"""
+
+    def __init__(self, binaries: str, *arguments: str) -> None:
+        self.ids, self.replies, self.events = itertools.count(), {}, []
+        self.process = subprocess.Popen(
+            ["dotnet", f"{binaries}/pigeon.dll", "join", *arguments, "--json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL, text=True)
+        processes.append(self.process)
+        threading.Thread(target=self.read, daemon=True).start()
+
+    def read(self) -> None:
+        for event in (json.loads(line) for line in self.process.stdout if line.endswith("\n")):
+            if event["event"] == "reply":
+                self.replies[event["id"]] = event
+            else:
+                self.events.append(event)
+
+    def send(self, cmd: str, **fields: Any) -> int:
+        print(json.dumps({"id": (number := next(self.ids)), "cmd": cmd} | fields), file=self.process.stdin, flush=True)
+        return number
+
+    def result(self, number: int) -> Any:
+        until(lambda: number in self.replies, f"command {number} is not answered")
+        return self.replies[number].get("result") if self.replies[number]["ok"] else sys.exit(f"FAIL {self.replies[number]}")
+
+    def __call__(self, cmd: str, **fields: Any) -> Any:
+        return self.result(self.send(cmd, **fields))
+
+    def enqueue(self, topic: str, content: Any, **fields: Any) -> str:
+        lifetime = {} if "noExpiry" in fields else {"expiresInSeconds": 3600}
+        return self("enqueue", topic=topic, content=content, **lifetime | fields)["messageId"]
+
+    def received(self, topic: str, kind: str = "message") -> list[Any]:
+        return [event for event in self.events if event["event"] == kind and event.get("topic") == topic]
+
+    def wait_for(self, kind: str, **fields: Any) -> Any:
+        def find() -> Any:
+            return next((event for event in self.events if event["event"] == kind and fields.items() <= event.items()), None)
+
+        until(lambda: find() is not None, f"no event {kind} with {fields}")
+        return find()
+
+    def expect_received(self, topic: str, expected: list[Any]) -> None:
+        until(lambda: len(self.received(topic)) >= len(expected), lambda: f"{topic}: {len(self.received(topic))} of {len(expected)} arrived")
+        expect(topic, [event["content"] for event in self.received(topic)], expected)
+
+    def expect_state(self, message: str, state: str) -> None:
+        until(lambda: self("queueGet", messageId=message)["state"] == state, lambda: f"not {state}: {self('queueGet', messageId=message)}")
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+def expect(what: str, actual: Any, expected: Any) -> None:
+    if actual != expected:
+        sys.exit(f"FAIL {what}: {actual} instead of {expected}")

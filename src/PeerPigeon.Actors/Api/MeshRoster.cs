@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -9,10 +10,12 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// In a network that is not managed, everything but <see cref="IsManaged"/> fails with <see cref="MeshErrors.NotManaged"/>. Changes need the role
 /// <c>admin</c>, and fail with <see cref="MeshErrors.Forbidden"/> without it. They work offline, and complete when they are on this peer's disk. In
-/// the first ten seconds after a start, they wait for another member's roster.
+/// the first ten seconds after a start, they wait for another member's roster. Removing, demoting or replacing an admin voids whatever it has
+/// signed that this peer lacks, so it first compares rosters with another member. It fails with <see cref="MeshErrors.NotConnected"/> if none
+/// answers within 20 seconds, unless it is forced.
 /// </remarks>
 [SuppressMessage("Design", "CA1034", Justification = "The results mean nothing without the roster, and their names are common.")]
-public sealed class MeshRoster
+public sealed partial class MeshRoster
 {
     private readonly MeshView _view;
     private readonly MeshCalls _calls;
@@ -47,6 +50,9 @@ public sealed class MeshRoster
     /// <summary>This peer's roles.</summary>
     public IReadOnlyList<string> Roles => Network.Access.RolesOf(Network.Self);
 
+    /// <inheritdoc cref="Snapshot.Problems" />
+    internal ImmutableArray<string> Problems => RosterProblems.Of(Network);
+
     private ManagedNetwork Network => _view.Managed ?? throw new MeshException(
         MeshErrors.NotManaged, $"'{_view.Status.OriginalNetworkName}' is not a managed network; create one with `pigeon init`");
 
@@ -65,26 +71,33 @@ public sealed class MeshRoster
         return ManagedSetup.CreateIn(options, recoveryKeyPath);
     }
 
+    /// <inheritdoc cref="Recover(string, string, To?, string?, bool)" path="/*[not(self::returns or @name='force')]" />
+    public static void Recover(string statePath, string recoveryKeyPath, To? remove = null, string? lastValid = null) =>
+        Recover(statePath, recoveryKeyPath, remove, lastValid, force: false);
+
     /// <summary>
     /// Uses the recovery key on a stopped member: makes it an admin, and can remove another admin. It spreads when that member starts.
     /// </summary>
+    /// <remarks>
+    /// The removal is signed once the member has started and compared its roster with another. Until then, the state directory has a copy of the
+    /// key. It is signed at once with a last valid statement, if it is forced, or if the admin has been removed already.
+    /// </remarks>
     /// <param name="statePath">The member's state directory.</param>
     /// <param name="recoveryKeyPath">The file that <see cref="CreateNetwork"/> wrote.</param>
     /// <param name="remove">An admin whose removal no admin can void. It may have been removed already.</param>
     /// <param name="lastValid">
-    /// The <see cref="Statement.Id"/> after which that admin's statements are void. The default is its earlier removal, or now.
+    /// The <see cref="Statement.Id"/> after which that admin's statements are void. The default is its earlier removal, or the latest.
     /// </param>
+    /// <param name="force">Whether to sign the removal now, which voids whatever that admin has signed that this member lacks.</param>
+    /// <returns>False if the removal waits for the comparison.</returns>
     /// <exception cref="MeshException">The key is another network's, or the admin or statement is unknown.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the member is running.</exception>
     /// <exception cref="InvalidDataException">The file is not a recovery key.</exception>
-    public static void Recover(string statePath, string recoveryKeyPath, To? remove = null, string? lastValid = null)
+    public static bool Recover(string statePath, string recoveryKeyPath, To? remove, string? lastValid, bool force)
     {
         using EcdsaPeerKey key = ManagedSetup.ReadRecoveryKey(UserPath.ExpandHome(recoveryKeyPath));
-        ManagedSetup.UseStopped(statePath, network =>
-        {
-            ManagedSetup.Recover(network, key, remove is { } admin ? Single(admin) : default(To?), lastValid, TimeProvider.System.GetUtcNow());
-            return network;
-        });
+        return ManagedSetup.UseStopped(statePath, network => ManagedSetup.Recover(
+            network, key, remove is { } admin ? Single(admin) : default(To?), lastValid, TimeProvider.System.GetUtcNow(), force));
     }
 
     /// <summary>Completes when this peer is a member.</summary>
@@ -93,7 +106,8 @@ public sealed class MeshRoster
     public async Task WaitUntilAdmittedAsync(CancellationToken cancellationToken = default)
     {
         _view.EarlyStart.OnCall();
-        await WaitWhileAsync(static state => state == Admission.Waiting, cancellationToken);
+        await WaitWhileAsync(
+            state => state == Admission.Waiting || (state == Admission.Removed && Network.MayBeOutdated), cancellationToken);
         if (Network.Admission.Error is { } error)
             throw error;
     }
@@ -125,11 +139,22 @@ public sealed class MeshRoster
     /// <param name="replace">Whether to remove the member that has the name. Without roles, the newcomer then gets that member's.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>One line of text for <see cref="MeshOptions.Invitation"/>. Keep it secret.</returns>
-    public async Task<string> InviteAsync(
-        string name, IEnumerable<string> roles, TimeSpan? expiresIn = null, bool replace = false, CancellationToken cancellationToken = default)
+    public Task<string> InviteAsync(
+        string name, IEnumerable<string> roles, TimeSpan? expiresIn = null, bool replace = false, CancellationToken cancellationToken = default) =>
+        InviteAsync(
+            new() { Name = name, Roles = [.. roles ?? throw new ArgumentNullException(nameof(roles))], ExpiresIn = expiresIn, Replace = replace },
+            cancellationToken);
+
+    /// <summary>Issues an invitation, with further options.</summary>
+    /// <returns>One line of text for <see cref="MeshOptions.Invitation"/>. Keep it secret.</returns>
+    public async Task<string> InviteAsync(InviteOptions options, CancellationToken cancellationToken = default)
     {
-        string[] granted = [.. roles ?? throw new ArgumentNullException(nameof(roles))];
-        return (await AskAsync(admin => admin.Invite(name, granted, expiresIn ?? RosterAdministration.DefaultLifetime, replace), cancellationToken))!;
+        ArgumentNullException.ThrowIfNull(options);
+        RosterProtocol.Administer call = new(admin => admin.Invite(options))
+        {
+            Revoked = options.Replace && RosterNames.ValidateName(options.Name) is null ? To.Name(options.Name) : default(To?), IsForced = options.Force,
+        };
+        return (string)(await AskAsync(call, cancellationToken))!;
     }
 
     /// <summary>Withdraws the open invitations with this name or <see cref="Invitation.Id"/>, whichever admin issued them.</summary>
@@ -140,15 +165,58 @@ public sealed class MeshRoster
     }
 
     /// <summary>Replaces a member's roles.</summary>
-    public Task SetRolesAsync(To member, IEnumerable<string> roles, CancellationToken cancellationToken = default)
+    public Task SetRolesAsync(To member, IEnumerable<string> roles, CancellationToken cancellationToken = default) =>
+        SetRolesAsync(member, roles, force: false, cancellationToken);
+
+    /// <summary>The same. With <paramref name="force"/>, an admin is demoted without a comparison of rosters.</summary>
+    public Task SetRolesAsync(To member, IEnumerable<string> roles, bool force, CancellationToken cancellationToken = default)
     {
         string[] granted = [.. roles ?? throw new ArgumentNullException(nameof(roles))];
-        return ChangeAsync(admin => admin.SetRoles(Single(member), granted), cancellationToken);
+        return ChangeAsync(
+            admin => admin.SetRoles(Single(member), granted), cancellationToken, granted.Contains(RosterNames.Admin) ? default(To?) : member, force);
     }
 
     /// <summary>Removes a member for good, closes its links and sessions, and changes the message key.</summary>
-    public Task RemoveAsync(To member, CancellationToken cancellationToken = default) =>
-        ChangeAsync(admin => admin.Remove(Single(member)), cancellationToken);
+    /// <remarks>Other members hold its stored durable messages until <see cref="ReleaseMessagesAsync"/> or <see cref="DiscardMessagesAsync"/>.</remarks>
+    public Task RemoveAsync(To member, CancellationToken cancellationToken = default) => RemoveAsync(member, force: false, cancellationToken);
+
+    /// <summary>The same. With <paramref name="force"/>, an admin is removed without a comparison of rosters.</summary>
+    public Task RemoveAsync(To member, bool force, CancellationToken cancellationToken = default) =>
+        ChangeAsync(admin => admin.Remove(Single(member)), cancellationToken, member, force);
+
+    /// <summary>Lets all members deliver the durable messages that they have stored from a removed member.</summary>
+    public Task ReleaseMessagesAsync(To removed, CancellationToken cancellationToken = default) =>
+        ChangeAsync(admin => admin.Repairs.Decide(Single(removed), StoredMessages.Deliver), cancellationToken);
+
+    /// <summary>Makes all members erase the durable messages that they have stored from a removed member.</summary>
+    public Task DiscardMessagesAsync(To removed, CancellationToken cancellationToken = default) =>
+        ChangeAsync(admin => admin.Repairs.Decide(Single(removed), StoredMessages.Discard), cancellationToken);
+
+    /// <summary>Signs void statements again, all together or none. Members that they admitted return by themselves.</summary>
+    /// <param name="statementIds">Ids from <see cref="Snapshot.Voided"/>; null for all, which after a theft includes the thief's.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The statements that were chosen.</returns>
+    public Task<ImmutableArray<Statement>> RepairAsync(IEnumerable<string>? statementIds, CancellationToken cancellationToken = default) =>
+        ReviewAsync(statementIds, static (repairs, ids) => repairs.SignAgain(ids), cancellationToken);
+
+    /// <summary>Leaves statements void, and ends their report.</summary>
+    /// <inheritdoc cref="RepairAsync" />
+    public Task<ImmutableArray<Statement>> DismissAsync(IEnumerable<string>? statementIds, CancellationToken cancellationToken = default) =>
+        ReviewAsync(statementIds, static (repairs, ids) => repairs.Dismiss(ids), cancellationToken);
+
+    /// <summary>Shows which members would lose which rights by a policy. It changes nothing.</summary>
+    /// <param name="json">As for <see cref="SetPolicyAsync"/>.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/> if it is invalid.</exception>
+    public PolicyChange PreviewPolicy(string? json) => RosterReports.Preview(Network.Roster, json is null ? "" : RosterAdministration.Compact(json));
+
+    /// <summary>Shows what <see cref="RevertPolicyAsync"/> would do.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/> if the network has never had a policy.</exception>
+    public PolicyChange PreviewRevert() => RosterReports.Preview(Network.Roster, Network.Review.PreviousPolicy ?? throw new MeshException(
+        MeshErrors.NotFound, "the network has never had a policy, so there is none to return to"));
+
+    /// <summary>Returns to the previous policy, or to none if the present one is the first. A second call undoes the first.</summary>
+    /// <inheritdoc cref="PreviewRevert" path="/exception" />
+    public Task<PolicyChange> RevertPolicyAsync(CancellationToken cancellationToken = default) => ApplyAsync(PreviewRevert, cancellationToken);
 
     /// <summary>Replaces the policy. Whatever it does not list is denied.</summary>
     /// <param name="json">The policy; null lets every member do everything except administer.</param>
@@ -156,6 +224,16 @@ public sealed class MeshRoster
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/> if it is invalid.</exception>
     public Task SetPolicyAsync(string? json, CancellationToken cancellationToken = default) =>
         ChangeAsync(admin => admin.SetPolicy(json), cancellationToken);
+
+    /// <summary>Sets a policy, and returns its effect on the roster that it was signed for.</summary>
+    internal async Task<PolicyChange> ApplyAsync(Func<PolicyChange> preview, CancellationToken cancellationToken) => (PolicyChange)(await AskAsync(
+        new(admin =>
+        {
+            PolicyChange change = preview();
+            admin.SetPolicy(change.Policy);
+            return change;
+        }),
+        cancellationToken))!;
 
     internal static ImmutableArray<Statement> HistoryOf(ManagedNetwork network) =>
         network.Read(journal => RosterReports.History(journal.Graph, network.Roster, first: 0));
@@ -188,49 +266,28 @@ public sealed class MeshRoster
             ? DateTimeOffset.FromUnixTimeMilliseconds(context.Mesh.Stamp(context.UtcNow))
             : TimeProvider.System.GetUtcNow());
 
-    private Task<string?> ChangeAsync(Action<RosterAdministration> change, CancellationToken cancellationToken) => AskAsync(
-        admin =>
-        {
-            change(admin);
-            return null;
-        },
-        cancellationToken);
+    private Task<object?> ChangeAsync(Action<RosterAdministration> change, CancellationToken cancellationToken, To? revoked = null, bool force = false) =>
+        AskAsync(
+            new(admin =>
+            {
+                change(admin);
+                return null;
+            })
+            {
+                Revoked = revoked is { IsSingle: true } ? revoked : null, IsForced = force,
+            },
+            cancellationToken);
 
-    private async Task<string?> AskAsync(Func<RosterAdministration, string?> run, CancellationToken cancellationToken)
+    private async Task<ImmutableArray<Statement>> ReviewAsync(
+        IEnumerable<string>? statementIds, Func<RosterRepairs, string[]?, ImmutableArray<StatementNode>> decide, CancellationToken cancellationToken)
+    {
+        string[]? ids = statementIds?.ToArray();
+        return RosterReports.Describe(Network, (ImmutableArray<StatementNode>)(await AskAsync(new(admin => decide(admin.Repairs, ids)), cancellationToken))!);
+    }
+
+    private async Task<object?> AskAsync(RosterProtocol.Administer call, CancellationToken cancellationToken)
     {
         _ = Network;
-        return (await _calls.AskAsync<RosterProtocol.Administered>(new RosterProtocol.Administer(run), cancellationToken)).Result;
+        return (await _calls.AskAsync<RosterProtocol.Administered>(call, cancellationToken)).Result;
     }
-
-    /// <summary>The roster at one moment.</summary>
-    /// <param name="Members">All members, online or not, including this peer.</param>
-    /// <param name="Invitations">The invitations that can still be used.</param>
-    /// <param name="Policy">The policy as JSON; null if there is none.</param>
-    /// <param name="Revision">The number of statements.</param>
-    public sealed record Snapshot(ImmutableArray<Member> Members, ImmutableArray<Invitation> Invitations, string? Policy, int Revision);
-
-    /// <summary>A member of the roster.</summary>
-    public sealed record Member(PeerId PeerId, string Name, IReadOnlyList<string> Roles)
-    {
-        /// <summary>The name of the admin that admitted it, or <c>the recovery key</c>.</summary>
-        public string AdmittedBy { get; init; } = "";
-
-        /// <summary>When, by that admin's clock.</summary>
-        public DateTimeOffset AdmittedAt { get; init; }
-
-        /// <summary>Whether it shares its name or its invitation with another member, which limits its rights until an admin removes one.</summary>
-        public bool HasConflict { get; init; }
-
-        /// <summary>Whether it has confirmed that it has all statements; null if the members were not asked.</summary>
-        public bool? HasLatestRoster { get; init; }
-    }
-
-    /// <summary>An open invitation, without its secret.</summary>
-    public sealed record Invitation(string Id, string Name, IReadOnlyList<string> Roles, string IssuedBy, DateTimeOffset ExpiresAt);
-
-    /// <summary>One entry of the history. <paramref name="Time"/> is by its author's clock, and a void one has no effect.</summary>
-    public sealed record Statement(string Id, DateTimeOffset Time, string Description, bool IsVoid);
-
-    /// <summary>The result of <see cref="Check"/>. <paramref name="Reason"/> names the rule that allows it, or the one that is missing.</summary>
-    public sealed record Decision(bool IsAllowed, string Reason);
 }

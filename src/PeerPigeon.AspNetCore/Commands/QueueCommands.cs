@@ -6,6 +6,9 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Sends and manages durable messages with JSON content, shared by JSON Lines and the HTTP API.</summary>
 internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
 {
+    // A page with contents ends early once it has this size.
+    private const int MaxContentBytes = 4 << 20;
+
     public IPeerPigeonMesh Mesh => mesh;
 
     public async Task<JObject> EnqueueAsync(CommandFields fields, CancellationToken stop) => MeshJson.Of(await mesh.EnqueueAsync(
@@ -23,11 +26,16 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
         QueueQuery query = QueueFields.Query(fields);
         // The extra message shows whether another page follows.
         IReadOnlyList<QueuedMessage> found = await mesh.Queue.ListAsync(query with { Limit = query.Limit + 1 }, stop);
-        return new()
+        (JArray messages, long bytes) = ([], 0);
+        bool withContent = fields.OptionalFlag("content");
+        foreach (QueuedMessage message in found.Take(query.Limit).TakeWhile(_ => bytes < MaxContentBytes))
         {
-            ["messages"] = new JArray(found.Take(query.Limit).Select(MeshJson.Of)),
-            ["next"] = found.Count > query.Limit ? found[query.Limit - 1].MessageId : null,
-        };
+            JObject json = withContent ? await WithContentAsync(message, stop) : MeshJson.Of(message);
+            bytes += withContent ? JsonText.Of(json).Length : 0;
+            messages.Add(json);
+        }
+
+        return new() { ["messages"] = messages, ["next"] = found.Count > messages.Count ? found[messages.Count - 1].MessageId : null };
     }
 
     /// <summary>Describes one message, after waiting up to <c>wait</c> seconds for its outcome.</summary>
@@ -41,19 +49,7 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
             await mesh.WaitForReceiptAsync(messageId, waiting.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        QueuedMessage message = await mesh.Queue.GetAsync(messageId, stop);
-        JObject result = MeshJson.Of(message);
-        try
-        {
-            if (message.HasContent)
-                MeshJson.Add(result, await mesh.Queue.GetContentAsync(messageId, stop));
-        }
-        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.BadContent)
-        {
-            result["hasContent"] = false;      // it has been handled meanwhile, or is damaged
-        }
-
-        return result;
+        return await WithContentAsync(await mesh.Queue.GetAsync(messageId, stop), stop);
     }
 
     public async Task<JObject> CancelAsync(CommandFields fields, CancellationToken stop)
@@ -81,4 +77,20 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
     }
 
     private static JObject Changed(string id, QueueState state) => new() { ["messageId"] = id, ["state"] = state.ToText() };
+
+    private async Task<JObject> WithContentAsync(QueuedMessage message, CancellationToken stop)
+    {
+        JObject result = MeshJson.Of(message);
+        try
+        {
+            if (message.HasContent)
+                MeshJson.Add(result, await mesh.Queue.GetContentAsync(message.MessageId, stop));
+        }
+        catch (MeshException error) when (error.Code is MeshErrors.NotFound or MeshErrors.BadContent)
+        {
+            result["hasContent"] = false;      // it has been handled meanwhile, or is damaged
+        }
+
+        return result;
+    }
 }

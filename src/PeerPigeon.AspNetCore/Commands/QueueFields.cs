@@ -46,10 +46,11 @@ internal static class QueueFields
         ? throw Bad($"the deduplication key has {key.Length} characters; use 1 to {CallOptions.MaxKeyLength}, or omit it")
         : key;
 
-    /// <summary>One of <c>to</c>, <c>tag</c> and <c>anyWorker</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
+    /// <summary>One of <c>to</c>, <c>tag</c>, <c>anyWorker</c> and <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
-        To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "state", "parentId", "after", "limit"])),
+        To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "from", "state", "parentId", "after", "limit", "content"])),
+        From = Sender(fields),
         State = fields.OptionalText("state") is { } state
             ? QueueStateNames.Find(state) ?? throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", QueueStateNames.All)}")
             : null,
@@ -64,14 +65,14 @@ internal static class QueueFields
     /// <param name="known">The other fields of the command.</param>
     public static (string? MessageId, FailedQuery Query) FailedMessages(CommandFields fields, string defaultState, params string[] known)
     {
-        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "role", "anyWorker", "all", "state", "topic", .. known]));
+        To? to = Filter(fields.WithOnly(["messageId", "to", "tag", "role", "anyWorker", "from", "all", "state", "topic", .. known]));
         (string? id, string state) = (fields.OptionalText("messageId"), fields.OptionalText("state") ?? defaultState);
-        if ((id, to, fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
-            throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker' and 'all'");
+        if ((id, to ?? Sender(fields), fields.OptionalFlag("all")) is not ((not null, null, false) or (null, not null, false) or (null, null, true)))
+            throw Bad("give exactly one of 'messageId', 'to', 'tag', 'role', 'anyWorker', 'from' and 'all'");
         if (id is not null && Array.Find(["state", "topic", .. known], fields.Has) is { } extra)
             throw Bad($"'{extra}' applies only to a selection, and not to a 'messageId'");
         return FailedStates.Contains(state)
-            ? (id, new() { To = to, State = QueueStateNames.Find(state), Topic = fields.OptionalText("topic") })
+            ? (id, new() { To = to, From = Sender(fields), State = QueueStateNames.Find(state), Topic = fields.OptionalText("topic") })
             : throw Bad($"'state' is '{Printable.Brief(state)}'; use one of {string.Join(", ", FailedStates)}");
     }
 
@@ -80,6 +81,12 @@ internal static class QueueFields
         fields.Has("messageId") && !Array.Exists(["all", "expiresInSeconds", "noExpiry"], fields.Has)
             ? (fields.Text("messageId"), new())
             : FailedMessages(fields, Failed, "expiresInSeconds", "noExpiry");
+
+    // A name, an id, or * for all.
+    private static To? Sender(CommandFields fields) => fields.OptionalText("from") is not { } from ? default(To?)
+        : Filter(fields) is not null ? throw Bad("'from' selects incoming messages, so it takes no addressee")
+        : from == "*" ? To.All
+        : To.Parse(from);
 
     private static To? Filter(CommandFields fields) =>
         (fields.OptionalText("to"), fields.OptionalText("tag"), fields.OptionalText("role"), fields.OptionalFlag("anyWorker")) switch

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
@@ -10,7 +11,8 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
 {
     public const long MaxExpirySeconds = 365 * 24 * 3600;
 
-    public static IReadOnlyList<string> Names { get; } = ["roster", "invite", "withdraw", "roles", "remove", "policy", "policyCheck"];
+    public static IReadOnlyList<string> Names { get; } =
+        ["roster", "invite", "withdraw", "roles", "remove", "release", "discard", "repair", "policy", "policyCheck"];
 
     public static string TextOf(MeshRoster.Admission state) => state switch
     {
@@ -33,9 +35,13 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         "roster" => await DescribeAsync(fields, stop),
         "invite" => await InviteAsync(fields, stop),
         "withdraw" => await DoneAsync(mesh.Roster.WithdrawAsync(fields.WithOnly(["invitation"]).Text("invitation"), stop)),
-        "roles" => await DoneAsync(mesh.Roster.SetRolesAsync(Member(fields.WithOnly(["member", "roles"])), Roles(fields), stop)),
-        "remove" => await DoneAsync(mesh.Roster.RemoveAsync(Member(fields.WithOnly(["member"])), stop)),
-        "policy" => await DoneAsync(mesh.Roster.SetPolicyAsync(Policy(fields.WithOnly(["policy", "clear"])), stop)),
+        "roles" => await DoneAsync(
+            mesh.Roster.SetRolesAsync(Member(fields.WithOnly(["member", "roles", "force"])), Roles(fields), fields.OptionalFlag("force"), stop)),
+        "remove" => await DoneAsync(mesh.Roster.RemoveAsync(Member(fields.WithOnly(["member", "force"])), fields.OptionalFlag("force"), stop)),
+        "release" => await DoneAsync(mesh.Roster.ReleaseMessagesAsync(Member(fields.WithOnly(["member"])), stop)),
+        "discard" => await DoneAsync(mesh.Roster.DiscardMessagesAsync(Member(fields.WithOnly(["member"])), stop)),
+        "repair" => await RepairAsync(fields.WithOnly(["statements", "all", "dismiss"]), stop),
+        "policy" => await SetPolicyAsync(fields.WithOnly(["policy", "clear", "revert", "dryRun"]), stop),
         _ => Check(fields.WithOnly(["member", "action", "subject"])),
     };
 
@@ -44,10 +50,14 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
     private static string[] Roles(CommandFields fields) =>
         fields.OptionalTexts("roles") ?? throw new MeshException(MeshErrors.BadCommand, "'roles' is missing; give a list of roles, which may be empty");
 
-    // The raw text, so that the policy's own parser sees a role that is given twice.
-    private static string? Policy(CommandFields fields) => fields.OptionalFlag("clear") != fields.Has("policy")
-        ? fields.Has("policy") ? fields.RawText("policy") : null
-        : throw new MeshException(MeshErrors.BadCommand, "give either the object 'policy', or 'clear': true to let every member do everything");
+    private static async Task<JToken> ParseAsync(string? policy, CancellationToken stop)
+    {
+        using JsonTextReader reader = new(new StringReader(policy ?? "null")) { DateParseHandling = DateParseHandling.None };
+        return await JToken.LoadAsync(reader, stop);
+    }
+
+    private static JObject ToJson(MeshRoster.LostRight loss) =>
+        new() { ["action"] = loss.Action, ["subject"] = loss.Subject, ["members"] = new JArray(loss.Members) };
 
     private static JObject ToJson(MeshRoster.Member member) => new()
     {
@@ -57,6 +67,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         ["admittedBy"] = member.AdmittedBy,
         ["admittedAt"] = member.AdmittedAt.ToUnixTimeMilliseconds(),
         ["conflict"] = member.HasConflict,
+        ["cloned"] = member.IsCloned,
         ["hasLatestRoster"] = member.HasLatestRoster,
     };
 
@@ -79,7 +90,6 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
     {
         MeshRoster roster = mesh.Roster;
         MeshRoster.Snapshot snapshot = fields.WithOnly(["poll", "history"]).OptionalFlag("poll") ? await roster.PollAsync(stop) : roster.GetSnapshot();
-        using JsonTextReader policy = new(new StringReader(snapshot.Policy ?? "null")) { DateParseHandling = DateParseHandling.None };
         return new()
         {
             ["admission"] = TextOf(roster.State),
@@ -87,19 +97,56 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
             ["revision"] = snapshot.Revision,
             ["members"] = new JArray(snapshot.Members.Select(ToJson)),
             ["invitations"] = new JArray(snapshot.Invitations.Select(ToJson)),
-            ["policy"] = await JToken.LoadAsync(policy, stop),
+            ["policy"] = await ParseAsync(snapshot.Policy, stop),
+            ["problems"] = new JArray(snapshot.Problems),
+            ["voided"] = new JArray(snapshot.Voided.Select(ToJson)),
             ["history"] = fields.OptionalFlag("history") ? new JArray(roster.GetHistory().Select(ToJson)) : null,
         };
     }
 
     private async Task<JObject> InviteAsync(CommandFields fields, CancellationToken stop)
     {
-        long? seconds = fields.WithOnly(["name", "roles", "expiresInSeconds", "replace"]).OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds);
+        long? seconds = fields.WithOnly(["name", "roles", "expiresInSeconds", "replace", "force", "includeHubToken"])
+            .OptionalNumber("expiresInSeconds", 1, MaxExpirySeconds);
+        MeshRoster.InviteOptions options = new()
+        {
+            Name = fields.Text("name"), Roles = fields.OptionalTexts("roles") ?? [], ExpiresIn = seconds is { } given ? TimeSpan.FromSeconds(given) : null,
+            Replace = fields.OptionalFlag("replace"), Force = fields.OptionalFlag("force"), IncludeHubToken = fields.OptionalFlag("includeHubToken"),
+        };
         return new()
         {
-            ["invitation"] = await mesh.Roster.InviteAsync(
-                fields.Text("name"), fields.OptionalTexts("roles") ?? [], seconds is { } given ? TimeSpan.FromSeconds(given) : null,
-                fields.OptionalFlag("replace"), stop),
+            ["invitation"] = await mesh.Roster.InviteAsync(options, stop),
+            ["notice"] = options.Replace ? RosterAdministration.ReplacementNotice : null,
+        };
+    }
+
+    private async Task<JObject> RepairAsync(CommandFields fields, CancellationToken stop)
+    {
+        string[]? ids = fields.OptionalTexts("statements");
+        if (ids is null != fields.OptionalFlag("all"))
+            throw new MeshException(MeshErrors.BadCommand, "give either the list 'statements', or 'all': true");
+        ImmutableArray<MeshRoster.Statement> chosen =
+            await (fields.OptionalFlag("dismiss") ? mesh.Roster.DismissAsync(ids, stop) : mesh.Roster.RepairAsync(ids, stop));
+        return new() { ["revision"] = mesh.Roster.GetSnapshot().Revision, ["statements"] = new JArray(chosen.Select(ToJson)) };
+    }
+
+    private async Task<JObject> SetPolicyAsync(CommandFields fields, CancellationToken stop)
+    {
+        MeshRoster roster = mesh.Roster;
+        Func<MeshRoster.PolicyChange> preview = (fields.Has("policy"), fields.OptionalFlag("clear"), fields.OptionalFlag("revert")) switch
+        {
+            // The raw text, so that the policy's own parser sees a role that is given twice.
+            (true, false, false) when fields.RawText("policy") is var text => () => roster.PreviewPolicy(text),
+            (false, true, false) => () => roster.PreviewPolicy(null),
+            (false, false, true) => roster.PreviewRevert,
+            _ => throw new MeshException(
+                MeshErrors.BadCommand, "give either the object 'policy', or 'revert': true, or 'clear': true to let every member do everything"),
+        };
+        MeshRoster.PolicyChange change = fields.OptionalFlag("dryRun") ? preview() : await roster.ApplyAsync(preview, stop);
+        return new()
+        {
+            ["revision"] = roster.GetSnapshot().Revision, ["policy"] = await ParseAsync(change.Policy, stop),
+            ["losses"] = new JArray(change.Losses.Select(ToJson)),
         };
     }
 

@@ -32,6 +32,8 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
             body["queue"] = new JObject(
                 new JProperty("status", queues.Warning is null ? "ok" : "warning"), new JProperty("detail", queues.Warning),
                 queues.Figures.Select(figure => new JProperty(figure.Name, figure.Value)));
+            if (health.IsManaged && health.RosterWarning() is var warning)
+                body["roster"] = new JObject { ["status"] = warning is null ? "ok" : "warning", ["detail"] = warning };
         }
 
         return AnswerAsync(http, ready.IsReady, body);

@@ -90,6 +90,11 @@ internal sealed class MeshHealth
     /// <summary>The depth of the durable queues.</summary>
     public QueueHealth Queues() => QueueHealth.Of(_mesh);
 
+    public bool IsManaged => _mesh.FindRoster() is not null;
+
+    /// <summary>What an admin has to repair; null if there is nothing.</summary>
+    public string? RosterWarning() => _mesh.FindRoster()?.Problems is [_, ..] problems ? string.Join(". ", problems) : null;
+
     // A mesh without a hub is as ready as it can be, like one that is alone at its hub.
     private static bool IsGood(MeshStatus status) => status.Connected || status.ConnectedCount > 0 || status is { IsActive: true, IsLanOnly: true };
 

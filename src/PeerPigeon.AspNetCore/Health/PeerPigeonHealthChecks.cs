@@ -15,8 +15,8 @@ public static class PeerPigeonHealthChecks
 
     /// <summary>
     /// Adds two checks: <c>peerpigeon-live</c>, tagged <see cref="LiveTag"/>, and <c>peerpigeon-ready</c>, tagged <see cref="ReadyTag"/>, which is
-    /// degraded while storage is nearly full, failing or damaged, and while a queue is nearly full or has dead letters. Its data has the
-    /// depth of the durable queues.
+    /// degraded while storage is nearly full, failing or damaged, while a queue is nearly full or has dead letters, and while an admin's
+    /// roster has a problem. Its data has the depth of the durable queues.
     /// </summary>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>
@@ -47,7 +47,7 @@ public static class PeerPigeonHealthChecks
         {
             MeshReadiness ready = health.Ready();
             QueueHealth queues = health.Queues();
-            string? trouble = ready.Storage.Detail ?? queues.Warning;
+            string? trouble = ready.Storage.Detail ?? queues.Warning ?? health.RosterWarning();
             var data = queues.Figures.ToDictionary(figure => $"queue.{figure.Name}", figure => (object)(figure.Value ?? 0), StringComparer.Ordinal);
             return Task.FromResult(
                 !ready.IsReady ? new(context.Registration.FailureStatus, ready.Detail, data: data)

@@ -26,6 +26,8 @@ internal static partial class MeshJson
         ["messageId"] = message.MessageId,
         ["to"] = message.To?.ToString(),
         ["addressee"] = message.Addressee,
+        ["from"] = message.From?.ToString(),
+        ["sender"] = message.Sender,
         ["topic"] = message.Topic,
         ["state"] = message.State.ToText(),
         ["attempts"] = message.Attempts,
@@ -63,6 +65,10 @@ internal static partial class MeshJson
         ["custody"] = new JArray(usage.Custody.Select(Of)),
         ["maxBytes"] = usage.MaxBytes,
         ["blocked"] = new JArray(usage.Blocked.Select(Of)),
+        ["held"] = new JArray(usage.Held.Select(depth => new JObject
+        {
+            ["member"] = depth.Member, ["peerId"] = depth.Id?.ToString(), ["waiting"] = depth.Waiting, ["failed"] = depth.Failed,
+        })),
     };
 
     private static JObject Of(BlockedTopic topic) => new()

@@ -40,6 +40,8 @@ internal sealed partial class NodeApiEndpoints
                 ("tag", "string", "Only the work that was enqueued with this tag, as KEY=VALUE."),
                 ("role", "string", "Only the work that was enqueued for this role."),
                 ("anyWorker", "boolean", "Only the work that was enqueued without `to` and `tag`."),
+                ("from", "string", "Instead, the incoming messages that need an operator: from this name or id, or with * from all."),
+                ("content", "boolean", "Whether to add the contents. A page then ends after 4 MiB."),
                 ("state", "string", $"Only the messages in this state: {string.Join(", ", QueueStateNames.All)}."),
                 ("parentId", "string", "Only the messages to the single addressees of this message to several."),
                 ("after", "string", "The `next` of the previous page."),

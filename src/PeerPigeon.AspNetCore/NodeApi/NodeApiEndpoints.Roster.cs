@@ -36,7 +36,10 @@ internal sealed partial class NodeApiEndpoints
         Administration("withdraw", "Withdraw an invitation", typeof(WithdrawRequest), typeof(RevisionBody)),
         Administration("roles", "Replace a member's roles", typeof(RolesRequest), typeof(RevisionBody)),
         Administration("remove", "Remove a member for good", typeof(RemoveRequest), typeof(RevisionBody)),
-        Administration("policy", "Replace the policy", typeof(PolicyRequest), typeof(RevisionBody)),
+        Administration("release", "Deliver the stored messages of a removed member", typeof(FormerMemberRequest), typeof(RevisionBody)),
+        Administration("discard", "Erase the stored messages of a removed member", typeof(FormerMemberRequest), typeof(RevisionBody)),
+        Administration("repair", "Sign void statements again, or dismiss them", typeof(RepairRequest), typeof(RepairedBody)),
+        Administration("policy", "Replace the policy", typeof(PolicyRequest), typeof(PolicyChangedBody)),
     ];
 
     private RequestDelegate RosterQuery(string command) =>
@@ -58,6 +61,6 @@ internal sealed partial class NodeApiEndpoints
         Description = NeedsToken,
         Body = request,
         Responses = [(200, response, Json)],
-        Problems = [400, 404, 409, 507],
+        Problems = [400, 404, 409, 503, 507],
     };
 }

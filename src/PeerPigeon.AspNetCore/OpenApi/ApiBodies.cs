@@ -232,7 +232,13 @@ internal sealed record ReadyBody(
     [property: Description("Whether the hub connection is open.")] bool? Hub = null,
     [property: Description("Open links.")] int? Links = null,
     [property: Description("Whether records and documents can be written to disk.")] StorageBody? Storage = null,
-    [property: Description("The depth of the durable queues.")] QueueHealthBody? Queue = null);
+    [property: Description("The depth of the durable queues.")] QueueHealthBody? Queue = null,
+    [property: Description("In a managed network, whether the roster needs an admin.")] RosterHealthBody? Roster = null);
+
+[Description("The state of a managed network's roster.")]
+internal sealed record RosterHealthBody(
+    [property: Description("ok or warning.")] string Status,
+    [property: Description("The problems, each with its remedy.")] string? Detail);
 
 [Description("The state of the record and document stores.")]
 internal sealed record StorageBody(

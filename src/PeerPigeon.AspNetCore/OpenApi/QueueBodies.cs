@@ -38,6 +38,8 @@ internal sealed record QueuedBody(
     [property: Description("Its id.")] string MessageId,
     [property: Description("The addressee's id; null for work.")] string? To,
     [property: Description("The addressee's name, or its id if it has none. For work, the tag as KEY=VALUE, or *.")] string Addressee,
+    [property: Description("For an incoming message, its sender's id.")] string? From,
+    [property: Description("For an incoming message, its sender's name, or its id if that is unknown.")] string? Sender,
     [property: Description("Its topic.")] string Topic,
     [property: Description("waiting, handled, rejected, expired, cancelled or dead.")] string State,
     [property: Description("The delivery attempts that have been reported to this peer.")] int Attempts,
@@ -51,7 +53,7 @@ internal sealed record QueuedBody(
     [property: Description("Whether its content is kept, so that it can be read and, if it has failed, retried.")] bool HasContent,
     [property: Description("If it was sent to several addressees, the id of the whole message.")] string? ParentId,
     [property: Description("For such a whole message, the number of addressees in each state.")] Dictionary<string, int>? Parts,
-    [property: Description("Its value. Only for a single message, and while it is kept.")] JsonNode? Content = null,
+    [property: Description("Its value. Only for a single message or with `content`, and while it is kept.")] JsonNode? Content = null,
     [property: Description("In place of `content`, if the value is not JSON.")] string? ContentBase64 = null,
     [property: Description("Its headers, along with its value.")] Dictionary<string, string>? Headers = null,
     [property: Description("Its deduplication key, along with its value.")] string? DedupKey = null);
@@ -67,7 +69,15 @@ internal sealed record QueueUsageBody(
     [property: Description("The messages that wait for this peer's handlers, by sender.")] QueueDepthBody[] Incoming,
     [property: Description("The messages that this peer keeps for other members, by addressee.")] QueueDepthBody[] Custody,
     [property: Description("The limit for each of the three: storage.queue-bytes.")] long MaxBytes,
-    [property: Description("The topics whose messages are not getting through at this peer, oldest first.")] BlockedTopicBody[] Blocked);
+    [property: Description("The topics whose messages are not getting through at this peer, oldest first.")] BlockedTopicBody[] Blocked,
+    [property: Description("The senders whose messages need an operator at this peer.")] HeldBody[] Held);
+
+[Description("The messages of one sender that need an operator.")]
+internal sealed record HeldBody(
+    [property: Description("Its name, or its id if that is unknown.")] string Member,
+    [property: Description("Its id.")] string PeerId,
+    [property: Description("Those that are held because it is no longer a member.")] int Waiting,
+    [property: Description("Those that have failed here, and that it has not confirmed to have.")] int Failed);
 
 [Description("A topic whose durable messages are not getting through.")]
 internal sealed record BlockedTopicBody(
@@ -108,13 +118,14 @@ internal sealed record QueueStateBody(
     [property: Description("Its id.")] string MessageId,
     [property: Description("waiting, handled, rejected, expired, cancelled or dead.")] string State);
 
-[Description("Selects failed messages. Give exactly one of the first six fields.")]
+[Description("Selects failed messages. Give exactly one of the first seven fields.")]
 internal sealed record PurgeRequest(
     [property: Description("The id of one message.")] string? MessageId = null,
     [property: Description("Those to this name or id.")] string? To = null,
     [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Those of the work for this role.")] string? Role = null,
     [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
+    [property: Description("Instead, the incoming ones from this name or id, or with * from all.")] string? From = null,
     [property: Description("All of them.")] bool All = false,
     [property: Description("Narrows a selection: dead, rejected, expired, or failed for all three.")] string State = "dead",
     [property: Description("Narrows a selection to a topic or pattern.")] string? Topic = null);
@@ -122,13 +133,14 @@ internal sealed record PurgeRequest(
 [Description("The result of a purge.")]
 internal sealed record PurgedBody([property: Description("How many messages were deleted.")] int Purged);
 
-[Description("Selects failed messages. Give exactly one of the first six fields. The others apply only without `messageId`.")]
+[Description("Selects failed messages. Give exactly one of the first seven fields. The others apply only without `messageId`.")]
 internal sealed record RetryRequest(
     [property: Description("The id of one message.")] string? MessageId = null,
     [property: Description("Those to this name or id.")] string? To = null,
     [property: Description("Those of the work with this tag, as KEY=VALUE.")] string? Tag = null,
     [property: Description("Those of the work for this role.")] string? Role = null,
     [property: Description("Those of the work without a tag.")] bool AnyWorker = false,
+    [property: Description("Instead, the incoming ones from this name or id, or with * from all.")] string? From = null,
     [property: Description("All of them.")] bool All = false,
     [property: Description("dead, rejected, expired, or failed for all three.")] string State = "failed",
     [property: Description("A topic or pattern.")] string? Topic = null,

@@ -4,6 +4,11 @@ using System.Text.Json.Nodes;
 namespace PeerPigeon.AspNetCore;
 
 // The bodies of managed networks, for the OpenAPI document.
+internal static class RosterDescriptions
+{
+    public const string Force = "Whether to revoke an admin without comparing rosters first. That voids whatever it has signed that this peer lacks.";
+}
+
 [Description("A managed network as this peer knows it. Times are ms since the Unix epoch.")]
 internal sealed record RosterBody(
     [property: Description("This peer's state: waiting, member, refused or removed.")] string Admission,
@@ -12,6 +17,8 @@ internal sealed record RosterBody(
     [property: Description("All members, online or not, including this peer.")] RosterMemberBody[] Members,
     [property: Description("The invitations that can still be used.")] InvitationBody[] Invitations,
     [property: Description("The policy; null if there is none.")] JsonNode? Policy,
+    [property: Description("At an admin, what needs its attention, each with the remedy.")] string[] Problems,
+    [property: Description("The void admissions, role changes, removals and policies that await a repair.")] StatementBody[] Voided,
     [property: Description("The statements in their order of arrival; null without `history`.")] StatementBody[]? History);
 
 [Description("A member of the roster.")]
@@ -21,7 +28,8 @@ internal sealed record RosterMemberBody(
     [property: Description("Its roles.")] string[] Roles,
     [property: Description("The admin that admitted it, or `the recovery key`.")] string AdmittedBy,
     [property: Description("When, by that admin's clock.")] long AdmittedAt,
-    [property: Description("Whether it shares its name or invitation with another member.")] bool Conflict,
+    [property: Description("Whether it is cloned, or shares its name or invitation with another member.")] bool Conflict,
+    [property: Description("Whether this peer has seen two processes take turns with its key in the last hours.")] bool Cloned,
     [property: Description("Whether it has confirmed the latest roster; null unless an admin has polled.")] bool? HasLatestRoster);
 
 [Description("An open invitation, without its secret.")]
@@ -49,10 +57,14 @@ internal sealed record InviteRequest(
     [property: Description("The newcomer's name: one token of a topic.")] string Name,
     [property: Description("Its roles.")] string[]? Roles = null,
     [property: Description("How long it can be used, up to 365 days.")] int ExpiresInSeconds = 86_400,
-    [property: Description("Whether to remove the member that has the name. Without roles, the newcomer gets that member's.")] bool Replace = false);
+    [property: Description("Whether to remove the member that has the name. Without roles, the newcomer gets that member's.")] bool Replace = false,
+    [property: Description(RosterDescriptions.Force)] bool Force = false,
+    [property: Description("Whether to include this admin's hub token, which stays valid after the invitation.")] bool IncludeHubToken = false);
 
 [Description("An invitation that was issued.")]
-internal sealed record InvitedBody([property: Description("One line of text. Keep it secret.")] string Invitation);
+internal sealed record InvitedBody(
+    [property: Description("One line of text. Keep it secret.")] string Invitation,
+    [property: Description("For a replacement, its consequences; otherwise null.")] string? Notice);
 
 [Description("Selects open invitations.")]
 internal sealed record WithdrawRequest([property: Description("An invitation's id, or the name that it gives.")] string Invitation);
@@ -60,15 +72,46 @@ internal sealed record WithdrawRequest([property: Description("An invitation's i
 [Description("A member's new roles.")]
 internal sealed record RolesRequest(
     [property: Description("A name or id.")] string Member,
-    [property: Description("All of its roles; may be empty.")] string[] Roles);
+    [property: Description("All of its roles; may be empty.")] string[] Roles,
+    [property: Description(RosterDescriptions.Force)] bool Force = false);
 
 [Description("Selects a member.")]
-internal sealed record RemoveRequest([property: Description("A name or id.")] string Member);
+internal sealed record RemoveRequest(
+    [property: Description("A name or id.")] string Member,
+    [property: Description(RosterDescriptions.Force)] bool Force = false);
 
-[Description("A new policy. Give exactly one field.")]
+[Description("Selects a removed member.")]
+internal sealed record FormerMemberRequest([property: Description("Its former name, or its id.")] string Member);
+
+[Description("Selects void statements. Give one of the first two fields.")]
+internal sealed record RepairRequest(
+    [property: Description("Ids from the roster's `voided`.")] string[]? Statements = null,
+    [property: Description("All of them. After a theft, that includes the thief's.")] bool All = false,
+    [property: Description("Whether to leave them void, and only end their report.")] bool Dismiss = false);
+
+[Description("The result of a repair.")]
+internal sealed record RepairedBody(
+    [property: Description("The number of statements.")] int Revision,
+    [property: Description("The void statements that were chosen.")] StatementBody[] Statements);
+
+[Description("A new policy. Give exactly one of the first three fields.")]
 internal sealed record PolicyRequest(
     [property: Description("An object with `roles`.")] JsonNode? Policy = null,
-    [property: Description("Ends the policy, so that every member may do everything except administer.")] bool Clear = false);
+    [property: Description("Ends the policy, so that every member may do everything except administer.")] bool Clear = false,
+    [property: Description("Returns to the previous policy.")] bool Revert = false,
+    [property: Description("Whether to change nothing, and only show the result.")] bool DryRun = false);
+
+[Description("The effect of a new policy.")]
+internal sealed record PolicyChangedBody(
+    [property: Description("The number of statements.")] int Revision,
+    [property: Description("The new policy; null for none.")] JsonNode? Policy,
+    [property: Description("The rules of the policy before it that members no longer have in full.")] LostRightBody[] Losses);
+
+[Description("A rule that members lose in whole or in part.")]
+internal sealed record LostRightBody(
+    [property: Description("publish, subscribe, call, serve, read, write or use.")] string Action,
+    [property: Description("The topics, buckets or feature.")] string Subject,
+    [property: Description("Their names.")] string[] Members);
 
 [Description("The result of a change of the roster.")]
 internal sealed record RevisionBody([property: Description("The number of statements.")] int Revision);

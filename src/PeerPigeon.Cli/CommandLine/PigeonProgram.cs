@@ -32,6 +32,7 @@ internal static class PigeonProgram
         ("connect", ConnectCommand.Create), ("backup", BackupCommand.Create), ("restore", BackupCommand.CreateRestore),
         ("init", InitCommand.Create), ("invite", InviteCommand.Create), ("roles", MemberCommands.CreateRoles), ("policy", PolicyCommand.Create),
         ("remove", MemberCommands.CreateRemove), ("roster", MemberCommands.CreateRoster), ("recover", InitCommand.CreateRecover),
+        ("repair", RepairCommand.Create),
         ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), (ClientsVerb.Name, ClientsCommand.Create),
         ("bench", BenchCommand.Create), ("doctor", DoctorCommand.Create),
     ];

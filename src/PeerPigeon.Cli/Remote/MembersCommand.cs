@@ -32,7 +32,7 @@ internal static class MembersCommand
             [
                 "The whole roster is listed, with roles and who admitted each member. The path can also be self or offline.",
                 "At an admin, roster is latest if the member has confirmed every statement, and otherwise not seen.",
-                "With --json these are roles, admittedBy, admittedAt, conflict and hasLatestRoster.",
+                "With --json these are roles, admittedBy, admittedAt, conflict, cloned and hasLatestRoster.",
             ]),
             ("On a leaf", ["Only the servers and the members that the leaf has used are listed. Ask a server for the whole network."]),
             ("With --json",
@@ -58,14 +58,16 @@ internal static class MembersCommand
         }
 
         MemberCommands.WriteList(
-            await AddRosterAsync(node, members, search), "member-listed", empty, [.. columns[..2], "roles", "admitted by", "roster", .. columns[2..]],
+            await AddRosterAsync(node, members, search, env.Error), "member-listed", empty, [.. columns[..2], "roles", "admitted by", "roster", .. columns[2..]],
             member => [.. Row(member, env.Time)[..2], .. RosterColumns(member), .. Row(member, env.Time)[2..]], parsed, env);
     }
 
     // The roster also has the members that are offline, and the node itself.
-    private static async Task<JObject[]> AddRosterAsync(NodeClient node, JObject[] online, string search)
+    private static async Task<JObject[]> AddRosterAsync(NodeClient node, JObject[] online, string search, TextWriter warnings)
     {
         JObject roster = await node.GetAsync("api/roster?poll=true", ("members", JTokenType.Array));
+        foreach (JToken problem in roster["problems"] as JArray ?? [])
+            await warnings.WriteLineAsync($"pigeon members: warning: {NodeJson.Text(problem)}");
         ILookup<PeerId?, JObject> matching = online.ToLookup(member => NodeJson.Peer(member["peerId"]));
         ILookup<PeerId?, JObject> all = search.Length == 0 ? matching
             : NodeJson.Objects((await node.GetAsync("api/members"))["members"]).ToLookup(member => NodeJson.Peer(member["peerId"]));
@@ -86,7 +88,7 @@ internal static class MembersCommand
 
     private static string[] RosterColumns(JObject member) =>
     [
-        MemberCommands.RolesOf(member) + (NodeJson.Flag(member["conflict"]) ? " (conflict)" : ""),
+        MemberCommands.RolesOf(member) + (NodeJson.Flag(member["cloned"]) ? " (cloned)" : NodeJson.Flag(member["conflict"]) ? " (conflict)" : ""),
         NodeJson.Text(member["admittedBy"]),
         member["hasLatestRoster"] is JValue { Value: bool hasLatest } ? hasLatest ? "latest" : "not seen" : "-",
     ];

@@ -3,11 +3,12 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Roster;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The subcommands that change the queue: add, cancel, retry and purge.
+// The subcommands that change the queue: add, cancel, retry, purge, release and discard.
 internal static partial class QueueCommand
 {
     private const int DefaultExpirySeconds = 86_400;
@@ -82,14 +83,21 @@ internal static partial class QueueCommand
             ["pigeon queue cancel ID"], ["One message-changed line for each: messageId, state."]),
         NodeVerb.Sub(
             "queue", "retry", "Enqueue dead, rejected or expired messages again, in order: by id, those of one addressee, or all.", env, RetryAsync,
-            [FailedIds], [Member, Tag, Role, AnyWorker, All, RetriedState, OfTopic, NewExpiresIn, NoExpiry],
+            [FailedIds], [Member, Tag, Role, AnyWorker, All, Incoming, From, RetriedState, OfTopic, NewExpiresIn, NoExpiry],
             ["pigeon queue retry ID", "pigeon queue retry --all --topic sales --expires-in 604800"],
             ["One message-changed line for each id: messageId, state. For a selection, one retried line: count."]),
         NodeVerb.Sub(
             "queue", "purge", "Delete failed messages: by id, those of one addressee, or all.", env, PurgeAsync, [FailedIds],
-            [Member, Tag, Role, AnyWorker, All, PurgedState, OfTopic],
+            [Member, Tag, Role, AnyWorker, All, Incoming, From, PurgedState, OfTopic],
             ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all --state expired"], ["One purged line: count."]),
+        DecisionVerb("release", "At an admin, let all members deliver the messages that they hold from a removed member.", "released", env),
+        DecisionVerb("discard", "At an admin, make all members erase the messages that they hold from a removed member.", "discarded", env),
     ];
+
+    private static Verb DecisionVerb(string name, string description, string done, CliEnvironment env) => NodeVerb.Sub(
+        "queue", name, description, env,
+        (node, parsed, _) => MemberCommands.ChangeAsync(node, name, new() { ["member"] = parsed.GetValue(MemberCommands.Member) }, done, parsed, env),
+        [MemberCommands.Member], [], [$"pigeon queue {name} shop-31"], MemberCommands.ChangeOutput);
 
     private static async Task AddAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
@@ -179,11 +187,11 @@ internal static partial class QueueCommand
     private static (string[] Ids, JObject Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime)
     {
         string[] ids = parsed.GetValue(FailedIds) ?? [];
-        JObject selection = ReadAddressee(verb, parsed);
+        JObject selection = ReadSelection(verb, parsed);
         if (parsed.GetValue(All))
             selection["all"] = true;
         if (selection.Count != (ids.Length == 0 ? 1 : 0))
-            throw Usage.Error(verb, "give either ids, or one of --to, --tag, --any-worker and --all");
+            throw Usage.Error(verb, "give either ids, or one of --to, --tag, --any-worker, --incoming, --from and --all");
         if (parsed.GetValue(stateOption) is { } state)
             selection["state"] = state;
         if (parsed.GetValue(OfTopic) is { } topic)

@@ -12,7 +12,7 @@ namespace PeerPigeon.Cli.Remote;
 internal static partial class QueueCommand
 {
     private const string MessageFields =
-        "messageId, to, addressee, topic, state, attempts, reason, worker, bytes, copies, hasContent, parentId, parts, "
+        "messageId, to, addressee, from, sender, topic, state, attempts, reason, worker, bytes, copies, hasContent, parentId, parts, "
         + "and enqueuedAt, expiresAt and finishedAt (ms since 1970).";
 
     private static readonly Argument<string> Id = new("ID") { Description = "The id of the message, as pigeon queue add or list shows it" };
@@ -23,6 +23,15 @@ internal static partial class QueueCommand
     private static readonly Option<string?> Tag = new("--tag") { Description = "The work queue of members with this tag", HelpName = "KEY=VALUE" };
 
     private static readonly Option<bool> AnyWorker = new("--any-worker") { Description = "The work queue of all members that handle the topic" };
+
+    private static readonly Option<bool> Incoming = new("--incoming")
+    {
+        Description = "The incoming messages that need an operator instead, because their sender was removed or may have lost them",
+    };
+
+    private static readonly Option<string?> From = new("--from") { Description = "The same for one sender", HelpName = "NAME" };
+
+    private static readonly Option<bool> Content = new("--content") { Description = "With --json, add the contents, as for an export" };
 
     private static readonly Option<string?> State = StateOption();
 
@@ -46,7 +55,8 @@ internal static partial class QueueCommand
             NodeUrl.Json,
             NodeVerb.Sub(
                 "queue", "list", "List waiting messages, failed messages and recently finished messages, oldest first.", env, ListAsync, [],
-                [Member, Tag, Role, AnyWorker, State, Parent, Limit], ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json"],
+                [Member, Tag, Role, AnyWorker, Incoming, From, State, Parent, Limit, Content],
+                ["pigeon queue list --to edge-1", "pigeon queue list --state dead --json", "pigeon queue list --content --json > unsent.jsonl"],
                 ["One message-listed line for each:", MessageFields]),
             NodeVerb.Sub(
                 "queue", "show", "Show one message with its content, or wait for its outcome.", env, ShowAsync, [Id], [Wait],
@@ -63,8 +73,9 @@ internal static partial class QueueCommand
                 "incoming  the messages that wait for this peer's handlers, by sender",
                 "custody   the messages that this peer keeps for other members, by addressee",
                 "blocked   the topics whose messages are not getting through at this peer, if there are any",
+                "held      the senders whose messages need an operator at this peer, if there are any",
             ]),
-            ("With --json", ["One queue-usage line: outgoing, incoming, custody, blocked and maxBytes, as in GET /api/queue."]));
+            ("With --json", ["One queue-usage line: outgoing, incoming, custody, blocked, held and maxBytes, as in GET /api/queue."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("queue", parsed, env, node => SummarizeAsync(node, parsed, env)));
         return verb;
     }
@@ -91,6 +102,13 @@ internal static partial class QueueCommand
             ]));
         }
 
+        if (NodeJson.Objects(usage["held"]).ToArray() is [_, ..] held)
+        {
+            env.Out.WriteLine("held:");
+            WriteTable(env, ["sender", "id", "waiting", "failed"], held.Select(row => (string[])
+                [NodeJson.Text(row["member"]), NodeJson.Text(row["peerId"]), $"{Count(row, "waiting")}", $"{Count(row, "failed")}"]));
+        }
+
         void WritePart(string part, string role, params string[] outcomes)
         {
             JObject[] rows = [.. NodeJson.Objects(usage[part])];
@@ -109,7 +127,9 @@ internal static partial class QueueCommand
     // Each page is printed as it arrives, so a long backlog needs no more memory than a short one.
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject filter = ReadAddressee("queue list", parsed);
+        JObject filter = ReadSelection("queue list", parsed);
+        if (parsed.GetValue(Content))
+            filter["content"] = parsed.GetValue(NodeUrl.Json) ? true : throw Usage.Error("queue list", "--content needs --json");
         if (parsed.GetValue(State) is { } state)
             filter["state"] = state;
         if (parsed.GetValue(Parent) is { } parent)
@@ -190,6 +210,15 @@ internal static partial class QueueCommand
         return fields.Count <= 1 ? fields : throw Usage.Error(verb, "give only one of --to, --tag, --role and --any-worker");
     }
 
+    /// <summary>The same, or the field <c>from</c>.</summary>
+    private static JObject ReadSelection(string verb, ParseResult parsed)
+    {
+        JObject fields = ReadAddressee(verb, parsed);
+        if ((parsed.GetValue(From) ?? (parsed.GetValue(Incoming) ? "*" : null)) is { } sender)
+            fields["from"] = fields.Count == 0 ? sender : throw Usage.Error(verb, "--incoming and --from take no addressee");
+        return fields;
+    }
+
     private static void WriteMessages(JObject[] messages, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
@@ -200,9 +229,10 @@ internal static partial class QueueCommand
         }
 
         long now = env.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        WriteTable(env, ["id", "addressee", "topic", "state", "attempts", "age", "reason"], messages.Select(message => (string[])
+        string other = messages is [var first, ..] && NodeJson.Raw(first["sender"]) is not null ? "sender" : "addressee";
+        WriteTable(env, ["id", other, "topic", "state", "attempts", "age", "reason"], messages.Select(message => (string[])
         [
-            NodeJson.Text(message["messageId"]), NodeJson.Text(message["addressee"]), NodeJson.Text(message["topic"]),
+            NodeJson.Text(message["messageId"]), NodeJson.Text(message[other]), NodeJson.Text(message["topic"]),
             NodeJson.Text(message["state"]),
             $"{Count(message, "attempts")}", Duration(now - NodeJson.Number(message["enqueuedAt"])), NodeJson.Text(message["reason"]),
         ]));

@@ -74,16 +74,21 @@ internal static class InitCommand
     {
         Verb verb = new("recover", "Make a member an admin with the recovery key, and overrule another admin.")
         {
-            MemberState, RecoveryKey, Remove, LastValid,
+            MemberState, RecoveryKey, Remove, LastValid, MemberCommands.Force,
         };
         verb.Sections =
         [
             ("Examples",
             [
                 "pigeon recover --state shop --recovery-key recovery.key      (all admins are lost)",
-                "pigeon recover --state office --recovery-key recovery.key --remove laptop",
+                "pigeon recover --state office --recovery-key recovery.key --remove laptop      (it is broken)",
+                "pigeon recover --state office --recovery-key recovery.key --remove laptop --force      (it is stolen)",
             ]),
-            ("Afterwards", ["Start that member. The change spreads from there."]),
+            ("Afterwards",
+            [
+                "Start that member. The change spreads from there.",
+                "Without --force or --last-valid, it signs the removal once it has compared its roster with another member.",
+            ]),
             HelpWithSections.Exits,
         ];
         verb.SetAction(parsed => Guard("recover", () => Recover(parsed, env)));
@@ -142,12 +147,14 @@ internal static class InitCommand
     private static void Recover(ParseResult parsed, CliEnvironment env)
     {
         string? admin = parsed.GetValue(Remove);
-        if (admin is null && parsed.GetValue(LastValid) is not null)
-            throw Usage.Error("recover", "--last-valid requires --remove ADMIN");
-        MeshRoster.Recover(
+        if (admin is null && (parsed.GetValue(LastValid) is not null || parsed.GetValue(MemberCommands.Force)))
+            throw Usage.Error("recover", "--last-valid and --force require --remove ADMIN");
+        bool isComplete = MeshRoster.Recover(
             parsed.GetValue(MemberState)!, parsed.GetValue(RecoveryKey)!.FullName, admin is null ? default(To?) : To.Parse(admin),
-            parsed.GetValue(LastValid));
-        env.Out.WriteLine(Printable.Of(
-            $"this member is an admin{(admin is null ? "" : $", and '{admin}' is removed")}; start it to tell the others, and move the key offline again"));
+            parsed.GetValue(LastValid), parsed.GetValue(MemberCommands.Force));
+        env.Out.WriteLine(Printable.Of(isComplete
+            ? $"this member is an admin{(admin is null ? "" : $", and '{admin}' is removed")}; start it to tell the others, and move the key offline again"
+            : $"this member is an admin; start it, and it removes '{admin}' once it has compared its roster with another member. Until then "
+                + $"{RosterFiles.RecoveryName} in its state directory has a copy of the key; deleting that file cancels the removal"));
     }
 }

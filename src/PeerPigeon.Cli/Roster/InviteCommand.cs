@@ -17,7 +17,12 @@ internal static class InviteCommand
 
     private static readonly Option<bool> Replace = new("--replace")
     {
-        Description = "Remove the member that has this name; without --role, the newcomer gets its roles",
+        Description = "Remove the member that has this name at once; without --role, the newcomer gets its roles",
+    };
+
+    private static readonly Option<bool> IncludeHubToken = new("--include-hub-token")
+    {
+        Description = "Put this admin's hub token into the invitation; it stays valid after the invitation",
     };
 
     private static readonly Option<bool> List = new("--list") { Description = "List the open invitations instead" };
@@ -32,7 +37,7 @@ internal static class InviteCommand
     {
         Verb verb = new("invite", "Print an invitation to a managed network, or list or withdraw them.")
         {
-            Name, MemberCommands.Roles, ExpiresIn, Replace, List, Withdraw, NodeUrl.Option, NodeUrl.Json,
+            Name, MemberCommands.Roles, ExpiresIn, Replace, MemberCommands.Force, IncludeHubToken, List, Withdraw, NodeUrl.Option, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
             [
@@ -45,12 +50,12 @@ internal static class InviteCommand
                 "The first peer to use the invitation becomes that member, so send it as you would a password.",
                 "The node must be running when it is used. It needs the role admin, and --http-token-file.",
             ]),
-            ("With --json", ["One invited line: invitation. With --list, invitation-listed lines: id, name, roles, issuedBy and expiresAt."]));
+            ("With --json", ["One invited line: invitation, notice. With --list, invitation-listed lines: id, name, roles, issuedBy and expiresAt."]));
         verb.SetAction((parsed, _) =>
         {
             bool isIssuing = parsed.GetValue(Name) is not null, lists = parsed.GetValue(List), withdraws = parsed.GetValue(Withdraw) is not null;
             bool hasDetails = parsed.GetResult(MemberCommands.Roles) is not null || parsed.GetValue(ExpiresIn) is not null
-                || parsed.GetValue(Replace);
+                || parsed.GetValue(Replace) || parsed.GetValue(MemberCommands.Force) || parsed.GetValue(IncludeHubToken);
             if ((isIssuing, lists, withdraws) is not ((true, false, false) or (false, true, false) or (false, false, true))
                 || (hasDetails && !isIssuing))
                 throw Usage.Error("invite", "give --name NAME with its options, or --list, or --withdraw NAME");
@@ -70,12 +75,15 @@ internal static class InviteCommand
             ["expiresInSeconds"] = parsed.GetValue(ExpiresIn),
             ["replace"] = parsed.GetValue(Replace),
         };
+        MemberCommands.WithFlags(request, parsed, (MemberCommands.Force, "force"), (IncludeHubToken, "includeHubToken"));
         await MemberCommands.WarnOfUnknownRolesAsync("invite", node, parsed, env);
         JObject invited = await node.PostAsync("api/roster/invite", request, ("invitation", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
             env.WriteEvent("invited", invited);
         else
             env.Out.WriteLine(NodeJson.Text(invited["invitation"]));
+        if (NodeJson.Raw(invited["notice"]) is not null)
+            await env.Error.WriteLineAsync($"pigeon invite: {NodeJson.Text(invited["notice"])}");
     }
 
     private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

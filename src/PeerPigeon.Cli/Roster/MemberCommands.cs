@@ -22,32 +22,49 @@ internal static class MemberCommands
 
     public static readonly Argument<string> Member = new("MEMBER") { Description = "A member's name or full id" };
 
-    private static readonly string[] ChangeOutput = ["One roster-changed line: revision, the number of statements."];
+    public static readonly Option<bool> Force = new("--force")
+    {
+        Description = "Revoke an admin without comparing rosters first, as after a theft; this voids what it has signed that this member lacks",
+    };
+
+    public static readonly string[] ChangeOutput = ["One roster-changed line: revision, the number of statements."];
+
     private static readonly Option<bool> NoRoles = new("--none") { Description = "Take all roles away" };
     private static readonly Option<string?> State = CliOptions.Directory("--state", "Read the state directory of a stopped member instead of a node");
 
     public static Command CreateRemove(CliEnvironment env)
     {
-        Verb verb = new("remove", "Remove a member from a managed network for good, and change the message key.") { Member, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("remove", "Remove a member from a managed network for good, and change the message key.")
+        {
+            Member, Force, NodeUrl.Option, NodeUrl.Json,
+        };
         verb.Sections = NodeVerb.Help(
             ["pigeon remove shop-31 --node http://127.0.0.1:8080"],
-            ("Afterwards", ["pigeon members shows who has not learned it yet. For a stolen admin, repeat it with pigeon recover --remove."]),
+            ("Afterwards",
+            [
+                "pigeon members shows who has not learned it yet. For a stolen admin, repeat it with pigeon recover --remove.",
+                "Other members hold its stored durable messages until pigeon queue release or pigeon queue discard.",
+            ]),
             ("With --json", ChangeOutput));
-        verb.SetAction((parsed, _) => NodeVerb.RunAsync(
-            "remove", parsed, env, node => ChangeAsync(node, "remove", new() { ["member"] = parsed.GetValue(Member) }, "removed", parsed, env)));
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("remove", parsed, env, async node =>
+        {
+            await ChangeAsync(node, "remove", WithFlags(new() { ["member"] = parsed.GetValue(Member) }, parsed, (Force, "force")), "removed", parsed, env);
+            await env.Error.WriteLineAsync(
+                "pigeon remove: other members hold the durable messages that they have stored from it, until pigeon queue release or discard");
+        }));
         return verb;
     }
 
     public static Command CreateRoles(CliEnvironment env)
     {
-        Verb verb = new("roles", "Replace the roles of a member of a managed network.") { Member, Roles, NoRoles, NodeUrl.Option, NodeUrl.Json };
+        Verb verb = new("roles", "Replace the roles of a member of a managed network.") { Member, Roles, NoRoles, Force, NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(["pigeon roles shop-31 --role shop --role pilot", "pigeon roles shop-31 --none"], ("With --json", ChangeOutput));
         verb.SetAction((parsed, _) =>
         {
             string[] roles = parsed.GetValue(Roles) ?? [];
             if (roles.Length == 0 != parsed.GetValue(NoRoles))
                 throw Usage.Error("roles", "give either --role ROLE for each role that the member is to have, or --none");
-            JObject request = new() { ["member"] = parsed.GetValue(Member), ["roles"] = new JArray(roles) };
+            JObject request = WithFlags(new() { ["member"] = parsed.GetValue(Member), ["roles"] = new JArray(roles) }, parsed, (Force, "force"));
             return NodeVerb.RunAsync("roles", parsed, env, async node =>
             {
                 await WarnOfUnknownRolesAsync("roles", node, parsed, env);
@@ -69,6 +86,14 @@ internal static class MemberCommands
             : NodeVerb.RunAsync("roster", parsed, env, async node => WriteHistory(
                 [.. NodeJson.Objects((await node.GetAsync("api/roster?history=true", ("history", JTokenType.Array)))["history"])], parsed, env)));
         return verb;
+    }
+
+    /// <summary>Adds the flags that are set. The others are left out, because older nodes refuse fields that they do not know.</summary>
+    public static JObject WithFlags(JObject request, ParseResult parsed, params (Option<bool> Option, string Field)[] flags)
+    {
+        foreach ((_, string field) in flags.Where(flag => parsed.GetValue(flag.Option)))
+            request[field] = true;
+        return request;
     }
 
     /// <summary>Sends a change to an admin, and reports that it is done.</summary>
@@ -117,8 +142,11 @@ internal static class MemberCommands
         ? DateTimeOffset.FromUnixTimeMilliseconds(time).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)
         : "-";
 
-    private static void WriteHistory(JObject[] statements, ParseResult parsed, CliEnvironment env) => WriteList(
-        statements, "statement", "the roster has not arrived yet", ["statement", "time", "change"],
+    public static void WriteStatements(JObject[] statements, string empty, ParseResult parsed, CliEnvironment env) => WriteList(
+        statements, "statement", empty, ["statement", "time", "change"],
         one => [NodeJson.Text(one["id"]), Time(one["time"]), NodeJson.Text(one["description"]) + (NodeJson.Flag(one["void"]) ? " (void)" : "")],
         parsed, env);
+
+    private static void WriteHistory(JObject[] statements, ParseResult parsed, CliEnvironment env) =>
+        WriteStatements(statements, "the roster has not arrived yet", parsed, env);
 }

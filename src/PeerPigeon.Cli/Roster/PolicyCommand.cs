@@ -12,7 +12,12 @@ namespace PeerPigeon.Cli.Roster;
 /// <summary><c>pigeon policy</c>: sets, shows and explains the policy of a managed network.</summary>
 internal static class PolicyCommand
 {
-    private static readonly string[] ChangeOutput = ["One roster-changed line: revision, the number of statements."];
+    private const int MaxNames = 8;
+
+    private static readonly string[] ChangeOutput =
+        ["One roster-changed line, or with --dry-run policy-preview: revision, policy, and losses with action, subject and members."];
+
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show who would lose which rights" };
     private static readonly Argument<FileInfo?> File = CliOptions.FileArgument("FILE", "The policy as JSON");
     private static readonly Argument<string> Action = new("ACTION") { Description = "publish, subscribe, call, serve, read, write or use" };
     private static readonly Argument<string> Subject = new("SUBJECT") { Description = "The topic, bucket or feature" };
@@ -22,7 +27,7 @@ internal static class PolicyCommand
         Verb verb = new("policy", "Set, show and explain what the roles of a managed network may do.")
         {
             NodeVerb.Sub(
-                "policy", "set", "Validate a policy, and put it in force.", env, SetAsync, [File], [],
+                "policy", "set", "Validate a policy, put it in force, and show who loses which rights.", env, SetAsync, [File], [DryRun],
                 ["pigeon policy set policy.json --node http://127.0.0.1:8080"], ChangeOutput,
                 ("Format",
                 [
@@ -38,8 +43,12 @@ internal static class PolicyCommand
                 ["One decision line: allowed and reason."]),
             NodeVerb.Sub(
                 "policy", "clear", "End the policy, so that every member may do everything except administer.", env,
-                (node, parsed, _) => MemberCommands.ChangeAsync(node, "policy", new() { ["clear"] = true }, "policy cleared", parsed, env), [], [],
+                (node, parsed, _) => ChangeAsync(node, new() { ["clear"] = true }, "policy cleared", parsed, env), [], [],
                 ["pigeon policy clear"], ChangeOutput),
+            NodeVerb.Sub(
+                "policy", "revert", "Return to the previous policy. A second revert undoes the first.", env,
+                (node, parsed, _) => ChangeAsync(node, new() { ["revert"] = true }, "policy reverted", parsed, env), [], [DryRun],
+                ["pigeon policy revert"], ChangeOutput),
         };
         verb.Sections = NodeVerb.Help(["pigeon policy set policy.json --node http://127.0.0.1:8080", "pigeon policy check shop-31 write config"]);
         return verb;
@@ -50,7 +59,35 @@ internal static class PolicyCommand
         FileInfo file = parsed.GetValue(File)!;
         string text = SecretFile.Read("policy set", "FILE", file);
         string policy = NodeVerb.Validate("policy set", () => RosterAdministration.Compact(text));
-        return MemberCommands.ChangeAsync(node, "policy", new() { ["policy"] = new JRaw(policy) }, "policy set", parsed, env);
+        return ChangeAsync(node, new() { ["policy"] = new JRaw(policy) }, "policy set", parsed, env);
+    }
+
+    private static async Task ChangeAsync(NodeClient node, JObject request, string done, ParseResult parsed, CliEnvironment env)
+    {
+        bool isDryRun = MemberCommands.WithFlags(request, parsed, (DryRun, "dryRun")).ContainsKey("dryRun");
+        JObject result = await node.PostAsync("api/roster/policy", request, ("revision", JTokenType.Integer));
+        if (parsed.GetValue(NodeUrl.Json))
+        {
+            env.WriteEvent(isDryRun ? "policy-preview" : "roster-changed", result);
+            return;
+        }
+
+        env.Out.WriteLine(isDryRun ? "nothing was changed" : done);
+        JObject[] losses = [.. NodeJson.Objects(result["losses"])];
+        foreach (JObject loss in losses)
+        {
+            string[] names = [.. (loss["members"] as JArray ?? []).Select(NodeJson.Text)];
+            env.Out.WriteLine(
+                $"{NodeJson.Text(loss["action"])} {NodeJson.Text(loss["subject"])} {(isDryRun ? "would be" : "is")} lost by "
+                + $"{string.Join(", ", names.Take(MaxNames))}{(names.Length > MaxNames ? $" and {names.Length - MaxNames} more" : "")}");
+        }
+
+        if (losses.Length > 0 && !isDryRun)
+            env.Out.WriteLine("pigeon policy revert undoes this");
+        else if (request.ContainsKey("revert") && result["policy"] is not JObject)
+            env.Out.WriteLine("there was no policy before, so every member may do everything except administer");
+        else if (isDryRun && losses.Length == 0)
+            env.Out.WriteLine("no member would lose a right");
     }
 
     private static async Task ShowAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

@@ -82,6 +82,7 @@ internal sealed class Roster
 
         Policy = policy is null ? null : IsValid(policy) ? policy.Policy : AccessPolicy.DenyAll;
         AddMembers(graph, revocations, disputed);
+        (HasRevocations, Former) = (graph.Epoch > 0, new(graph, this));
     }
 
     /// <summary>The number of statements.</summary>
@@ -89,6 +90,10 @@ internal sealed class Roster
 
     /// <inheritdoc cref="StatementGraph.EpochDigest" />
     public byte[] EpochBytes { get; } = new byte[16];
+
+    public bool HasRevocations { get; }
+
+    public FormerMembers Former { get; }
 
     /// <summary>Null if there is none, and every member may do everything except administer.</summary>
     public AccessPolicy? Policy { get; }

@@ -35,6 +35,10 @@ internal sealed class OutboxBatch(IReadOnlyList<OutboxMessage> rows, bool follow
                     return;
                 using Activity? span = options.StartSpan();
                 ((To to, bool isForAll), CallOptions call) = (StoredAddressee.Parse(row.Addressee), options.ToCallOptions(row, network));
+
+                // The row that accepts the new id of a name waits behind the one that the change has stopped.
+                if (row.Error?.StartsWith(MeshErrors.NameChanged, StringComparison.Ordinal) == true)
+                    call = call with { AcceptChangedId = rows.Any(later => StoredOptions.Parse(later.Options).AcceptChangedId) };
                 EnqueuedMessage sent = await (isForAll
                     ? mesh.EnqueueAllAsync(to, row.Topic, row.Payload, Timeout.InfiniteTimeSpan, call, cancel)
                     : mesh.EnqueueAsync(to, row.Topic, row.Payload, Timeout.InfiniteTimeSpan, call, cancel));

@@ -41,13 +41,16 @@ internal abstract record RosterMessage
                 fields.ReadBlock()),
             2 => new Batch(ReadBlocks(ref fields, MaxItems), ReadBlocks(ref fields, MaxItems), fields.ReadFlag()),
             3 => new Ready(),
-            4 => new Removed(fields.ReadBlock()),
+            4 => new Removed(fields.ReadBlock()) { Grants = fields.Remaining.IsEmpty ? [] : ReadBlocks(ref fields, MaxCredential) },
             5 => new Redeem(StatementId.Read(ref fields), fields.ReadText(ProtocolLimits.MaxKeyLength), fields.ReadBlock(), fields.ReadBlock()),
             6 => new Verdict(
                 fields.ReadPeer(), (RedemptionOutcome)fields.ReadNumber(byte.MaxValue), fields.ReadText(ProtocolLimits.MaxKeyLength),
                 fields.ReadBlock()),
             7 => new Poll(StatementId.ReadList(ref fields), fields.ReadCount()),
             8 => new Seen(fields.ReadCount()),
+            9 => new Behind(StatementId.ReadList(ref fields), fields.ReadCount()),
+            10 => new Update(
+                fields.ReadText(ProtocolLimits.MaxKeyLength), [.. fields.ReadText(MaxItems).Split(' ')], fields.ReadCount(), fields.ReadBlock()),
             _ => null,
         };
         return fields.HasFailed ? null : message;
@@ -131,13 +134,17 @@ internal abstract record RosterMessage
         private protected override void Write(ArrayBufferWriter<byte> output) => output.WriteNumber(3);
     }
 
-    /// <summary>Shows a former member the statement that removed it.</summary>
+    /// <summary>Shows a former member the statement that removed it, or a newcomer the one that revoked its issuer.</summary>
     public sealed record Removed(ReadOnlyMemory<byte> Statement) : RosterMessage
     {
+        /// <summary>The grant of its author, followed by the grants behind that. Version 0.4.0 neither sends nor reads them.</summary>
+        public ImmutableArray<ReadOnlyMemory<byte>> Grants { get; init; } = [];
+
         private protected override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(4);
             output.WriteBlock(Statement.Span);
+            Write(output, Grants);
         }
     }
 
@@ -193,6 +200,36 @@ internal abstract record RosterMessage
         {
             output.WriteNumber(8);
             output.WriteNumber(Revision);
+        }
+    }
+
+    /// <summary>Through a hub: the answer to a <see cref="Poll"/> whose statements the member lacks, or to an unfinished update.</summary>
+    /// <param name="Statements">Its latest statements, and earlier ones at growing distances.</param>
+    /// <param name="Next">That of the <see cref="Update"/>, or 0.</param>
+    public sealed record Behind(ImmutableArray<StatementId> Statements, int Next) : RosterMessage
+    {
+        private protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(9);
+            StatementId.Write(output, Statements);
+            output.WriteNumber(Next);
+        }
+    }
+
+    /// <summary>An admin's answer to <see cref="Behind"/>.</summary>
+    /// <param name="Key">Its public key.</param>
+    /// <param name="Capabilities">Its capabilities, so that the member can offer it a link.</param>
+    /// <param name="Next">The number of its statements that it has gone through.</param>
+    /// <param name="Encrypted">A <see cref="Batch"/> without keys.</param>
+    public sealed record Update(string Key, ImmutableArray<string> Capabilities, int Next, ReadOnlyMemory<byte> Encrypted) : RosterMessage
+    {
+        private protected override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(10);
+            output.WriteText(Key);
+            output.WriteText(string.Join(' ', Capabilities));
+            output.WriteNumber(Next);
+            output.WriteBlock(Encrypted.Span);
         }
     }
 }

@@ -34,6 +34,9 @@ internal sealed class ManagedFleet
 
     public IReadOnlyList<ManagedMember> All => _checkers.Members;
 
+    /// <summary>The members that are neither stolen nor retired.</summary>
+    public ManagedMember[] Honest => [.. All.Where(member => member is { IsRogue: false, IsRetired: false })];
+
     private Random Random => _world.Random;
 
     public static void Start(ManagedMember member)
@@ -56,6 +59,38 @@ internal sealed class ManagedFleet
         });
         _checkers.Members.Add(member);
         return member;
+    }
+
+    public ManagedMember Admit(ManagedMember admin, string name, string role, NodeType type) =>
+        Redeem(name, type, admin.Require(mesh => mesh.Roster.InviteAsync(name, [role])), isAdmin: role == "admin");
+
+    public ManagedMember Redeem(string name, NodeType type, string invitation, bool isAdmin = false)
+    {
+        ManagedMember member = Add(name, type, invitation);
+        member.IsAdmin = isAdmin;
+        Start(member);
+        member.Require(mesh => mesh.Roster.WaitUntilAdmittedAsync());
+        return member;
+    }
+
+    public void Retire(ManagedMember member)
+    {
+        Crash(member);
+        member.IsRetired = true;
+    }
+
+    public void Converge()
+    {
+        WaitUntil(() => RosterCheckers.FindDifference(Honest) is null);
+        string? difference = RosterCheckers.FindDifference(Honest);
+        _checkers.Expect(RosterCheckers.RostersConverge, difference is null, difference ?? "");
+    }
+
+    /// <summary>Gives up after 20 minutes.</summary>
+    public void WaitUntil(Func<bool> condition)
+    {
+        for (DateTimeOffset end = _world.Now + TimeSpan.FromMinutes(20); !condition() && _world.Now < end;)
+            _world.Advance(TimeSpan.FromSeconds(10));
     }
 
     public void Crash(ManagedMember member)

@@ -8,6 +8,8 @@ internal sealed class ManagedMember
 {
     public static readonly string[] Buckets = ["config", "vault", "stock"];
 
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(3);
+
     private readonly RosterCheckers _checkers;
 
     public ManagedMember(SimulatedWorld world, RosterCheckers checkers, MeshOptions options)
@@ -25,6 +27,9 @@ internal sealed class ManagedMember
 
     /// <summary>Whether it has been given the role admin.</summary>
     public bool IsAdmin { get; set; }
+
+    /// <summary>Whether it stays off.</summary>
+    public bool IsRetired { get; set; }
 
     public bool IsRogue => Peer.IgnoresRules;
 
@@ -44,7 +49,7 @@ internal sealed class ManagedMember
     {
         try
         {
-            World.Runtime.Run(() => call(Process.Mesh), TimeSpan.FromMinutes(3));
+            Require(call);
             return null;
         }
         catch (MeshException error)
@@ -52,6 +57,12 @@ internal sealed class ManagedMember
             return error;
         }
     }
+
+    /// <summary>Runs a call that has to succeed.</summary>
+    public void Require(Func<IPeerPigeonMesh, Task> call) => World.Runtime.Run(() => call(Process.Mesh), CallTimeout);
+
+    /// <inheritdoc cref="Require" />
+    public T Require<T>(Func<IPeerPigeonMesh, Task<T>> call) => World.Runtime.Run(() => call(Process.Mesh), CallTimeout);
 
     /// <summary>Starts a call whose outcome only the checkers judge.</summary>
     public void Begin(Func<IPeerPigeonMesh, Task> call)

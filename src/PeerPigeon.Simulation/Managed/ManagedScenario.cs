@@ -5,7 +5,8 @@ namespace PeerPigeon.Simulation;
 
 /// <summary>
 /// A managed network with two admins, under partitions, crashes, restored backups and wrong clocks. Two stolen members keep their keys and ignore
-/// the rules, and the admins remove them at about the same time. In some runs a third admin is stolen, and signs what it likes.
+/// the rules, and the admins remove them at about the same time. In some runs a third admin is stolen, and signs what it likes. A
+/// <see cref="CarelessAdmin"/> follows.
 /// </summary>
 internal sealed class ManagedScenario
 {
@@ -29,7 +30,7 @@ internal sealed class ManagedScenario
 
     private ManagedMember Office => _fleet.Office;
 
-    private ManagedMember[] Honest => [.. _fleet.All.Where(member => !member.IsRogue)];
+    private ManagedMember[] Honest => _fleet.Honest;
 
     private Random Random => _world.Random;
 
@@ -38,7 +39,14 @@ internal sealed class ManagedScenario
         scenario.SetUp(Math.Clamp(arguments.Nodes, 8, 64));
         scenario.Play();
         scenario.Recover();
-        return [("keyTests", scenario._checkers.KeyTests), ("stolenAdmins", scenario._thief is null ? 0 : 1)];
+        CarelessAdmin careless = new(scenario._world, scenario._fleet, scenario._checkers, scenario._workload, scenario._admins[1]);
+        careless.Play();
+        scenario.CheckMembers();
+        return
+        [
+            ("keyTests", scenario._checkers.KeyTests), ("stolenAdmins", scenario._thief is null ? 0 : 1),
+            ("storedMessages", careless.StoredMessages), ("repairs", careless.Repairs),
+        ];
     });
 
     /// <summary>Measures how long a removal takes to reach every member of a quiet network, and what it costs them.</summary>
@@ -67,20 +75,14 @@ internal sealed class ManagedScenario
             Fallbacks: 0, Returns: 0, findings.Before);
     }
 
-    private static void Require(MeshException? error)
-    {
-        if (error is not null)
-            throw error;
-    }
-
     private void SetUp(int size)
     {
-        Require(Office.Try(mesh => mesh.Roster.SetPolicyAsync(ManagedWorkload.Policy(isWide: true))));
+        Office.Require(mesh => mesh.Roster.SetPolicyAsync(ManagedWorkload.Policy(isWide: true)));
         bool hasServer = Random.Next(3) == 0;
-        _admins.AddRange(Office, Invite(Office, "deputy", "admin", hasServer ? NodeType.Server : NodeType.Member));
-        _thief = Random.Next(3) == 0 ? Invite(_fleet.Pick(_admins), "laptop", "admin", NodeType.Member) : null;
+        _admins.AddRange(Office, _fleet.Admit(Office, "deputy", "admin", hasServer ? NodeType.Server : NodeType.Member));
+        _thief = Random.Next(3) == 0 ? _fleet.Admit(_fleet.Pick(_admins), "laptop", "admin", NodeType.Member) : null;
         while (_fleet.All.Count < size)
-            Invite(_fleet.Pick(_admins), $"shop-{_fleet.All.Count}", "shop", hasServer && Random.Next(2) == 0 ? NodeType.Leaf : NodeType.Member);
+            _fleet.Admit(_fleet.Pick(_admins), $"shop-{_fleet.All.Count}", "shop", hasServer && Random.Next(2) == 0 ? NodeType.Leaf : NodeType.Member);
         _rogues.AddRange(_thief ?? _fleet.All[^2], _fleet.All[^1]);
         _world.Advance(10 * Second);
         foreach (ManagedMember member in _fleet.All)
@@ -91,17 +93,6 @@ internal sealed class ManagedScenario
             rogue.Peer.IgnoresRules = true;
             ManagedFleet.Start(rogue);
         }
-    }
-
-    private ManagedMember Invite(ManagedMember admin, string name, string role, NodeType type)
-    {
-        string? invitation = null;
-        Require(admin.Try(async mesh => invitation = await mesh.Roster.InviteAsync(name, [role])));
-        ManagedMember member = _fleet.Add(name, type, invitation);
-        member.IsAdmin = role == "admin";
-        ManagedFleet.Start(member);
-        Require(member.Try(mesh => mesh.Roster.WaitUntilAdmittedAsync()));
-        return member;
     }
 
     private void Play()
@@ -128,7 +119,7 @@ internal sealed class ManagedScenario
         foreach ((ManagedMember admin, ManagedMember rogue) in _admins.Zip(_rogues))
         {
             admin.Log($"removes {rogue}");
-            admin.Try(mesh => mesh.Roster.RemoveAsync(rogue.Peer.Id));
+            admin.Try(mesh => mesh.Roster.RemoveAsync(rogue.Peer.Id, force: true));
         }
 
         _world.Advance(3 * Second);
@@ -173,22 +164,27 @@ internal sealed class ManagedScenario
         _world.Advance(Minute);
         if (_thief is { } thief)
             Overrule(thief);
-        Converge();
+        _fleet.Converge();
 
         // A restored admin may have lost a removal that no other member had received.
-        Require(Office.Try(mesh => Task.WhenAll(_rogues.Select(rogue => mesh.Roster.RemoveAsync(rogue.Peer.Id)))));
-        Require(Office.Try(mesh => mesh.Roster.SetPolicyAsync(ManagedWorkload.Policy(isWide: false))));
+        Office.Require(mesh => Task.WhenAll(_rogues.Select(rogue => mesh.Roster.RemoveAsync(rogue.Peer.Id))));
+        Office.Require(mesh => mesh.Roster.SetPolicyAsync(ManagedWorkload.Policy(isWide: false)));
+        CheckMembers();
+    }
+
+    private void CheckMembers()
+    {
         int document = _workload.Write(Office, "config");
-        Converge();
+        _fleet.Converge();
         _checkers.Expect(
             RosterCheckers.RostersConverge,
             Office.Network.Roster.Members.Select(one => one.Id).Order().SequenceEqual(Honest.Select(one => one.Peer.Id).Order()),
             "the roster does not list exactly the honest members");
-        WaitUntil(() => Array.TrueForAll(Honest, member => member.Received.Contains(document)) && FindUnequalStock() is null);
+        _fleet.WaitUntil(() => Array.TrueForAll(Honest, member => member.Received.Contains(document)) && FindUnequalStock() is null);
         foreach (ManagedMember member in Honest)
         {
             MeshException? error = null;
-            WaitUntil(() => (error = _workload.Ask(Office, member)) is null);
+            _fleet.WaitUntil(() => (error = _workload.Ask(Office, member)) is null);
             _checkers.Expect(RosterCheckers.MembersWork, error is null, $"{member} does not answer: {error?.Message}");
             _checkers.Expect(RosterCheckers.MembersWork, member.Received.Contains(document), $"{member} has not received the last document");
         }
@@ -209,13 +205,6 @@ internal sealed class ManagedScenario
         ManagedFleet.Start(Office);
     }
 
-    private void Converge()
-    {
-        WaitUntil(() => RosterCheckers.FindDifference(Honest) is null);
-        string? difference = RosterCheckers.FindDifference(Honest);
-        _checkers.Expect(RosterCheckers.RostersConverge, difference is null, difference ?? "");
-    }
-
     private string? FindUnequalStock()
     {
         string[] names = Array.ConvertAll(Honest, member =>
@@ -226,12 +215,6 @@ internal sealed class ManagedScenario
         });
         int other = Array.FindIndex(names, list => list != names[0]);
         return other < 0 ? null : $"{Honest[0]} has {names[0]}, but {Honest[other]} has {names[other]}";
-    }
-
-    private void WaitUntil(Func<bool> condition)
-    {
-        for (DateTimeOffset end = _world.Now + (20 * Minute); !condition() && _world.Now < end;)
-            _world.Advance(10 * Second);
     }
 
     private ImmutableArray<(string, double)> MeasureRemoval(int size)
@@ -246,7 +229,7 @@ internal sealed class ManagedScenario
         _world.Advance(10 * Minute);
         (ManagedMember removed, DateTimeOffset start, long before) = (_fleet.All[^1], _world.Now, _world.Links.Counters.BytesDelivered);
         long rosterBefore = _checkers.RosterBytes;
-        Require(Office.Try(mesh => mesh.Roster.RemoveAsync(removed.Peer.Id)));
+        Office.Require(mesh => mesh.Roster.RemoveAsync(removed.Peer.Id));
         bool hasSpread = _world.Runtime.RunUntil(() => _fleet.All.All(member => member == removed || member.KnowsRemovalOf(removed)), Minute);
         double seconds = (_world.Now - start).TotalSeconds;
         _world.Advance(Minute);

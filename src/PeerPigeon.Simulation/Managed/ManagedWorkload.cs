@@ -40,6 +40,17 @@ internal sealed class ManagedWorkload(ManagedFleet fleet, RosterCheckers checker
         ])();
     }
 
+    /// <summary>Enqueues a shop's sale for an admin, or an admin's price for a shop, by name.</summary>
+    /// <returns>Its number.</returns>
+    public int Enqueue(ManagedMember sender, ManagedMember addressee)
+    {
+        string topic = sender.IsAdmin ? "news.prices.eu" : $"news.sales.{sender.Name}";
+        int number = checkers.Add(new(sender, $"durable message on {topic}", ShopsMaySend: !sender.IsAdmin, ShopsMayReceive: sender.IsAdmin));
+        sender.Log($"enqueues #{number} for {addressee}");
+        sender.Require(mesh => mesh.EnqueueAsync(To.Name(addressee.Name), topic, number, TimeSpan.FromDays(30)));
+        return number;
+    }
+
     /// <returns>The number of the document.</returns>
     public int Write(ManagedMember writer, string bucket) => Begin(
         new(writer, $"document in {bucket}", bucket == "stock", bucket != "vault") { IsDocument = true },

@@ -21,6 +21,7 @@ internal sealed class RosterCheckers(Findings findings) : WorldObserver
 {
     public const string RemovedIsCutOff = "RemovedIsCutOff", LaterKeysAreSecret = "LaterKeysAreSecret", PolicyHolds = "PolicyHolds";
     public const string RostersConverge = "RostersConverge", MembersWork = "MembersWork";
+    public const string StoredMessagesArrive = "StoredMessagesArrive", VoidIsReported = "VoidIsReported";
 
     private readonly List<(ManagedItem Item, (ManagedMember Informed, ManagedMember Removed)[] Knowledge)> _items = [];
 

@@ -76,7 +76,7 @@ public sealed class TestMachine
     internal HostRun? Running => _run is { HasEnded: false, Started.IsCompleted: true } run ? run : null;
 
     /// <summary>Before the first start, creates a managed network whose first admin is this machine.</summary>
-    /// <remarks>Give each further machine the result of <see cref="MeshRoster.InviteAsync"/> as <c>PeerPigeon:Invitation</c>.</remarks>
+    /// <remarks>Give each further machine an invitation from <see cref="MeshRoster"/> as <c>PeerPigeon:Invitation</c>.</remarks>
     /// <param name="network">The network's name.</param>
     /// <returns>The path of the recovery key.</returns>
     public string CreateNetwork(string network) => MeshRoster.CreateNetwork(new()

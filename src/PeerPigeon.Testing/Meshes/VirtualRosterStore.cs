@@ -11,11 +11,17 @@ internal sealed class VirtualRosterStore : IRosterStore
 
     public ImmutableList<ReadOnlyMemory<byte>> Log { get; set; } = [];
 
+    public PendingRecovery? Recovery { get; set; }
+
     public bool IsFull { get; set; }
 
     public string? ReadProfile() => Profile;
 
     public void WriteProfile(string json) => Profile = IsFull ? throw Full() : json;
+
+    public PendingRecovery? ReadRecovery() => Recovery;
+
+    public void WriteRecovery(PendingRecovery? recovery) => Recovery = IsFull && recovery is not null ? throw Full() : recovery;
 
     public IReadOnlyList<ReadOnlyMemory<byte>> ReadLog() => Log;
 

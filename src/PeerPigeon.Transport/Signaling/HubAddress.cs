@@ -46,6 +46,11 @@ internal static class HubAddress
         return kept.Length == pairs.Length ? hub : new UriBuilder(hub) { Query = string.Join('&', kept) }.Uri;
     }
 
+    /// <summary>The URL with this <c>access_token</c>, unless it has one.</summary>
+    public static Uri WithToken(Uri hub, string token) => ReferenceEquals(WithoutToken(hub), hub)
+        ? new UriBuilder(hub) { Query = $"{hub.Query.TrimStart('?')}&{Token}={Uri.EscapeDataString(token)}".TrimStart('&') }.Uri
+        : hub;
+
     // The query is kept, because it may hold credentials for a proxy.
     private static Uri PageOf(Uri hub, string path, string page) => new UriBuilder(WebSocketUpgrade.WithScheme(hub, secure: "https", plain: "http"))
     {

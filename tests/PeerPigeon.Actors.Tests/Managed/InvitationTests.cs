@@ -65,6 +65,24 @@ public sealed class InvitationTests : ManagedSpec
         Assert.InRange(SecondsOf(() => AwaitAdmission(shop)), 0, 30);
     }
 
+    [Theory]
+    [InlineData(true, "has been removed")]
+    [InlineData(false, "no longer an admin")]
+    public void Invitation_of_an_admin_that_is_gone_fails_with_that_reason(bool isRemoved, string reason)
+    {
+        TestPeer deputy = Admit("deputy", "admin");
+        string invitation = Invite("shop-31");
+        Pass(1);
+        Office.Crash();
+        World.Run(() => isRemoved ? deputy.Mesh.Roster.RemoveAsync(Office.Id) : deputy.Mesh.Roster.SetRolesAsync(Office.Id, []));
+
+        AssertRefused(reason, invitation);
+    }
+
+    [Fact]
+    public void Hub_token_cannot_be_included_without_one() =>
+        Fails(MeshErrors.BadCommand, () => World.Run(() => Office.Mesh.Roster.InviteAsync(new() { Name = "shop-31", IncludeHubToken = true })));
+
     [Fact]
     public void Crash_at_any_moment_of_the_redemption_can_be_retried()
     {

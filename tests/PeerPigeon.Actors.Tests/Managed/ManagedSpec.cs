@@ -24,6 +24,8 @@ public abstract class ManagedSpec : MessagingSpec
     protected static string[] NamesAt(TestPeer peer) =>
         [.. peer.Mesh.Roster.GetSnapshot().Members.Select(member => member.Name).Order(StringComparer.Ordinal)];
 
+    private protected static MeshView ViewOf(TestPeer peer) => ((PeerPigeonMesh)peer.Mesh).View;
+
     protected string Invite(string name, string role = "shop", TestPeer? admin = null, TimeSpan? expiresIn = null) =>
         World.Run(() => (admin ?? Office).Mesh.Roster.InviteAsync(name, [role], expiresIn));
 

@@ -51,7 +51,7 @@ public sealed class RemovalTests : ManagedSpec
     }
 
     [Fact]
-    public void Records_of_a_removed_member_are_dropped_and_their_keys_can_be_written_again()
+    public void Records_of_a_removed_member_are_hidden_and_their_keys_can_be_written_again()
     {
         TestPeer stolen = Admit("stolen"), shop = Admit("shop"), away = Admit("away");
         foreach (int value in Enumerable.Range(1, 3))

@@ -63,6 +63,45 @@ public sealed class RosterRuleTests : IDisposable
     }
 
     [Fact]
+    public void Void_removal_of_an_admin_that_has_signed_more_since_is_not_signed_again()
+    {
+        ManagedNetwork spare = Admit(_anna, "spare", "admin");
+        At(_anna).Remove(_ben.Self);
+        Admit(_ben, "accomplice", "shop");
+        At(spare).Remove(_anna.Self);
+        Merge(spare, _anna, _ben);
+
+        MeshException refused = Assert.Throws<MeshException>(() => At(spare).Repairs.SignAgain(ids: null));
+
+        Assert.Contains("--last-valid", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Concurrent_or_void_removal_holds_the_messages_of_a_replaced_member()
+    {
+        At(_anna).Invite(new() { Name = "shop", Replace = true });
+        Assert.Equal(StoredMessages.Deliver, _anna.Roster.Former.Find(_shop.Self)!.Messages);
+        At(_ben).Remove(_shop.Self);
+        At(_anna).Remove(_ben.Self);
+        Merge(_anna, _ben);
+        Assert.Equal(StoredMessages.Hold, _anna.Roster.Former.Find(_shop.Self)!.Messages);
+
+        At(_anna).Repairs.Decide(To.Name("shop"), StoredMessages.Deliver);
+
+        Assert.Equal(StoredMessages.Deliver, _anna.Roster.Former.Find(_shop.Self)!.Messages);
+    }
+
+    [Fact]
+    public void Conflict_among_policies_of_an_earlier_version_is_only_reported()
+    {
+        _anna.Sign(new(StatementKind.Policy) { Text = """{"roles":{"shop":{"call":["a"]}}}""" });
+        _ben.Sign(new(StatementKind.Policy) { Text = """{"roles":{"shop":{"call":["b"]}}}""" });
+        Merge(_anna, _ben);
+
+        Assert.Equal((true, false), (_anna.Review.HasPolicyConflict, _anna.Review.NeedsIntersection));
+    }
+
+    [Fact]
     public void Removal_wins_over_a_concurrent_change_of_roles()
     {
         At(_anna).Remove(_shop.Self);

@@ -64,7 +64,7 @@ public sealed class LostSenderTests : DurableSpec
     }
 
     [Fact]
-    public void Messages_that_expired_while_the_addressee_was_off_are_not_delivered_and_leave_its_disk()
+    public void Messages_that_expired_while_the_addressee_was_off_are_not_delivered_and_leave_its_disk_when_their_sender_confirms()
     {
         EnqueueAndCrash();
         Edge.Crash();
@@ -72,8 +72,73 @@ public sealed class LostSenderTests : DurableSpec
         Edge.Start();
         List<int> handled = Serve(Edge);
         Pass(4000);
+        Assert.Equal((0, 3), (handled.Count, Bodies(Edge)));
 
-        Assert.Equal((0, 0), (handled.Count, Bodies(Edge)));
+        Office.Start();
+        Pass(300);
+
+        Assert.Equal((0, 0, 3), (handled.Count, Bodies(Edge), Bodies(Office)));
+    }
+
+    [Theory]
+    [InlineData(QueueState.Dead, false)]
+    [InlineData(QueueState.Dead, true)]
+    [InlineData(QueueState.Rejected, false)]
+    [InlineData(QueueState.Expired, true)]
+    public void Failed_messages_are_kept_and_reported_and_can_be_retried_or_purged(QueueState state, bool isSenderRestored)
+    {
+        Action restore = Office.BackUp();
+        EnqueuedMessage[] sent = EnqueueAndCrash();
+        if (isSenderRestored)
+        {
+            restore();
+            Office.Start();
+        }
+
+        Edge.Mesh.Handle<int, int>("work", (_, message, _) =>
+        {
+            if (state == QueueState.Rejected)
+                message.Reject("a bug");
+            return state == QueueState.Rejected ? Task.FromResult(0) : throw new InvalidOperationException("a bug");
+        }, new() { MaxAttempts = state == QueueState.Dead ? 2 : null });
+        Pass(4000);
+        Restart(Edge);
+        List<int> handled = Serve(Edge);
+        Pass(120);
+
+        Assert.Contains("--incoming", ((PeerPigeonMesh)Edge.Mesh).View.Queue.Warning, StringComparison.Ordinal);
+        IMeshQueue queue = Edge.Mesh.Queue;
+        Assert.Equal(
+            sent.Select(message => (message.MessageId, state, Office.Id)),
+            World.Run(() => queue.ListAsync(new() { From = To.All })).Select(message => (message.MessageId, message.State, message.From!.Value)));
+        Assert.Equal(1, World.Run(() => queue.GetContentAsync(sent[1].MessageId)).ValueAs<int>());
+        Assert.Equal(0, World.Run(() => queue.RetryAllAsync()));
+        World.Run(() => queue.PurgeAsync(sent[1].MessageId));
+        Assert.Equal(2, World.Run(() => queue.RetryAllAsync(new() { From = Office.Id })));
+        Pass(120);
+
+        Assert.Equal([0, 2], handled);
+        Assert.Equal((0, null), (Bodies(Edge), ((PeerPigeonMesh)Edge.Mesh).View.Queue.Warning));
+    }
+
+    [Fact]
+    public void Messages_for_a_name_with_another_id_are_reported_and_follow_it_when_they_are_retried()
+    {
+        Edge.Leave();
+        Enqueue(1, seconds: 10);
+        Enqueue(2);
+        List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
+        Pass(300);
+        Assert.Contains("now has another id", ((PeerPigeonMesh)Office.Mesh).View.Queue.Warning, StringComparison.Ordinal);
+        Enqueue(3, options: new() { AcceptChangedId = true });
+        Pass(5);
+        Assert.Equal([3], handled);
+
+        Assert.Equal(2, World.Run(() => Office.Mesh.Queue.RetryAllAsync(new() { To = To.Name("edge") })));
+        Pass(5);
+
+        Assert.Equal([1, 2, 3], handled.Order());
+        Assert.Null(((PeerPigeonMesh)Office.Mesh).View.Queue.Warning);
     }
 
     [Fact]

@@ -11,6 +11,9 @@ namespace Fleet.RealTime;
 /// <summary>Offices and shops that run the sample's Program.cs in one managed network.</summary>
 internal sealed class Chain : IAsyncDisposable
 {
+    /// <summary>The name of a spare office that is switched off.</summary>
+    public const string Laptop = "laptop";
+
     /// <summary>Generous enough for a busy machine; only a hang takes this long.</summary>
     public static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(4);
 
@@ -34,6 +37,9 @@ internal sealed class Chain : IAsyncDisposable
 
     /// <summary>The names of the offices. The first one is the admin.</summary>
     public List<string> Offices { get; } = [];
+
+    /// <summary>The path of the recovery key.</summary>
+    public string RecoveryKey { get; private set; } = "";
 
     public List<string> Shops { get; } = [];
 
@@ -59,37 +65,57 @@ internal sealed class Chain : IAsyncDisposable
     public async Task<TestMachine> AddOfficeAsync(Action<IServiceCollection>? configure = null)
     {
         string name = $"office-{Offices.Count + 1}";
-        TestMachine office = AddMachine(name, name, "office", "Server");
-        office.Settings["Fleet:DataPath"] = OfficeData;
-        if (Offices.Count == 0)
-            office.CreateNetwork("fleet");
-        else
-            office.Settings["PeerPigeon:Invitation"] = await InviteAsync(name, "office");
+        TestMachine office = await StartOfficeAsync(name, name, Offices.Count == 0 ? null : await InviteAsync(name, "office"), configure);
         Offices.Add(name);
-        await StartAsync(name, office, configure);
-        await office.Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(HangGuard);
         return office;
     }
+
+    public async Task AddLaptopAsync()
+    {
+        TestMachine laptop = await StartOfficeAsync(Laptop, Laptop, await InviteAsync(Laptop, "office"), configure: null);
+        await laptop.StopAsync();
+    }
+
+    /// <summary>Gives an office's name and roles to a new machine.</summary>
+    public async Task ReplaceOfficeAsync(string name, TestMachine admin, Action<IServiceCollection> configure) =>
+        await StartOfficeAsync(name, NewMachineName(name), await admin.Mesh.Roster.InviteAsync(name, [], replace: true), configure);
 
     public async Task<TestMachine> AddShopAsync(Action<IServiceCollection>? configure = null)
     {
         string name = $"shop-{Shops.Count + 1}";
         Shops.Add(name);
-        TestMachine shop = await StartShopAsync(name, name, configure);
+        TestMachine shop = await StartShopAsync(name, name, configure, dataFrom: null);
         await shop.Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(HangGuard);
         return shop;
     }
 
-    /// <summary>Gives a shop's name to a machine with an empty disk. The admin must be running.</summary>
-    public Task ReplaceShopAsync(string name) => StartShopAsync(name, $"{name}-{Interlocked.Increment(ref _replacements)}", configure: null);
+    /// <summary>Gives a shop's name to a new machine, with an empty disk or with the databases of another. The admin must be running.</summary>
+    public Task ReplaceShopAsync(string name, TestMachine? dataFrom = null) => StartShopAsync(name, NewMachineName(name), configure: null, dataFrom);
 
     public Task WaitUntilAsync(Func<bool> condition) => World.WaitUntilAsync(condition, HangGuard);
 
     public ValueTask DisposeAsync() => World.DisposeAsync();
 
-    private async Task<TestMachine> StartShopAsync(string name, string machine, Action<IServiceCollection>? configure)
+    private string NewMachineName(string name) => $"{name}-{Interlocked.Increment(ref _replacements)}";
+
+    private async Task<TestMachine> StartOfficeAsync(string name, string machine, string? invitation, Action<IServiceCollection>? configure)
+    {
+        TestMachine office = AddMachine(name, machine, "office", "Server");
+        office.Settings["Fleet:DataPath"] = OfficeData;
+        if (invitation is null)
+            File.Copy(office.CreateNetwork("fleet"), RecoveryKey = Path.Combine(World.Directory, "recovery.key"));
+        else
+            office.Settings["PeerPigeon:Invitation"] = invitation;
+        await StartAsync(name, office, configure);
+        await office.Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(HangGuard);
+        return office;
+    }
+
+    private async Task<TestMachine> StartShopAsync(string name, string machine, Action<IServiceCollection>? configure, TestMachine? dataFrom)
     {
         TestMachine shop = AddMachine(name, machine, "shop", "Leaf");
+        foreach (string file in dataFrom is null ? [] : Directory.GetFiles(DataOf(dataFrom)))
+            File.Copy(file, Path.Combine(Directory.CreateDirectory(DataOf(shop)).FullName, Path.GetFileName(file)));
         shop.Settings["PeerPigeon:Invitation"] = await InviteAsync(name, "shop");
         await StartAsync(name, shop, configure);
         return shop;

@@ -7,6 +7,9 @@ public sealed record FailedQuery
     /// <inheritdoc cref="QueueQuery.To" />
     public To? To { get; init; }
 
+    /// <summary>Selects incoming messages instead, by their sender, or with <see cref="Actors.To.All"/> from all senders.</summary>
+    public To? From { get; init; }
+
     /// <summary>One of the three states. The default, null, selects all of them.</summary>
     public QueueState? State
     {

@@ -95,6 +95,12 @@ public sealed record QueueQuery
     /// </summary>
     public To? To { get; init; }
 
+    /// <summary>
+    /// Selects incoming messages instead, by their sender, or with <see cref="Actors.To.All"/> from all senders. Only those that need an operator
+    /// are listed: the failed ones that their sender may no longer have, and those of a removed member that wait for an admin's decision.
+    /// </summary>
+    public To? From { get; init; }
+
     /// <summary>The state. The default, null, selects all.</summary>
     public QueueState? State { get; init; }
 
@@ -121,6 +127,12 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 {
     /// <summary>The id of the addressee; null for a work queue.</summary>
     public PeerId? To { get; init; }
+
+    /// <summary>For an incoming message, the id of its sender; otherwise null.</summary>
+    public PeerId? From { get; init; }
+
+    /// <summary>For an incoming message, its sender's name, or its id if that is unknown; otherwise null.</summary>
+    public string? Sender { get; init; }
 
     /// <summary>For a work queue, the member to which the message was last assigned.</summary>
     public PeerId? Worker { get; init; }
@@ -170,6 +182,12 @@ public sealed record QueueUsage(
 {
     /// <summary>Up to 1,000 topics whose messages are not getting through at this peer, oldest first.</summary>
     public IReadOnlyList<BlockedTopic> Blocked { get; init; } = [];
+
+    /// <summary>
+    /// The senders whose messages need an operator here. <see cref="QueueDepth.Waiting"/> counts those of a former member that are held, also as a
+    /// custodian. <see cref="QueueDepth.Failed"/> counts the failed ones that the sender has not confirmed to have.
+    /// </summary>
+    public IReadOnlyList<QueueDepth> Held { get; init; } = [];
 }
 
 /// <summary>The durable messages of one addressee or sender.</summary>

@@ -35,6 +35,7 @@ public sealed class DrillTests(ITestOutputHelper output)
             drill = new(chain, seed);
             foreach (TestMachine machine in chain.World.Machines)
                 await drill.Operator.BackUpAsync(machine);
+            await chain.AddLaptopAsync();
 
             Audit audit = await drill.RunAsync(events);
 

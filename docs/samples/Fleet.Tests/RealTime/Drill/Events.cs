@@ -40,6 +40,11 @@ internal sealed partial class Events(DrillRun drill, Random random)
         events => events.DamageRosterAsync(events.OneOf([events.AnyShop(), events.AnyOffice()])),
         events => events.DestroyKeysAsync(events.AnyShop()),
         events => events.DestroyKeysAsync(events.AnyOffice()),
+        events => events.ReplaceTillAsync(events.AnyShop()),
+        events => events.ReplaceOfficeAsync(),
+        events => events.MistypePolicyAsync(events.AnyShop()),
+        events => events.RestoreAdminAsync(),
+        events => events.RecoverAtLaptopAsync(),
     ];
 
     private T OneOf<T>(IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
@@ -116,9 +121,7 @@ internal sealed partial class Events(DrillRun drill, Random random)
         drill.Excuse(lost, waiting);
         drill.Log($"{name} loses its disk with {waiting.Count} sales in the outbox");
         await _chain.ReplaceShopAsync(name);
-
-        // A wrong date at the admin would end an invitation that is still open.
-        await _chain[name].Mesh.Roster.WaitUntilAdmittedAsync().WaitAsync(Chain.HangGuard);
+        await AwaitAdmissionAsync(name);
         drill.Log($"{name} has a new machine");
     });
 }

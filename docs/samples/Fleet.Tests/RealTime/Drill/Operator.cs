@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
@@ -29,7 +30,7 @@ internal sealed class Operator(Chain chain, Action<string> log)
         backups.Add(path);
     }
 
-    /// <summary>Waits until the mesh of one of some machines has a problem with its <c>queue</c> or its <c>storage</c>.</summary>
+    /// <summary>Waits until the mesh of one of some machines has a problem with its <c>queue</c>, <c>storage</c> or <c>roster</c>.</summary>
     public Task<Report> AwaitMeshHealthAsync(IReadOnlyList<string> names, string part, string text) => AwaitAsync(names, text, async name =>
         await GetAsync(name, "health/ready") is { } json && JsonNode.Parse(json)![part] is { } health && (string?)health["status"] != "ok"
             ? [$"{health["status"]}: {health["detail"]}"]
@@ -69,6 +70,20 @@ internal sealed class Operator(Chain chain, Action<string> log)
         (await http.DeleteAsync("api/store/losses")).EnsureSuccessStatusCode();
         Assert.Empty(chain[cause.Machine].Mesh.GetStatus().StorageLosses);
     });
+
+    /// <summary>Changes the roster at an admin.</summary>
+    public async Task AdministerAsync(string admin, string command, JsonObject request)
+    {
+        // Its roster may be arriving, after a damaged file or a restore.
+        await chain.WaitUntilAsync(() => chain[admin].Mesh.Roster.Roles.Contains("admin"));
+        using HttpClient http = ClientOf(chain[admin]);
+        using HttpResponseMessage response = await http.PostAsJsonAsync($"api/roster/{command}", request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>The same as a remedy.</summary>
+    public Task AdministerAsync(Report cause, string admin, string command, JsonObject request) =>
+        RemedyAsync(cause, $"{command} with '{request.First().Key}' at {admin}", () => AdministerAsync(admin, command, request));
 
     public Task RestoreAsync(Report cause, string backup) => RemedyAsync(cause, $"restore {Path.GetFileName(backup)}", async () =>
     {

@@ -19,13 +19,13 @@ internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : Background
 
     /// <summary>Completes when the sale is on this edge's disk. It waits there until any office instance has recorded it.</summary>
     /// <exception cref="MeshException">The sale has no receipt number, or the disk is full.</exception>
-    public Task<EnqueuedMessage> SellAsync(Sale sale, CancellationToken cancel = default)
+    public Task<EnqueuedMessage> SellAsync(Sale sale, CancellationToken cancel = default) => SellAsync(sale, AnyOffice, cancel);
+
+    /// <summary>Sends a sale to one office instance, and completes when another member has a copy, so that it outlasts this edge's disk.</summary>
+    public async Task SellWithCopyAsync(Sale sale, string office, CancellationToken cancel = default)
     {
-        // The ledger would treat all sales without a number as repetitions of the first.
-        if (string.IsNullOrWhiteSpace(sale.Receipt))
-            throw new MeshException(MeshErrors.BadContent, "the sale has no receipt number; set \"receipt\" to one that is unique in this shop");
-        var options = new CallOptions { DeduplicationKey = sale.Receipt };
-        return mesh.EnqueueAsync(AnyOffice, $"sales.{mesh.GetStatus().Name}", sale, TimeSpan.FromDays(365), options, cancel);
+        await SellAsync(sale, To.Name(office), cancel);
+        await mesh.Storage.WaitForCopiesAsync(1, TimeSpan.FromMinutes(2), cancel);
     }
 
     public async Task RunAsync(CancellationToken stop)
@@ -37,6 +37,15 @@ internal sealed class Edge(IPeerPigeonMesh mesh, TimeProvider time) : Background
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => RunAsync(stoppingToken);
+
+    private Task<EnqueuedMessage> SellAsync(Sale sale, To office, CancellationToken cancel)
+    {
+        // The ledger would treat all sales without a number as repetitions of the first.
+        if (string.IsNullOrWhiteSpace(sale.Receipt))
+            throw new MeshException(MeshErrors.BadContent, "the sale has no receipt number; set \"receipt\" to one that is unique in this shop");
+        var options = new CallOptions { DeduplicationKey = sale.Receipt };
+        return mesh.EnqueueAsync(office, $"sales.{mesh.GetStatus().Name}", sale, TimeSpan.FromDays(365), options, cancel);
+    }
 
     private async Task ReportAsync(CancellationToken stop)
     {

@@ -48,6 +48,9 @@ internal sealed class Chain : IDisposable
 
     public IEnumerable<Machine> Machines => Offices.Concat<Machine>(Shops);
 
+    /// <summary>The machines that have had a shop's name.</summary>
+    public IEnumerable<ShopMachine> MachinesOf(string shop) => _machines.OfType<ShopMachine>().Where(machine => machine.Name == shop);
+
     public bool IsHubSteady => World.Hub.IsUp && Agenda.Now - _hubStartedAt >= Machine.RecoveryTime;
 
     /// <summary>The offices that every steady shop must be able to reach.</summary>

@@ -27,7 +27,7 @@ internal sealed class Commands(Chain chain)
         string text = $"command {_observed.Count + _finished.Count + 1}";
         string id = chain.World.Run(() => office.Office.CommandAsync(shop.Name, new(text))).MessageId;
         chain.Agenda.Log($"{office} sends {text} ({id}) to {shop}");
-        _observed.Add(new(office, shop, text, id, chain.Agenda.Now));
+        _observed.Add(new(chain, office, shop, text, id, chain.Agenda.Now));
     }
 
     public void Check()
@@ -56,7 +56,9 @@ internal sealed class Commands(Chain chain)
         foreach (Command command in _finished)
         {
             // A restored office or shop can repeat its waiting messages, and a crash can repeat the one that was running.
-            int allowed = 1 + (command.InterruptionsAtEnd - command.InterruptionsAtStart) + (command.Restores - command.RestoresAtStart);
+            // A command whose receipt was lost with its machine follows the name.
+            int allowed = 1 + (command.InterruptionsAtEnd - command.InterruptionsAtStart) + (command.Restores - command.RestoresAtStart)
+                + (command.Shop.IsRetired ? 1 : 0);
             Expect(command, command.Runs <= allowed, $"has run {command.Runs} times");
         }
     }
@@ -104,11 +106,12 @@ internal sealed class Commands(Chain chain)
         condition,
         () => $"{command.Text} ({command.Id}) of {command.SentAt} from {command.Office} to {command.Shop} is {command.State}, but {violation}");
 
-    private sealed record Command(OfficeMachine Office, ShopMachine Shop, string Text, string Id, TimeSpan SentAt)
+    private sealed record Command(Chain Chain, OfficeMachine Office, ShopMachine Shop, string Text, string Id, TimeSpan SentAt)
     {
         public QueueState? State { get; set; }
 
-        public int Runs => Shop.Shown.Count(text => text == Text);
+        /// <summary>Includes the runs at a machine that has replaced its addressee.</summary>
+        public int Runs => Chain.MachinesOf(Shop.Name).Sum(machine => machine.Shown.Count(text => text == Text));
 
         public int Restores => Office.Restores + Shop.Restores;
 

@@ -41,7 +41,7 @@ internal sealed class Faults(Chain chain, Sales sales)
                 Sometime(() => AnyOffice.StopFor(Agenda.Hours(0.2, 10), isClean: false));
                 break;
             case 3:
-                Sometime(() => chain.AtOffice(ReplaceBrokenMachine));
+                Sometime(() => chain.AtOffice(day % 2 == 0 ? ReplaceBrokenMachine : ReplaceMachineWithCopiedSales));
                 Sometime(() => MissetClock(AnyOffice, MaxOfficeClockError * Agenda.Random.NextDouble()));
                 break;
             case 4:
@@ -89,9 +89,27 @@ internal sealed class Faults(Chain chain, Sales sales)
             Agenda.After(Agenda.Hours(0.25, 1), () => shop.StopFor(restart, isClean: true));
     }
 
-    private void ReplaceBrokenMachine(OfficeMachine admin)
+    // One office has no line, so that only custodians have the sales for it when the shop's disk dies.
+    private void ReplaceMachineWithCopiedSales(OfficeMachine admin)
     {
         int number = Agenda.Random.Next(chain.Shops.Count);
+        if (!chain.Shops[number].IsSteady || chain.SteadyOffices.Count < chain.Offices.Count)
+        {
+            Agenda.After(TimeSpan.FromHours(1), () => chain.AtOffice(ReplaceMachineWithCopiedSales));
+            return;
+        }
+
+        OfficeMachine absent = chain.Offices.First(office => office != admin);
+        absent.DisconnectFor(Agenda.Hours(1, 2));
+        for (int i = 0; i < 3; i++)
+            sales.SellWithCopy(chain.Shops[number], absent);
+        ReplaceBrokenMachine(admin, number);
+    }
+
+    private void ReplaceBrokenMachine(OfficeMachine admin) => ReplaceBrokenMachine(admin, Agenda.Random.Next(chain.Shops.Count));
+
+    private void ReplaceBrokenMachine(OfficeMachine admin, int number)
+    {
         ShopMachine broken = chain.Shops[number];
         Agenda.Log($"{admin} replaces {broken}");
         sales.OnDiskLost(broken);

@@ -46,9 +46,10 @@ public sealed class MonthTests(ITestOutputHelper output)
         chain.Offices.ForEach(staff.Poll);
         Assert.All(chain.Machines, machine => Assert.True(machine.IsSteady));
         Assert.Equal(0, sales.Open);
+        Assert.NotEqual(0, sales.Copied);
         Assert.InRange(sales.Recorded, Days * ShopCount * SalesPerShopAndDay * 0.9, double.MaxValue);
         Assert.InRange(commands.Handled, Days * CommandsPerDay * 0.75, double.MaxValue);
-        output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.LostWithDisk} lost with their disk");
+        output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.Copied} from copies, {sales.LostWithDisk} lost with their disk");
         output.WriteLine($"Commands: {commands.Outcomes}");
         output.WriteLine($"From the second week to the last of {days} days: {usage.Check()}");
 

@@ -6,6 +6,7 @@ namespace Fleet.VirtualTime.Month;
 internal sealed class Sales(Chain chain)
 {
     private readonly List<(ShopMachine Shop, Sale Sale, TimeSpan At)> _open = [];
+    private readonly List<(ShopMachine Shop, Sale Sale)> _copied = [];
     private int _receipts;
 
     public int Recorded { get; private set; }
@@ -13,11 +14,22 @@ internal sealed class Sales(Chain chain)
     /// <summary>The sales whose only copy was on a disk that was destroyed or stolen.</summary>
     public int LostWithDisk { get; private set; }
 
-    public int Open => _open.Count;
+    /// <summary>The sales that had a copy at another member when their machine was destroyed. None is excused.</summary>
+    public int Copied { get; private set; }
+
+    public int Open => _open.Count + _copied.Count;
 
     public void Sell(ShopMachine shop) => Sell(shop, new($"R{++_receipts}", chain.Agenda.Random.Next(100, 10_000) / 100m));
 
-    /// <summary>Excuses what a shop has not yet delivered. The check has run before, so that is only what it could not deliver.</summary>
+    public void SellWithCopy(ShopMachine shop, OfficeMachine office)
+    {
+        Sale sale = new($"R{++_receipts}", 1);
+        chain.World.Run(() => shop.Edge.SellWithCopyAsync(sale, office.Name));
+        _copied.Add((shop, sale));
+        Copied++;
+    }
+
+    /// <summary>Excuses the sales without a copy. The check has run before, so those are only what the shop could not deliver.</summary>
     public void OnDiskLost(ShopMachine shop)
     {
         Check();
@@ -27,6 +39,9 @@ internal sealed class Sales(Chain chain)
     public void Check()
     {
         Recorded += _open.RemoveAll(open => chain.Ledger.Contains(open.Shop.Name, open.Sale));
+        Recorded += _copied.RemoveAll(copied => chain.Ledger.Contains(copied.Shop.Name, copied.Sale));
+        chain.Agenda.Check(
+            _copied.Count == 0 || chain.SteadyOffices.Count < chain.Offices.Count, () => $"the copied {_copied[0]} has not reached its office");
         if (chain.SteadyOffices.Count == 0)
             return;
         foreach ((ShopMachine shop, Sale sale, TimeSpan at) in _open)

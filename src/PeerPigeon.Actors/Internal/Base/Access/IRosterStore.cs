@@ -9,6 +9,14 @@ internal interface IRosterStore
     /// <exception cref="IOException">The disk refuses it.</exception>
     void WriteProfile(string json);
 
+    /// <returns>Null if no removal by the recovery key is waiting.</returns>
+    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    PendingRecovery? ReadRecovery();
+
+    /// <param name="recovery">Null erases it.</param>
+    /// <exception cref="IOException">The disk refuses it.</exception>
+    void WriteRecovery(PendingRecovery? recovery);
+
     /// <summary>The records in the order in which they were appended, up to the first damaged one.</summary>
     IReadOnlyList<ReadOnlyMemory<byte>> ReadLog();
 

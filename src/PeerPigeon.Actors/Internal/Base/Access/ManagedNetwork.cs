@@ -16,17 +16,20 @@ internal sealed class ManagedNetwork : IMessageKeys
 {
     private readonly Lock _gate = new();
     private readonly RosterJournal _journal;
+    private readonly IRosterStore _store;
     private readonly IPeerKey _key;
     private readonly Random _random;
     private readonly bool _wasEmpty;
     private volatile Snapshot _snapshot;
     private volatile ImmutableList<Action> _watchers = [];
+    private volatile PendingRecovery? _recovery;
+    private volatile RosterReview? _review;
     private volatile bool _hasCompared;
 
     public ManagedNetwork(NetworkProfile profile, IRosterStore store, IPeerKey key, ISignatureVerifier verifier, Random random)
     {
         (Profile, _key, _random, _journal, Signatures) = (profile, key, random, new(store), new(profile.Root, verifier));
-        _wasEmpty = _journal.Graph.Nodes.Count == 0;
+        (_store, _recovery, _wasEmpty) = (store, store.ReadRecovery(), _journal.Graph.Nodes.Count == 0);
         _snapshot = TakeSnapshot(before: null);
         (Admission, Access) = (new(this, store), new(this));
     }
@@ -45,7 +48,20 @@ internal sealed class ManagedNetwork : IMessageKeys
 
     public Roster Roster => _snapshot.Roster;
 
-    /// <summary>Another object after each new statement or key.</summary>
+    public RosterReview Review =>
+        _review is { } review && review.Roster == Roster ? review : Read(journal => _review = new(journal.Graph, Roster));
+
+    /// <summary>A removal of this peer that is not in the roster, because removed peers get no statements. Null if none stands.</summary>
+    public RevocationProof? OwnRemoval => _snapshot.OwnRemoval;
+
+    public PendingRecovery? Recovery => _recovery;
+
+    public CloneDetector Clones { get; } = new();
+
+    /// <summary>The token that this peer shows to its hubs, unless that is in their URLs or comes from a provider.</summary>
+    public string? HubToken { get; init; }
+
+    /// <summary>Another object after each new statement or key, and when this peer learns of its removal.</summary>
     public object Version => _snapshot;
 
     public int KeyCount => _snapshot.KeyCount;
@@ -55,8 +71,29 @@ internal sealed class ManagedNetwork : IMessageKeys
     /// <summary>Whether this run has merged its roster with another member's. Until then it may be that of an old backup.</summary>
     public bool HasCompared => _hasCompared;
 
+    /// <summary>Completes with <see cref="HasCompared"/>, or when calls should no longer wait for that.</summary>
+    public TaskCompletionSource FirstComparison { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Whether a denial may rest on a stored roster that the other members have since corrected.</summary>
+    public bool MayBeOutdated => !FirstComparison.Task.IsCompleted && !_wasEmpty;
+
     /// <inheritdoc cref="RosterJournal.Fault" />
     public string? Fault => _journal.Fault;
+
+    /// <summary>Waits for <see cref="FirstComparison"/>. Task.WaitAsync would continue on the thread pool, outside a simulation's scheduler.</summary>
+    public async Task WaitForComparisonAsync(CancellationToken cancellationToken)
+    {
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CancellationTokenRegistration cancelled = cancellationToken.Register(() => done.TrySetCanceled(cancellationToken));
+        _ = CompleteAsync();
+        await done.Task;
+
+        async Task CompleteAsync()
+        {
+            await FirstComparison.Task;
+            done.TrySetResult();
+        }
+    }
 
     /// <summary>Calls back after each change, on the thread that made it.</summary>
     public void Watch(Action changed)
@@ -102,26 +139,58 @@ internal sealed class ManagedNetwork : IMessageKeys
     /// <param name="statement">Its content.</param>
     /// <param name="recoveryKey">Signs in place of this peer.</param>
     /// <exception cref="MeshException">This peer is no admin, or the roster is full.</exception>
-    public RosterStatement Sign(RosterStatement statement, IPeerKey? recoveryKey = null)
+    public void Sign(RosterStatement statement, IPeerKey? recoveryKey = null) => Change(mayCreateKey: true, () =>
     {
+        RequireRoom(1);
+        _journal.TryAdd(Complete(statement with { Parents = _journal.Graph.Heads }, recoveryKey));
+    });
+
+    /// <summary>Signs statements that take effect together, and only if the disk has taken them.</summary>
+    /// <exception cref="MeshException">This peer is no admin, or the roster or the disk is full.</exception>
+    public IReadOnlyList<RosterStatement> SignTogether(IReadOnlyList<RosterStatement> statements)
+    {
+        List<RosterStatement> signed = [];
         Change(mayCreateKey: true, () =>
         {
-            IPeerKey author = recoveryKey ?? _key;
-            statement = (statement with
+            RequireRoom(statements.Count);
+            foreach (RosterStatement statement in statements)
+                signed.Add(Complete(statement with { Parents = signed is [.., var last] ? [last.Id] : _journal.Graph.Heads }, recoveryKey: null));
+            try
             {
-                Grant = recoveryKey is null ? Access.RequireAdmin().Statement.Id : null,
-                RootKey = recoveryKey is null ? default : Base64Url.DecodeFromChars(recoveryKey.PublicKey),
-                Parents = _journal.Graph.Heads,
-                Nonce = (ulong)_random.NextInt64(),
-            }).Sign(Profile.Root, bytes => author.Sign(bytes));
-            if (!_journal.TryAdd(statement))
+                _journal.AddTogether(signed);
+            }
+            catch (IOException error)
             {
-                throw new MeshException(
-                    MeshErrors.StoreFull, $"the roster has {StatementGraph.MaxStatements} statements, which is the limit; create a new network");
+                throw new MeshException(MeshErrors.StoreFull, $"nothing was changed, because the roster cannot be written: {error.Message}; free disk space");
             }
         });
-        return statement;
+        return signed;
     }
+
+    /// <summary>Remembers a removal of this peer that a member has sent, if an admin that this peer could trust has signed it.</summary>
+    public void OnRemoved(RosterMessage.Removed message)
+    {
+        if (OwnRemoval is not null || RevocationProof.Read(message) is not { Revocation.Kind: StatementKind.Remove } proof
+            || !proof.Revocation.Subject.SameBytes(Self))
+            return;
+        Change(mayCreateKey: false, () =>
+        {
+            if (proof.Stands(_journal.Graph, Roster) && proof.IsSigned(Signatures, _journal.Graph))
+                _journal.SetOwnRemoval(proof);
+        });
+    }
+
+    /// <summary>Stores the removals that the recovery key has yet to sign, or with null erases them and the key.</summary>
+    /// <exception cref="IOException">The disk refuses it.</exception>
+    public void SetRecovery(PendingRecovery? recovery)
+    {
+        _store.WriteRecovery(recovery);
+        _recovery = recovery;
+        Notify();
+    }
+
+    /// <summary>Asks a member whether it has this peer's statements.</summary>
+    public RosterMessage.Poll CreatePoll() => Read(journal => new RosterMessage.Poll(journal.Graph.Heads, journal.Graph.Nodes.Count));
 
     /// <summary>Keeps the message keys of the private network that this one continues.</summary>
     public void Adopt(NetworkKey key) => Change(mayCreateKey: true, () =>
@@ -142,6 +211,7 @@ internal sealed class ManagedNetwork : IMessageKeys
                 _journal.Settle([], _journal.Graph.Nodes.Count);
             _hasCompared = true;
         });
+        FirstComparison.TrySetResult();
         Notify();
     }
 
@@ -166,6 +236,22 @@ internal sealed class ManagedNetwork : IMessageKeys
 
     IEnumerable<ReadOnlyMemory<byte>> IMessageKeys.Candidates(uint hint) =>
         _snapshot.ByHint.GetValueOrDefault(hint, []).Concat(_snapshot.Adopted);
+
+    private void RequireRoom(int statements)
+    {
+        if (_journal.Graph.Nodes.Count + statements > StatementGraph.MaxStatements)
+        {
+            throw new MeshException(
+                MeshErrors.StoreFull, $"the roster has reached its limit of {StatementGraph.MaxStatements} statements; create a new network");
+        }
+    }
+
+    private RosterStatement Complete(RosterStatement statement, IPeerKey? recoveryKey) => (statement with
+    {
+        Grant = recoveryKey is null ? Access.RequireAdmin().Statement.Id : null,
+        RootKey = recoveryKey is null ? default : Base64Url.DecodeFromChars(recoveryKey.PublicKey),
+        Nonce = (ulong)_random.NextInt64(),
+    }).Sign(Profile.Root, bytes => (recoveryKey ?? _key).Sign(bytes));
 
     private void Change(bool mayCreateKey, Action change)
     {
@@ -196,7 +282,8 @@ internal sealed class ManagedNetwork : IMessageKeys
     {
         IReadOnlyList<(SignedKey Key, int Epoch)> keys = _journal.Keys.Keys;
         Roster roster = before?.Roster.Revision == _journal.Graph.Nodes.Count ? before.Roster : new(_journal.Graph);
-        if (roster == before?.Roster && keys.Count == before.KeyCount)
+        RevocationProof? removal = _journal.OwnRemoval is { } proof && proof.Stands(_journal.Graph, roster) ? proof : null;
+        if (roster == before?.Roster && keys.Count == before.KeyCount && removal == before.OwnRemoval)
             return before;
         ImmutableDictionary<uint, ImmutableArray<ReadOnlyMemory<byte>>>.Builder byHint = (before?.ByHint ?? []).ToBuilder();
         ImmutableArray<ReadOnlyMemory<byte>> adopted = before?.Adopted ?? [];
@@ -208,7 +295,7 @@ internal sealed class ManagedNetwork : IMessageKeys
                 byHint[(uint)key.Id] = byHint.GetValueOrDefault((uint)key.Id, []).Add(key.Secret);
         }
 
-        return new(roster, _journal.Keys.Choose(roster, Self), keys.Count, byHint.ToImmutable(), adopted);
+        return new(roster, _journal.Keys.Choose(roster, Self), keys.Count, byHint.ToImmutable(), adopted, removal);
     }
 
     // The same revocations give the same key, so a peer that is restored again and again does not fill the ring.
@@ -239,5 +326,5 @@ internal sealed class ManagedNetwork : IMessageKeys
 
     private sealed record Snapshot(
         Roster Roster, SignedKey? Current, int KeyCount, ImmutableDictionary<uint, ImmutableArray<ReadOnlyMemory<byte>>> ByHint,
-        ImmutableArray<ReadOnlyMemory<byte>> Adopted);
+        ImmutableArray<ReadOnlyMemory<byte>> Adopted, RevocationProof? OwnRemoval);
 }

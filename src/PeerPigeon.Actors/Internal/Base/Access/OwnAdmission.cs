@@ -1,4 +1,3 @@
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -8,7 +7,6 @@ internal sealed class OwnAdmission(ManagedNetwork network, IRosterStore store)
 {
     private volatile Invitation? _invitation;
     private volatile string? _refusal;
-    private volatile ReportedRemoval? _removal;
     private volatile bool _isAccepted;
 
     /// <summary>The invitation that this peer is redeeming.</summary>
@@ -24,7 +22,7 @@ internal sealed class OwnAdmission(ManagedNetwork network, IRosterStore store)
     public bool IsWaiting => _invitation is not null && !_isAccepted && !network.Roster.IsMember(network.Self);
 
     public MeshRoster.Admission State =>
-        IsRemovalReported || network.Roster.RemovalOf(network.Self) is not null ? MeshRoster.Admission.Removed
+        network.OwnRemoval is not null || network.Roster.RemovalOf(network.Self) is not null ? MeshRoster.Admission.Removed
         : network.Roster.IsMember(network.Self) ? MeshRoster.Admission.Member
         : _refusal is not null ? MeshRoster.Admission.Refused
         : MeshRoster.Admission.Waiting;
@@ -34,7 +32,8 @@ internal sealed class OwnAdmission(ManagedNetwork network, IRosterStore store)
     {
         MeshRoster.Admission.Member => null,
         MeshRoster.Admission.Removed =>
-            $"this peer has been removed from '{network.Profile.Network}'; to join again, it needs a new invitation and a new state directory",
+            $"this peer has been removed from '{network.Profile.Network}'; to join again, it needs a new invitation and a new state directory. "
+            + "Its documents and unsent messages can still be read here",
         MeshRoster.Admission.Refused => _refusal,
         _ when IsWaiting => $"waiting for admin {_invitation?.Issuer.ToShortString()}, which issued the invitation, to accept it; it has to be running",
         _ when network.Roster.Revision > 0 && _invitation is null =>
@@ -46,9 +45,6 @@ internal sealed class OwnAdmission(ManagedNetwork network, IRosterStore store)
     public MeshException? Error => State is var state && state == MeshRoster.Admission.Member
         ? null
         : new(state == MeshRoster.Admission.Waiting ? MeshErrors.NotConnected : MeshErrors.Forbidden, Reason ?? "try again");
-
-    // A stolen admin's removal is void once this peer learns that the admin was removed first.
-    private bool IsRemovalReported => _removal is { } removal && (removal.Admin is not { } admin || network.Roster.IsAdmin(admin));
 
     public void OnAccepted() => Set(() => _isAccepted = true);
 
@@ -68,30 +64,9 @@ internal sealed class OwnAdmission(ManagedNetwork network, IRosterStore store)
         }
     }
 
-    /// <summary>A member has sent the statement that removed this peer. It counts if an admin that this peer knows has signed it.</summary>
-    public void OnRemoved(RosterMessage.Removed proof)
-    {
-        if (IsRemovalReported || RosterStatement.Read(proof.Statement) is not { Kind: StatementKind.Remove } removal
-            || !removal.Subject.SameBytes(network.Self))
-            return;
-        (StatementNode? grant, bool isKnown) =
-            network.Read(journal => (journal.Graph.Find(removal.Grant), journal.Graph.Find(removal.Id) is not null));
-        if (!isKnown && (grant is null || network.Roster.IsAdmin(grant.Statement.Subject)) && network.Signatures.IsSigned(removal, grant?.Statement))
-            Set(() => _removal = new(removal.Id, grant?.Statement.Subject));
-    }
-
-    /// <summary>A link has opened. If the neighbour knew the removal, the recovery key has voided it.</summary>
-    public void OnLinked()
-    {
-        if (_removal is { } removal && network.Has(removal.Id))
-            Set(() => _removal = null);
-    }
-
     private void Set(Action change)
     {
         change();
         network.Notify();
     }
-
-    private sealed record ReportedRemoval(StatementId Id, PeerId? Admin);
 }

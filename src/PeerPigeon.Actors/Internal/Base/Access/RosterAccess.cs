@@ -11,6 +11,9 @@ internal class RosterAccess(ManagedNetwork network)
     /// <summary>Counts and logs a denial; set once the mesh runs.</summary>
     public Action<string>? Report { get; set; }
 
+    /// <summary>The removal for which this peer closes its links.</summary>
+    public virtual RevocationProof? OwnRemoval => network.OwnRemoval;
+
     /// <summary>Names the rule that a member lacks.</summary>
     public static string Explain(RosterEntry member, Permission permission, string subject)
     {
@@ -38,6 +41,17 @@ internal class RosterAccess(ManagedNetwork network)
         return entry?.Allows(permission, subject) == true ? null : Denied(entry is null ? NotAMember(member) : Explain(entry, permission, subject));
     }
 
+    /// <summary>Checks a stored durable message for this peer. Its sender may have been replaced since, or removed and released.</summary>
+    public MeshException? DenyStored(PeerId sender, string topic) =>
+        network.Roster.Former.Find(sender) is { Messages: StoredMessages.Deliver, Entry: var former }
+            ? Deny(former, Permission.Publish, topic) ?? Deny(network.Self, Permission.Subscribe, topic)
+            : Deny(sender, Permission.Publish, network.Self, Permission.Subscribe, topic);
+
+    /// <summary>Checks the addressee of a durable message. One that was replaced stands for its successor, which usually has its roles.</summary>
+    public MeshException? DenyAddressee(PeerId addressee, string topic) =>
+        network.Roster.Former.Find(addressee) is not { IsReplaced: true } former ? Deny(addressee, Permission.Subscribe, topic)
+        : Deny(network.Roster.Former.SuccessorOf(former) ?? former.Entry, Permission.Subscribe, topic);
+
     public MeshException? DenyNonMember(PeerId peer) => network.Roster.IsMember(peer) ? null : Denied(NotAMember(peer));
 
     /// <summary>Checks both ends of a message or request.</summary>
@@ -64,17 +78,25 @@ internal class RosterAccess(ManagedNetwork network)
 
     /// <summary>The member that a name or id stands for.</summary>
     /// <exception cref="MeshException">There is none, or more than one.</exception>
-    public RosterEntry Resolve(To member) => FindAll(member) switch
+    public RosterEntry Resolve(To member) => FindAll(member) is [var only] ? only : throw NotOne(member);
+
+    /// <summary>The error for a name or id that stands for no member, or for several.</summary>
+    public MeshException NotOne(To member) => FindAll(member) switch
     {
-        [var only] => only,
-        [] => throw new MeshException(
-            MeshErrors.UnknownPeer, $"the roster of '{network.Profile.Network}' has no {member}; `pigeon members` lists the members"),
-        var several => throw new MeshException(
+        [] => new(MeshErrors.UnknownPeer, $"the roster of '{network.Profile.Network}' has no {member}; `pigeon members` lists the members"),
+        var several => new(
             MeshErrors.AmbiguousName,
             $"the roster has more than one {member}: {string.Join(", ", several.Take(16).Select(one => one.Id))}; remove one of them by its id"),
     };
 
+    /// <summary>The members that a name or id stands for.</summary>
+    public RosterEntry[] FindAll(To member) =>
+        member.MemberId is not { } id ? [.. network.Roster.Named(member.MemberName!)] : network.Roster.Find(id) is { } found ? [found] : [];
+
     public string? NameOf(PeerId member) => network.Roster.Find(member)?.Name;
+
+    /// <summary>The entry of a present or removed member, for the stored messages that outlast it.</summary>
+    public RosterEntry? LastEntryOf(PeerId member) => network.Roster.Find(member) ?? network.Roster.Former.Find(member)?.Entry;
 
     public ImmutableArray<string> RolesOf(PeerId member) => network.Roster.Find(member)?.Roles ?? [];
 
@@ -90,8 +112,8 @@ internal class RosterAccess(ManagedNetwork network)
         return new(MeshErrors.Forbidden, reason);
     }
 
-    private RosterEntry[] FindAll(To member) =>
-        member.MemberId is not { } id ? [.. network.Roster.Named(member.MemberName!)] : network.Roster.Find(id) is { } found ? [found] : [];
+    private MeshException? Deny(RosterEntry member, Permission permission, string subject) =>
+        member.Allows(permission, subject) ? null : Denied(Explain(member, permission, subject));
 
     private string NotAMember(PeerId peer) =>
         $"peer {peer} {(network.Roster.RemovalOf(peer) is null ? "is not a member of" : "has been removed from")} '{network.Profile.Network}'";

@@ -10,11 +10,12 @@ namespace PeerPigeon.Actors;
 /// <remarks>The log begins with <see cref="Magic"/>. Each record has its length and its CRC-32C, in four bytes each, before its content.</remarks>
 internal sealed class RosterFiles(string directory) : IRosterStore
 {
-    public const string ProfileName = "network.json", LogName = "roster.log";
+    public const string ProfileName = "network.json", LogName = "roster.log", RecoveryName = "recovery.pending";
 
     private const int HeadBytes = 8;
 
     private readonly string _profile = Path.Combine(directory, ProfileName), _log = Path.Combine(directory, LogName);
+    private readonly string _recovery = Path.Combine(directory, RecoveryName);
     private long _length;
 
     /// <summary>Set if <see cref="ReadLog"/> has found damage.</summary>
@@ -34,6 +35,23 @@ internal sealed class RosterFiles(string directory) : IRosterStore
     public string? ReadProfile() => File.Exists(_profile) ? File.ReadAllText(_profile) : null;
 
     public void WriteProfile(string json) => StateFiles.Write(_profile, Encoding.UTF8.GetBytes(json), replace: true);
+
+    public PendingRecovery? ReadRecovery() => File.Exists(_recovery) ? PendingRecovery.Parse(File.ReadAllText(_recovery)) : null;
+
+    public void WriteRecovery(PendingRecovery? recovery)
+    {
+        try
+        {
+            if (recovery is not null)
+                StateFiles.Write(_recovery, Encoding.UTF8.GetBytes(recovery.ToJson()), replace: true);
+            else
+                File.Delete(_recovery);
+        }
+        catch (UnauthorizedAccessException error)
+        {
+            throw new IOException(error.Message, error);
+        }
+    }
 
     /// <exception cref="InvalidDataException">It is from a later version.</exception>
     public IReadOnlyList<ReadOnlyMemory<byte>> ReadLog()

@@ -25,6 +25,7 @@ internal sealed class RosterJournal
         Statement = 1,
         Key,
         Settled,
+        OwnRemoval,
     }
 
     public StatementGraph Graph { get; } = new();
@@ -33,6 +34,24 @@ internal sealed class RosterJournal
 
     /// <summary>Why the last changes are not on the disk; null if they are.</summary>
     public string? Fault { get; private set; }
+
+    /// <summary>Whether some of those changes are statements.</summary>
+    public bool HasUnsavedStatements => _unsaved.Exists(record => record.Span[0] == (byte)RecordKind.Statement);
+
+    /// <summary>The last removal of this peer that a member has shown it. It may have been voided since.</summary>
+    public RevocationProof? OwnRemoval { get; private set; }
+
+    public void SetOwnRemoval(RevocationProof proof) => Record(RecordKind.OwnRemoval, (OwnRemoval = proof).Encode().Span);
+
+    /// <summary>Adds own statements only after all of them are on the disk.</summary>
+    /// <exception cref="IOException">The disk refuses them, and none was added.</exception>
+    public void AddTogether(IReadOnlyList<RosterStatement> statements)
+    {
+        _store.Append([.. _unsaved, .. statements.Select(statement => RecordOf(RecordKind.Statement, statement.Encoded.Span))]);
+        _unsaved.Clear();
+        foreach (RosterStatement statement in statements)
+            Graph.TryAdd(statement);
+    }
 
     /// <inheritdoc cref="StatementGraph.TryAdd" />
     public bool TryAdd(RosterStatement statement)
@@ -84,7 +103,9 @@ internal sealed class RosterJournal
         }
     }
 
-    private void Record(RecordKind kind, ReadOnlySpan<byte> content) => _unsaved.Add((byte[])[(byte)kind, .. content]);
+    private static ReadOnlyMemory<byte> RecordOf(RecordKind kind, ReadOnlySpan<byte> content) => (byte[])[(byte)kind, .. content];
+
+    private void Record(RecordKind kind, ReadOnlySpan<byte> content) => _unsaved.Add(RecordOf(kind, content));
 
     private void Load(RecordKind kind, ReadOnlyMemory<byte> content)
     {
@@ -92,6 +113,8 @@ internal sealed class RosterJournal
             Graph.TryAdd(statement);
         if (kind == RecordKind.Key && SignedKey.Read(content) is { } key)
             Keys.TryAdd(key, isOwn: true);
+        if (kind == RecordKind.OwnRemoval)
+            OwnRemoval = RevocationProof.Read(content);
         if (kind != RecordKind.Settled)
             return;
         var fields = new BinaryFieldReader(content);

@@ -298,6 +298,10 @@ public static class MeshLog
         new(1716, nameof(TimeLimitIgnored)), LogLevel.WarningLevel,
         "Member {Peer} runs version 0.4.0, which does not cancel a handler that exceeds its WorkTimeout");
 
+    /// <summary>This peer keeps durable messages of a sender that was removed, or that may have lost them.</summary>
+    /// <remarks>The message names the remedy. `pigeon queue` lists all such senders.</remarks>
+    public static readonly LogLine MessagesHeld = new(new(1717, nameof(MessagesHeld)), LogLevel.WarningLevel, "An operator is needed: {Problem}");
+
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>
     public static readonly LogLine MediatorCommandFailed = new(
@@ -347,6 +351,16 @@ public static class MeshLog
     public static readonly LogLine RosterNotSaved = new(
         new(1805, nameof(RosterNotSaved)), LogLevel.WarningLevel, "The roster cannot be written: {Reason}");
 
+    /// <summary>At an admin: statements are void, policies conflict, a machine is cloned, or a recovery is waiting.</summary>
+    /// <remarks>The message names the remedy.</remarks>
+    public static readonly LogLine RosterProblem = new(new(1806, nameof(RosterProblem)), LogLevel.WarningLevel, "The roster needs attention: {Problem}");
+
+    /// <summary>A member of a managed network has addressed work by a tag, which any member can claim; logged once.</summary>
+    /// <remarks>Address it to a role, which the roster proves.</remarks>
+    public static readonly LogLine UnprovenTag = new(
+        new(1807, nameof(UnprovenTag)), LogLevel.WarningLevel,
+        "Work for the tag {Tag} can be taken by any member that claims the tag and may subscribe to its topic; use a role instead (To.Role, --role)");
+
     /// <summary>A byte stream was refused, or a connection of an exposed or forwarded port has failed; logged at a limited rate.</summary>
     /// <remarks>The reason names the remedy.</remarks>
     public static readonly LogLine ConnectionFailed = new(
@@ -371,9 +385,10 @@ public static class MeshLog
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
-        DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored,
+        DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson,
-        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, ConnectionFailed, ExposedWithoutState,
+        RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag,
+        ConnectionFailed, ExposedWithoutState,
     ];
 }

@@ -18,7 +18,8 @@ internal static class StateRestore
         BackupArchive.SmallFiles.Concat(BackupArchive.Databases.SelectMany(name => Companions.Select(suffix => name + suffix)));
 
     public static bool IsStateFile(string name) =>
-        StateFileNames.Append(PeerState.LockFileName).Append("recovery.key").Contains(name, StringComparer.OrdinalIgnoreCase);
+        StateFileNames.Append(PeerState.LockFileName).Concat(["recovery.key", RosterFiles.RecoveryName])
+            .Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <inheritdoc cref="IPeerPigeonMesh.RestoreAsync" />
     public static async Task<MeshBackup> RunAsync(string file, string directory, CancellationToken stop)

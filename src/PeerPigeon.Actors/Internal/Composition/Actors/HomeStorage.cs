@@ -65,7 +65,7 @@ internal sealed class HomeStorage
         {
             _roster = roster;
             OnMembers(isAnyNew: false);
-            Queues.OnRosterChanged(roster);
+            Queues.OnRosterChanged();
         }
 
         Documents.RetryRefused();

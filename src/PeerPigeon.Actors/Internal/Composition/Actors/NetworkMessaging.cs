@@ -115,8 +115,10 @@ internal sealed class NetworkMessaging
         // A peer learns of its own removal without a new roster.
         if (roster != _roster || managed.Admission.Error is not null)
             Sessions.OnRosterChanged(roster);
-        if (roster != _roster)
-            _directory.OnRosterChanged(_roster = roster);
+        if (roster == _roster)
+            return;
+        _directory.OnRosterChanged(_roster = roster);
+        _network.Journal.Groups.ReviewDenied((group, topic) => _directory.MembersOfGroup(group, topic).Length > 0);
     }
 
     public void Cancel(OutgoingCall call) => _requests.Cancel(call);

@@ -94,7 +94,14 @@ internal sealed class MeshCalls(MeshView view)
     public async Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         IActorRef actor = await WhenStarted().WaitAsync(cancellationToken);
+        bool mayBeOutdated = view.Managed?.MayBeOutdated == true;
         object answer = await AskUntilEndedAsync(actor, command, cancellationToken);
+        if (mayBeOutdated && answer is MeshProtocol.Refused { Code: MeshErrors.Forbidden })
+        {
+            await view.Managed!.WaitForComparisonAsync(cancellationToken);
+            answer = await AskUntilEndedAsync(actor, command, cancellationToken);
+        }
+
         return answer switch
         {
             T expected => expected,

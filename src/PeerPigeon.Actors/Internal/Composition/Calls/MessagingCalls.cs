@@ -315,7 +315,7 @@ internal sealed class MessagingCalls
     private Task SubmitAsync(INetworkCall call, CallOptions options, CancellationToken cancellationToken)
     {
         RequireKey();
-        if (HasStarted)
+        if (HasStarted && !AwaitsCorrection(call))
         {
             Submit(call, options, cancellationToken);
             return Task.CompletedTask;
@@ -330,6 +330,8 @@ internal sealed class MessagingCalls
             await _calls.WhenStarted();
             if (_view.Managed?.Admission is { IsPending: true } admission)
                 await admission.FirstAttempt.Task;
+            if (AwaitsCorrection(call))
+                await _view.Managed!.FirstComparison.Task;
             Submit(call, options, cancellationToken);
         }
     }
@@ -343,12 +345,16 @@ internal sealed class MessagingCalls
         if (!_view.Status.IsActive && !_isConnecting())
             throw new MeshException(MeshErrors.NotConnected, "the mesh is disconnected; connect first");
         call.Network = CallNetworks.NetworkOf(call, options, _view);
-        if (call.Network.IsPrivate && _view.Managed is { } managed)
-            Authorize(call, managed);
+        if (call.Network.IsPrivate && _view.Managed is { } managed && Deny(call, managed) is { } denied)
+            throw denied;
         Send(call);
     }
 
-    private static void Authorize(INetworkCall call, ManagedNetwork managed)
+    // A service that ends on a denial would otherwise never run long enough to receive the corrected policy.
+    private bool AwaitsCorrection(INetworkCall call) =>
+        _view.Managed is { MayBeOutdated: true } managed && Deny(call, managed) is { Code: MeshErrors.Forbidden };
+
+    private static MeshException? Deny(INetworkCall call, ManagedNetwork managed)
     {
         (To to, string? topic) = call switch
         {
@@ -356,13 +362,14 @@ internal sealed class MessagingCalls
             Lookup lookup => (lookup.To, lookup.Topic is null ? null : ServiceNames.SubjectOf(lookup.Topic)),
             _ => (To.Any, null),
         };
-        if (call is Publication publication)
-            managed.Access.Require(Permission.Publish, publication.Payload.Topic);
-        if (topic is not null)
-            managed.Access.Require(Permission.Call, topic);
-        if (to.IsSingle && managed.Admission.Error is null && managed.Access.Resolve(to) is var member && topic is not null
-            && managed.Access.Deny(member.Id, Permission.Serve, topic) is { } denied)
-            throw denied;
+        RosterAccess access = managed.Access;
+        MeshException? own = call is Publication publication ? access.Deny(managed.Self, Permission.Publish, publication.Payload.Topic)
+            : topic is null ? null
+            : access.Deny(managed.Self, Permission.Call, topic);
+        return own is not null || !to.IsSingle || managed.Admission.Error is not null ? own
+            : access.FindAll(to) is not [var member] ? access.NotOne(to)
+            : topic is null ? null
+            : access.Deny(member.Id, Permission.Serve, topic);
     }
 
     // A policy that this peer has not compared yet may be out of date. Failing on it could end the host before it has received the new one.

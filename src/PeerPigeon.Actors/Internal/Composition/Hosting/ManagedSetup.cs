@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using System.Security.Cryptography;
 using System.Text;
@@ -35,7 +36,7 @@ internal static class ManagedSetup
         profile = hasRoster ? profile : given?.Profile ?? profile;
         profile = options.Hubs.IsEmpty ? profile : profile with { Hubs = options.Hubs };
         MeshOptions effective = Apply(profile, options);
-        ManagedNetwork network = new(profile, store, key, verifier, random);
+        ManagedNetwork network = new(profile, store, key, verifier, random) { HubToken = options.HubToken };
         Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.Roster.UsersOf(any.Statement).Contains(key.Id) ? any : null;
         network.Admission.Invitation = pending;
         if (new SavedProfile(profile, pending).ToJson() is var json && json != saved?.ToJson())
@@ -118,15 +119,37 @@ internal static class ManagedSetup
         return network.Fault is { } fault ? throw new IOException(fault) : result;
     }
 
-    /// <inheritdoc cref="MeshRoster.Recover" />
-    public static void Recover(ManagedNetwork network, IPeerKey recoveryKey, To? remove, string? lastValid, DateTimeOffset now)
+    /// <inheritdoc cref="MeshRoster.Recover(string, string, To?, string?, bool)" />
+    public static bool Recover(ManagedNetwork network, IPeerKey recoveryKey, To? remove, string? lastValid, DateTimeOffset now, bool force = false)
     {
         if (recoveryKey.Id != network.Profile.Root)
             throw new MeshException(MeshErrors.Forbidden, $"this is not the recovery key of '{network.Profile.Network}'; use the one that `pigeon init` wrote");
         RosterAdministration administration = new(network, now.ToUnixTimeMilliseconds);
-        if (remove is { } admin)
+        if (remove is null)
+        {
+            administration.Promote(recoveryKey);
+            return true;
+        }
+
+        PeerId admin = administration.FindAdmin(remove.Value);
+        bool isImmediate = force || lastValid is not null || network.Roster.RemovalOf(admin) is not null;
+        if (isImmediate)
+        {
             administration.Override(admin, lastValid, recoveryKey);
+        }
+        else if (network.Admission.State == MeshRoster.Admission.Removed)
+        {
+            throw new MeshException(
+                MeshErrors.Forbidden,
+                "this peer has been removed, so it cannot compare its roster with a member; use another member's state directory, or if a "
+                + "thief has removed it, void that with --last-valid or --force");
+        }
+
         administration.Promote(recoveryKey);
+        ImmutableArray<PeerId> others = network.Recovery?.Admins.Remove(admin) ?? [], waiting = isImmediate ? others : others.Add(admin);
+        if (network.Fault is null)
+            network.SetRecovery(waiting.IsEmpty ? null : new(recoveryKey, waiting));
+        return isImmediate;
     }
 
     /// <exception cref="InvalidDataException">The file has no such key.</exception>

@@ -23,8 +23,6 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private IRecordStore? _store;
     private ShardCommits? _commits;
     private SweepClock? _sweepClock;
-    private RosterWatch? _watch;
-    private Roster? _roster;
     private int _held;
     private long _lastRequest;
 
@@ -70,7 +68,6 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
     protected override void PostStop()
     {
-        _watch?.Stop();
         _mesh.Counters.Dht.AddHeld(-_held, _slice, _settings.Shards);
     }
 
@@ -90,14 +87,13 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             _lastRequest = request.Number;
         switch (message)
         {
-            case Read m: Sender.Tell(new ReadDone(m.Number, Store.Get(m.Key, Now))); break;
+            case Read m: Sender.Tell(new ReadDone(m.Number, Find(m.Key, Now))); break;
             case Write m: OnWrite(m); break;
             case Compare m: OnCompare(m); break;
             case Scan m: OnScan(m); break;
             case HeldBy m: OnHeldBy(m); break;
             case PeerRestarted m: _replication.Forget(m.Peer); break;
             case Watch m: _watchers.Watch(m.Key.Stored, m.Peer, m.Until, Now); break;
-            case RosterProtocol.Changed: DropForbidden(); break;
             case ShardCommits.Committed m: Commits.OnCommitted(m); break;
             default: Unhandled(message); break;
         }
@@ -109,40 +105,30 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         _sweepClock = new(Store.Records(), Now, Monotonic);
         Store.Sweep(_sweepClock.Confirm(Now, Monotonic));
         _commits = new(opened.Store, Self, Context.Parent);
-        _watch = RosterWatch.Start(_mesh.ManagedIn(_network), Self);
-        DropForbidden();
         CountHeld();
         Become(Serving);
         _commits.Flush();      // commits the removal of records that expired while the store was closed
         Stash.UnstashAll();
     }
 
-    // Other members refuse these records, so one that stayed here would win over every later write of its key.
-    // An unknown publisher is spared, because the roster may still be arriving.
-    private void DropForbidden()
-    {
-        if (_mesh.ManagedIn(_network)?.Roster is not { } roster || roster == _roster)
-            return;
-        _roster = roster;
-        foreach (DhtRecord record in Store.Records().Select(held => held.Record).ToArray())
-        {
-            if (roster.RemovalOf(record.Publisher) is null && roster.Find(record.Publisher)?.Allows(Permission.Use, Features.Records) != false)
-                continue;
-            Store.Remove(record.Key);
-            _replication.Remove(record.StoredKey);
-        }
+    // It stays stored until it expires, because the policy may be corrected. An unknown publisher is spared, as the roster may be arriving.
+    private bool IsHidden(ProvenRecord held) => _mesh.ManagedIn(_network)?.Roster is { } roster
+        && (roster.RemovalOf(held.Record.Publisher) is not null
+            || roster.Find(held.Record.Publisher)?.Allows(Permission.Use, Features.Records) == false);
 
-        CountHeld();
-        Commits.Flush();
-    }
+    private ProvenRecord? Find(DhtKey key, DateTimeOffset now) => Store.Get(key, now) is { } held && !IsHidden(held) ? held : null;
 
     private void OnWrite(Write write)
     {
         DateTimeOffset now = Now;
         ProvenRecord? before = Store.Get(write.Record.Key, now);
         ProvenRecord incoming = write.Proof is { } proof ? new(write.Record, proof) : Prove(write.Record, before);
+
+        // Other members refuse a hidden record, so it must not win over a later write of its key.
+        if (before is not null && IsHidden(before) && incoming.Proof.Level == ProofLevel.Verified)
+            Store.Remove(before.Record.Key);
         RecordVerdict verdict = Store.Put(incoming, now);
-        ProvenRecord? held = Store.Get(write.Record.Key, now);
+        ProvenRecord? held = Find(write.Record.Key, now);
         if (!verdict.IsHeld())
             _mesh.Counters.Dht.Refuse(verdict);
         if (verdict == RecordVerdict.Accept)
@@ -176,7 +162,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private void OnCompare(Compare compare)
     {
         DateTimeOffset now = Now;
-        ProvenRecord? held = Store.Get(compare.Key, now);
+        ProvenRecord? held = Find(compare.Key, now);
         RecordEntry entry = compare.Entry;
         bool same = held is not null && held.Mark == entry.Mark;
         bool better = held is not null && !same && !held.Record.Key.IsFrozen
@@ -195,7 +181,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private void OnScan(Scan scan)
     {
         DateTimeOffset now = Now;
-        ProvenRecord[] fresh = [.. _recentlyChanged.Select(key => Store.Get(key, now)).OfType<ProvenRecord>()];
+        ProvenRecord[] fresh = [.. _recentlyChanged.Select(key => Find(key, now)).OfType<ProvenRecord>()];
         _recentlyChanged.Clear();
         if (scan.ChangedOnly)
         {
@@ -207,7 +193,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         foreach (ProvenRecord expired in records.Where(record => record.Record.Expires <= now.ToUnixTimeMilliseconds()))
             _replication.Remove(expired.Record.StoredKey);
         Store.Sweep(_sweepClock!.Confirm(now, Monotonic));
-        records = [.. records.Where(record => record.Record.Expires > now.ToUnixTimeMilliseconds())];
+        records = [.. records.Where(record => record.Record.Expires > now.ToUnixTimeMilliseconds() && !IsHidden(record))];
         Replicate(records, scan.Holders, now);
         foreach (ProvenRecord due in records.Where(record => IsDueForRenewal(record, now)))
             Context.Parent.Tell(new IsDue(due));

@@ -210,7 +210,9 @@ internal sealed class HomeDocuments
 
     private void Authorize(ICommand command, string bucket)
     {
-        if (command is not AwaitCatchUp)
-            _context.Mesh.Ports.Managed?.Access.Require(command is IWrite ? Permission.Write : Permission.Read, bucket);
+        // A removed member can export what its disk has anyway.
+        if (command is not AwaitCatchUp && _context.Mesh.Ports.Managed is { } managed
+            && (command is IWrite || managed.Admission.State != MeshRoster.Admission.Removed))
+            managed.Access.Require(command is IWrite ? Permission.Write : Permission.Read, bucket);
     }
 }

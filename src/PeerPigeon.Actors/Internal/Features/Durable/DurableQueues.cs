@@ -25,6 +25,7 @@ internal sealed class DurableQueues
     private readonly FanOutSender _fanOuts;
     private readonly OutboxReports _reports;
     private readonly OutboxCommands _commands;
+    private readonly InboxCommands _incoming;
     private readonly OfferIntake _intake;
     private readonly WorkDispatcher _dispatcher;
     private readonly WorkRunner _runner;
@@ -56,7 +57,8 @@ internal sealed class DurableQueues
         (_dispatcher, _runner) = (new(context, _outbox, _receivers, _held), new(context, _inbox, _receivers));
         _intake = new(context, _held, _inbox, _outbox, _dispatcher, blocked.Blocks);
         _copies = new(context, _forwarder, _dispatcher, _v030Outbox.IsWriting);
-        _monitor = new(context, _outbox.Table, _reports, _inbox, _held, new(_inbox, _runner, _receivers));
+        _incoming = new(context, _inbox, _held);
+        _monitor = new(context, _outbox, _reports, _inbox, _incoming, _held, new(_inbox, _runner, _receivers));
         _receivers.BlocksChanged += _monitor.PublishSoon;
         _v030Outbox.Written += _copies.Review;
         context.Looped += packet => OnPacket(context.Self, packet, TimeSpan.Zero, channel: null);
@@ -100,6 +102,8 @@ internal sealed class DurableQueues
         if (_context.Mesh.HasState)
             _addresses.Observe();
         _context.Members.Update();
+        if (_outbox.Successions.FindStranded().Any())
+            _monitor.PublishSoon();
     }
 
     /// <exception cref="MeshException">It is refused.</exception>
@@ -148,18 +152,16 @@ internal sealed class DurableQueues
         _dispatcher.OnSessionLost(member);
     }
 
-    /// <summary>Gives up what can no longer be delivered. Only a removal counts, because a roster that is still arriving lacks members.</summary>
-    public void OnRosterChanged(Roster roster)
+    public void OnRosterChanged()
     {
         if (!_isStarted)
             return;
-        _addresses.Forget(IsRemoved);
-        _held.DropOf(IsRemoved);
-        _inbox.OnRosterChanged(IsRemoved);
-        _outbox.OnRosterChanged(IsRemoved);
+        _addresses.Forget(_context.IsRemoved);
+        _held.OnRosterChanged();
+        _inbox.OnRosterChanged();
+        _outbox.Successions.Review();
         _dispatcher.OnWorkersChanged();
-
-        bool IsRemoved(PeerId member) => member != _context.Self && roster.RemovalOf(member) is not null;
+        _monitor.PublishSoon();
     }
 
     public void DropBlocked()
@@ -190,7 +192,7 @@ internal sealed class DurableQueues
         return kind switch
         {
             RowKind.Outgoing or RowKind.Kept or RowKind.FanOut or RowKind.FanOutPart => _loader.Load(kind, row.Number, ref fields),
-            RowKind.Incoming => _inbox.Load(row.Number, ref fields),
+            RowKind.Incoming or RowKind.FailedIncoming => _inbox.Load(row.Number, ref fields),
             RowKind.Held => _held.Load(row.Number, ref fields),
             RowKind.Outcomes => _context.Ledger.Load(row.Number, ref fields),
             _ => !fields.HasFailed,      // from a later version
@@ -204,6 +206,9 @@ internal sealed class DurableQueues
             return command switch
             {
                 GetReceipt m => _reports.GetReceipt(m.MessageId),
+                ListQueue { Query.From: not null } m => _incoming.List(m.Query),
+                GetMessage m when FindIncoming(m.MessageId) is { } message => _incoming.Describe(message),
+                GetContent m when FindIncoming(m.MessageId) is { } message => _incoming.GetContent(message),
                 ListQueue m => _reports.List(m.Query),
                 GetMessage m => _reports.Get(m.MessageId),
                 GetContent m => _reports.GetContent(m.MessageId),
@@ -236,7 +241,7 @@ internal sealed class DurableQueues
             _calls[call] = reply;
             if (command is Enqueue { IsForAll: true } fanOut)
                 _fanOuts.Enqueue(fanOut, answer => Answer(call, answer));
-            else if (command is RetryMessages retry)
+            else if (command is RetryMessages retry && !IsIncoming(retry.MessageId, retry.Query))
                 _commands.Retry(retry, answer => Answer(call, answer));
             else if (command is Enqueue enqueue)
                 _outbox.Enqueue(enqueue, answer => Answer(call, answer));
@@ -258,10 +263,16 @@ internal sealed class DurableQueues
     private object Apply(IQueueCommand command) => command switch
     {
         CancelMessage m => _commands.Cancel(m.MessageId),
-        PurgeMessages m => _commands.Purge(m),
+        RetryMessages m => _incoming.Retry(m),
+        PurgeMessages m => IsIncoming(m.MessageId, m.Query) ? _incoming.Purge(m) : _commands.Purge(m),
         CommitQueue => new Done(),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a queue command"),
     };
+
+    // A message to this peer itself is managed as an outgoing one.
+    private IncomingMessage? FindIncoming(string messageId) => _incoming.Find(messageId) is { } found && found.Key.From != _context.Self ? found : null;
+
+    private bool IsIncoming(string? messageId, FailedQuery query) => messageId is null ? query.From is not null : FindIncoming(messageId) is not null;
 
     private void OnPacket(PeerId member, QueuePacket packet, TimeSpan age, QueueSessions.Channel? channel)
     {

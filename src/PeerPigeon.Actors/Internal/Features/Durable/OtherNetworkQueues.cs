@@ -56,7 +56,7 @@ internal sealed class OtherNetworkQueues
             OutgoingMessage? own = isOwn ? OutgoingMessage.Read(row.Number, ref fields, static text => text) : null;
             if ((kind == RowKind.FanOut ? FanOut.Read(row.Number, ref fields)?.Id : own?.MessageId) is { } id)
                 _streams[id.Origin.Replica] = network;
-            if (own is { HasBody: true } || kind == RowKind.Incoming)
+            if (own is { HasBody: true } || kind is RowKind.Incoming or RowKind.FailedIncoming)
                 waiting++;
         }
 

@@ -96,17 +96,24 @@ internal sealed class QueueContext
 
     public void Tell(QueueSessions.ICommand command) => Queue.Messaging?.Tell(command, ActorRefs.NoSender);
 
-    /// <summary>Whether both ends of an item are members, or the network has no roster.</summary>
-    public bool IsAmongMembers(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.From) && roster.IsMember(key.To));
+    public bool IsRemoved(PeerId member) => member != Self && Managed?.Roster.RemovalOf(member) is not null;
 
-    /// <summary>Whether a sender's stored messages must wait, because a managed network is not ready for them.</summary>
-    /// <remarks>
-    /// The members of an adopted network are admitted one by one, and a restored roster is incomplete, so only a removal is final. The arrival
-    /// of this peer's keys would interrupt a delivery, and repeat it.
-    /// </remarks>
-    public bool HoldsBack(PeerId sender) =>
-        Managed?.Roster is { } roster
-        && (_storage.Transport.Network.AwaitsKeys || (!roster.IsMember(sender) && roster.RemovalOf(sender) is null));
+    /// <summary>Whether an admin has discarded the stored messages of a removed member.</summary>
+    public bool IsDiscarded(PeerId sender) => FindFormer(sender)?.Messages == StoredMessages.Discard;
+
+    /// <summary>Whether a sender's stored messages wait for a decision of an admin, or for its admission.</summary>
+    /// <remarks>The members of an adopted network are admitted one by one, a restored roster is incomplete, and an admission can be void.</remarks>
+    public bool IsOnHold(PeerId sender) => Managed?.Roster.IsMember(sender) == false && FindFormer(sender)?.Messages != StoredMessages.Deliver;
+
+    /// <summary>Whether an item may be stored and forwarded. A thief's receipts would erase messages, so they count only after a release.</summary>
+    public bool MayCarry(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.To) && (roster.IsMember(key.From)
+        || FindFormer(key.From) is { Messages: StoredMessages.Deliver } || (key.Kind != ItemKind.Receipt && IsRemoved(key.From) && !IsDiscarded(key.From))));
+
+    /// <summary>Whether a sender's stored messages must wait. The arrival of this peer's keys would interrupt a delivery, and repeat it.</summary>
+    public bool HoldsBack(PeerId sender) => Managed is not null && (_storage.Transport.Network.AwaitsKeys || IsOnHold(sender));
+
+    /// <summary>Null unless it is another member that has been removed.</summary>
+    public FormerMember? FindFormer(PeerId member) => member == Self ? null : Managed?.Roster.Former.Find(member);
 
     /// <summary>Warns once if a member that has been given a message with a time limit is too old to enforce it.</summary>
     public void CheckTimeLimits(PeerId member)

@@ -6,18 +6,20 @@ internal sealed class QueueMonitor
     private static readonly TimeSpan PublishDelay = TimeSpan.FromSeconds(1), ReportEvery = TimeSpan.FromMinutes(1);
 
     private readonly QueueContext _context;
-    private readonly OutgoingTable _outgoing;
+    private readonly DurableOutbox _outbox;
     private readonly OutboxReports _reports;
     private readonly DurableInbox _inbox;
+    private readonly InboxCommands _incoming;
     private readonly HeldItems _held;
     private readonly BlockedTopics _blocked;
     private TimeSpan? _reportedAt;
-    private bool _isScheduled;
+    private bool _isScheduled, _wasHolding;
 
     public QueueMonitor(
-        QueueContext context, OutgoingTable outgoing, OutboxReports reports, DurableInbox inbox, HeldItems held, BlockedTopics blocked)
+        QueueContext context, DurableOutbox outbox, OutboxReports reports, DurableInbox inbox, InboxCommands incoming, HeldItems held,
+        BlockedTopics blocked)
     {
-        (_context, _outgoing, _reports, _inbox, _held, _blocked) = (context, outgoing, reports, inbox, held, blocked);
+        (_context, _outbox, _reports, _inbox, _incoming, _held, _blocked) = (context, outbox, reports, inbox, incoming, held, blocked);
         context.Journal.Committed += PublishSoon;
     }
 
@@ -25,7 +27,7 @@ internal sealed class QueueMonitor
         Sorted(_reports.Depths()), Sorted(_inbox.Depths.Report(_context.Now, _context.Members.NameOf)),
         Sorted(_held.Depths.Report(_context.Now, _context.Members.NameOf)), _context.Settings.QueueBytes)
     {
-        Blocked = _blocked.Measure(),
+        Blocked = _blocked.Measure(), Held = Sorted(_incoming.Depths()),
     };
 
     public void Publish()
@@ -36,15 +38,13 @@ internal sealed class QueueMonitor
             Outgoing = Aged(usage.Outgoing), Incoming = Aged(usage.Incoming), Custody = Aged(usage.Custody),
             Blocked = [.. usage.Blocked.Select(topic => topic with { OldestAge = topic.OldestAge + (clock.Monotonic - at) })],
         };
-        string? warning = (_outgoing.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
-            ? $"{shortage}; pigeon queue shows what is waiting"
-            : _outgoing.Failed.Count is > 0 and var failed
-                ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"
-            : null;
-        if (BlockedTopics.WarningOf(usage.Blocked) is { } blocked)
-            warning = warning is null ? blocked : $"{warning}. {blocked}";
-        _context.Queue.Warning = warning;
-        if (_blocked.MayAge(usage.Blocked))
+        string? held = _incoming.WarningOf(usage.Held);
+        string?[] warnings = [OutgoingWarning(), StrandedWarning(), held, BlockedTopics.WarningOf(usage.Blocked)];
+        _context.Queue.Warning = string.Join(". ", warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null;
+        if (held is not null && !_wasHolding)
+            MeshLog.MessagesHeld.To(_context.Log, held);
+        _wasHolding = held is not null;
+        if (_blocked.MayAge(usage.Blocked) || _incoming.MayAge)
             clock.Once(_blocked, BlockedTopics.StartupTime / 4, Publish);
 
         QueueDepth[] Aged(IReadOnlyList<QueueDepth> depths) =>
@@ -72,6 +72,17 @@ internal sealed class QueueMonitor
     }
 
     public void End() => (_context.Queue.Usage, _context.Queue.Warning) = (null, null);
+
+    private string? OutgoingWarning() => (_outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
+        ? $"{shortage}; pigeon queue shows what is waiting"
+        : _outbox.Table.Failed.Count is > 0 and var failed
+            ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"
+        : null;
+
+    private string? StrandedWarning() => _outbox.Successions.FindStranded().FirstOrDefault() is { } queue
+        ? $"{queue[QueueState.Waiting]} durable messages wait for a machine whose name '{queue.Name}' now has another id; if it was replaced, "
+            + "enqueue once with AcceptChangedId, and then retry the messages for that name (pigeon queue retry --to)"
+        : null;
 
     private static QueueDepth[] Sorted(IEnumerable<QueueDepth> depths) =>
         [.. depths.OrderByDescending(depth => depth.Bytes).ThenBy(depth => depth.Member, StringComparer.Ordinal)];

@@ -74,11 +74,12 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     {
         switch (message)
         {
-            case SessionMessage.Publish m when IsDenied(m.Payload.Topic): break;
+            case SessionMessage.Publish m when IsDenied(m.Payload.Topic):
+                endpoints.Subscriptions.OnSkipped(new(m.Payload.Topic, 1) { Scope = (m.After, m.Version, m.Age, m.Age) }, Publisher, sentAt);
+                break;
             case SessionMessage.GroupMessage m when IsDenied(m.Payload.Topic):
                 Send(new SessionMessage.GroupReceipt(m.Id, GroupOutcome.Refused, null));
                 break;
-            case SessionMessage.Skipped { Topic.Length: > 0 } m when IsDenied(m.Topic): break;
             case SessionMessage.Publish m: endpoints.Subscriptions.Deliver(m, Publisher, sentAt); break;
             case SessionMessage.Request m: OnRequest(m, sentAt); break;
             case SessionMessage.GroupMessage m: OnGroupMessage(m, sentAt); break;

@@ -29,12 +29,18 @@ internal sealed class LocalSubscriptions
         _grouped = new(subscriptions.Where(one => one.SharesWork).Select(one => (one.Pattern, one)));
     }
 
-    public void DeliverOwn(TopicPayload payload)
+    // A pattern may match forbidden topics on purpose, so only an exact subscription misses them.
+    public void DeliverOwn(TopicPayload payload, bool isAllowed)
     {
         foreach (Subscription[] twins in _twins.Match(payload.Topic))
         {
             foreach (Subscription subscription in twins)
-                subscription.Add(new(payload, _network.Self, _network.OwnName, _network.Name, _network.Context));
+            {
+                if (isAllowed)
+                    subscription.Add(new(payload, _network.Self, _network.OwnName, _network.Name, _network.Context));
+                else if (!Topics.HasWildcard(subscription.Pattern))
+                    subscription.AddMissed(1);
+            }
         }
     }
 
@@ -111,6 +117,10 @@ internal sealed class LocalSubscriptions
         {
             PublisherPositions.Position own = twins.Key.Of(from.Id, from.Journal ?? 0);
             long sequence = twins.First().Second.Sequence, gap = sequence - own.Sequence;
+
+            // A publisher also reports 0 for a pattern that this peer may not read at the moment.
+            if (sequence == 0)
+                continue;
             foreach ((Subscription subscription, (_, long sinceOpened)) in twins)
                 ReportMissed(subscription, subscription.StartedAt <= own.Until ? gap : Math.Min(gap, sinceOpened), from);
             (own.Sequence, own.Until) = (sequence, sentAt);

@@ -97,6 +97,17 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <inheritdoc cref="TopicBacklog.ReportSequences" />
     public void ReportSequences(long after) => Backlog.ReportSequences(after);
 
+    /// <inheritdoc cref="TopicBacklog.AddDenied(Publication)" />
+    public void AddDenied(Publication publication) => Backlog.AddDenied(publication);
+
+    public void OnRosterChanged()
+    {
+        Offers.ReturnUnsent();
+        Backlog.OnRosterChanged();
+        if (Backlog.HasUnsent)
+            Transmit();
+    }
+
     public void Offer(GroupOffer offer)
     {
         Offers.Add(offer);

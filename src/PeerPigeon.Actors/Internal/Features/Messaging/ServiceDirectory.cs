@@ -87,16 +87,22 @@ internal sealed class ServiceDirectory(NetworkContext network)
         network.Sessions.Transport.LinkTo(id) is not null || Find(id) is { IsPresent: true } || _facts.Any(fact => fact.Id.SameBytes(id));
 
     /// <summary>The other members that subscribe to a topic outside a group, including absent ones.</summary>
-    public MemberQueue[] SubscribersOf(string topic) => Permitted(
+    public MemberQueue[] SubscribersOf(string topic) =>
+        Permitted(AnnouncedSubscribersOf(topic), static member => member, Permission.Subscribe, topic);
+
+    /// <summary>The same, whether or not the policy lets them read it.</summary>
+    public MemberQueue[] AnnouncedSubscribersOf(string topic) =>
         (_subscribers ??= Index(member => member.Profile.Subscriptions.Where(interest => interest.Group is null && member.Id != network.Self)))
-        .Match(topic), static member => member, Permission.Subscribe, topic);
+        .Match(topic);
 
     /// <summary>The subscriptions in groups that match a topic, including those of absent members and of this peer.</summary>
-    public (TopicInterest Interest, MemberQueue Member)[] GroupsOf(string topic) => Permitted(
-        (_groups ??= new(Runs.SelectMany(
-            member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),
-            (member, interest) => (interest.Pattern, (interest, member))))).Match(topic),
-        static entry => entry.Member, Permission.Subscribe, topic);
+    public (TopicInterest Interest, MemberQueue Member)[] GroupsOf(string topic) =>
+        Permitted(AnnouncedGroupsOf(topic), static entry => entry.Member, Permission.Subscribe, topic);
+
+    /// <summary>One subscription of each group that matches a topic, but has no member that may read it.</summary>
+    public IEnumerable<TopicInterest> DeniedGroupsOf(string topic) => AnnouncedGroupsOf(topic) is [_, ..] announced
+        ? announced.Select(entry => entry.Interest).ExceptBy(GroupsOf(topic).Select(entry => entry.Interest.Group), one => one.Group, Topics.Comparer)
+        : [];
 
     public MemberQueue[] MembersOfGroup(string group, string topic) =>
         [.. GroupsOf(topic).Where(entry => Topics.Comparer.Equals(entry.Interest.Group, group)).Select(entry => entry.Member)];
@@ -194,7 +200,7 @@ internal sealed class ServiceDirectory(NetworkContext network)
         {
             member.Profile = network.Access!.Prove(member.Id, member.Profile);
             if (member.Id == network.Self || roster.IsMember(member.Id))
-                member.Offers.ReturnUnsent();
+                member.OnRosterChanged();
             else
                 Remove(member, "it has been removed from the network");
         }
@@ -304,6 +310,10 @@ internal sealed class ServiceDirectory(NetworkContext network)
     }
 
     private void Invalidate() => (_subscribers, _groups, _handlers, _names) = (null, null, null, null);
+
+    private (TopicInterest Interest, MemberQueue Member)[] AnnouncedGroupsOf(string topic) => (_groups ??= new(Runs.SelectMany(
+        member => member.Profile.Subscriptions.Where(interest => interest.Group is not null),
+        (member, interest) => (interest.Pattern, (interest, member))))).Match(topic);
 
     private MemberQueue[] HandlersOf(string topic) =>
         Permitted(AnnouncedHandlersOf(topic), static member => member, Permission.Serve, ServiceNames.SubjectOf(topic));

@@ -17,6 +17,7 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
 
     private readonly Queue<(TopicScope Scope, TimedCount Publications, long Segment)> _unacknowledged = [];
     private readonly OrderedDictionary<TopicScope, TimedCount> _skipped = [];
+    private readonly OrderedDictionary<TopicScope, TimedCount> _denied = [];
     private Queue<Entry> _queue = [];
     private (TopicScope Scope, TimedCount Publications)? _writing;
     private long _bytes;
@@ -57,6 +58,23 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         // Messages that no other member has taken are bounded by the publish window, and the publisher is waiting for them.
         while (_bytes > Context.Settings.BacklogBytes && _queue.Peek() is { IsHeld: false } or { Publication.IsReleased: true })
             SkipOldest("its backlog exceeds messaging.backlog-bytes");
+    }
+
+    /// <summary>Counts a publication that the policy keeps from the member. It learns the number only if the topic is allowed later.</summary>
+    public void AddDenied(Publication publication) => AddDenied(new(publication.Payload.Topic, 0, member.Profile.Version), publication);
+
+    /// <summary>Turns the denied publications whose topics the member may now read into missed ones.</summary>
+    public void OnRosterChanged()
+    {
+        bool wasFull = _denied.Count >= MaxSkippedTopics;
+        foreach ((TopicScope scope, TimedCount lost) in _denied.Where(one => network.Allows(member.Id, Permission.Subscribe, one.Key.Topic)).ToArray())
+        {
+            _denied.Remove(scope);
+            AddSkipped(scope, lost);
+        }
+
+        if (wasFull)
+            ReportSequences(after: 0);
     }
 
     /// <summary>The subscriptions above this profile version may have missed publications that this backlog never had.</summary>
@@ -189,7 +207,11 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     {
         // The policy has changed since they were queued.
         while (_queue.TryPeek(out Entry? first) && !network.Allows(member.Id, Permission.Subscribe, first.Publication.Payload.Topic))
+        {
             Forget(_queue.Dequeue());
+            AddDenied(first.Scope, first.Publication);
+        }
+
         if (!_queue.TryDequeue(out Entry? entry))
             return null;
         Publication publication = entry.Publication;
@@ -220,6 +242,15 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
         Forget(entry);
         AddSkipped(entry.Scope, new(entry.Publication.PublishedAt));
         Context.ReportDropped(member.Label, 1, reason);
+    }
+
+    private void AddDenied(TopicScope scope, Publication publication)
+    {
+        TimedCount lost = new(publication.PublishedAt);
+        if (_denied.TryGetValue(scope, out TimedCount earlier))
+            _denied[scope] = earlier.Merge(lost);
+        else if (_denied.Count < MaxSkippedTopics)
+            _denied[scope] = lost;
     }
 
     private void AddSkipped(TopicScope scope, TimedCount lost)

@@ -32,9 +32,10 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         publication.PublishedAt = network.Now;
         network.Context.Count(MessagingEvent.Published);
         network.Journal.Add(topic, publication.PublishedAt);
-        if (network.Allows(network.Self, Permission.Subscribe, topic))
-            endpoints.Subscriptions.DeliverOwn(publication.Payload);
+        endpoints.Subscriptions.DeliverOwn(publication.Payload, network.Allows(network.Self, Permission.Subscribe, topic));
         MemberQueue[] subscribers = directory.SubscribersOf(topic);
+        if (network.Access is not null)
+            CountDenied(publication, subscribers);
         publication.Hold();
         foreach (MemberQueue member in subscribers)
             member.Publish(publication, after: 0, isReplay: false);
@@ -83,6 +84,15 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
             publication.Unhold();
         foreach (GroupQueue group in _groups.Values)
             group.Discard("this peer left the network before a member took them");
+    }
+
+    private void CountDenied(Publication publication, MemberQueue[] permitted)
+    {
+        string topic = publication.Payload.Topic;
+        if (directory.AnnouncedSubscribersOf(topic) is var announced && announced.Length > permitted.Length)
+            Array.ForEach([.. announced.Except(permitted)], member => member.AddDenied(publication));
+        foreach (TopicInterest interest in directory.DeniedGroupsOf(topic))
+            network.Journal.Groups.AddDenied(Topics.Normalize(interest.Group!), interest.Pattern, topic, publication.PublishedAt);
     }
 
     private bool ExpectsSubscribers(string topic) => directory.LearnSubscribers(topic) == DirectoryState.Pending || directory.Expected.AreReturning;

@@ -159,6 +159,8 @@ internal sealed class MemberNotices(
         if (!announcement.IsProven || verdict is MemberVerdict.NoRoom or MemberVerdict.Older)
             return;
 
+        if (announcement.Profile is { } announced && managed?.Clones.OnAnnounced(announcement.Id, announced.Run) == true)
+            mesh.Roster?.Tell(RosterProtocol.Changed.Instance);
         leaves.OnAlive(announcement);
         if (!wasConfirmed)
             progress.OnArrival();

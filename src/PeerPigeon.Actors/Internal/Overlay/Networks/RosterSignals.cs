@@ -23,7 +23,7 @@ internal sealed class RosterSignals(MeshContext mesh, ManagedNetwork managed, Ne
 
     public void OnDiscovered(PeerId peer)
     {
-        if (managed.Admission.Invitation is not null)
+        if (managed.Admission.Invitation is not null || (managed.Roster.HasRevocations && managed.Roster.IsAdmin(managed.Self)))
             mesh.Roster?.Tell(new RosterProtocol.Discovered(peer));
     }
 
@@ -50,7 +50,7 @@ internal sealed class RosterSignals(MeshContext mesh, ManagedNetwork managed, Ne
         if (_recoveries.TryGetValue(from, out StatementId recovery) && !managed.Has(recovery))
             return [];
         WarnOnce(from, "it has been removed");
-        return [new RosterMessage.Removed(removal.Statement.Encoded).ToJson(), new LinkRefusal(LinkReasons.Removed, []).ToAnswer(offer)];
+        return [RevocationProof.Of(removal).ToMessage().ToJson(), new LinkRefusal(LinkReasons.Removed, []).ToAnswer(offer)];
     }
 
     /// <summary>The encrypted refusal of an offer from a peer that still uses the key file of the adopted network; null for any other data.</summary>

@@ -103,7 +103,6 @@ internal sealed class RosterGate
             (_pending, _exchange) = (null, exchange);
             _open(opened);
             _network.OnCompared();
-            _network.Admission.OnLinked();
         }
     }
 

@@ -33,6 +33,10 @@ internal sealed class InvitationAnswers(
             if (IsGenuine(request, newcomer) && Decide(invite, newcomer, request.Key) is { } outcome)
                 send(signal with { Message = Sign(new(newcomer, outcome), request.Invitation) });
         }
+        else if (!signal.ThroughMesh && FindRevocation(issuer) is { } revocation && _forwarded.TryTake(clock.Now))
+        {
+            send(signal with { Message = RevocationProof.Of(revocation).ToMessage() });
+        }
         else if (!signal.ThroughMesh && network.Roster.IsMember(issuer) && _forwarded.TryTake(clock.Now))
         {
             _issuers.Set(newcomer, issuer);
@@ -46,6 +50,9 @@ internal sealed class InvitationAnswers(
         if (signal.ThroughMesh && _issuers.TryGetValue(verdict.Newcomer, out PeerId issuer) && issuer.SameBytes(signal.Peer))
             send(new(verdict.Newcomer, verdict, ThroughMesh: false));
     }
+
+    private StatementNode? FindRevocation(PeerId issuer) => network.Roster.IsAdmin(issuer) ? null : network.Roster.RemovalOf(issuer)
+        ?? network.Read(journal => journal.Graph.RoleChangesOf(issuer).LastOrDefault(node => node.Statement.IsRevocation && network.Roster.IsValid(node)));
 
     private bool IsGenuine(RosterMessage.Redeem request, PeerId newcomer) =>
         CryptographicOperations.FixedTimeEquals(

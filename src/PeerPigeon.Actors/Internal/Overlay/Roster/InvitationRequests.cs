@@ -17,6 +17,8 @@ internal sealed class InvitationRequests(
     // This peer's clock may be wrong, so it gives an issuer that is there the time to decide.
     private static readonly TimeSpan ExpiryGrace = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan IssuerGrace = TimeSpan.FromSeconds(5);
+
     private readonly Queue<PeerId> _helpers = [];
     private readonly RateLimit _prompt = new(perSecond: 0.2, burst: 16);
     private RosterMessage.Redeem? _request;
@@ -86,6 +88,21 @@ internal sealed class InvitationRequests(
                 _ => "the issuer of the invitation is no longer an admin",
             });
         }
+    }
+
+    /// <summary>A member has shown that the issuer is no admin. A former admin could forge that, so the issuer gets the time to answer.</summary>
+    public void OnRevoked(RosterMessage.Removed message)
+    {
+        if (_request is null || Invitation is not { } invitation || !network.Admission.IsWaiting || clock.IsRunning(nameof(OnRevoked))
+            || RevocationProof.Read(message) is not { } proof || proof.Revocation.Subject != invitation.Issuer
+            || !network.Read(journal => proof.IsSigned(network.Signatures, journal.Graph)))
+            return;
+        string fate = proof.Revocation.Kind == StatementKind.Remove ? "has been removed from the network" : "is no longer an admin";
+        clock.Once(nameof(OnRevoked), IssuerGrace, () =>
+        {
+            if (_request is not null && network.Admission.IsWaiting)
+                Fail($"the issuer of the invitation {fate}");
+        });
     }
 
     private void Repeat()

@@ -11,7 +11,14 @@ namespace PeerPigeon.Actors;
 /// <param name="now">This peer's wall clock, in Unix milliseconds.</param>
 internal sealed class RosterAdministration(ManagedNetwork network, Func<long> now)
 {
+    public const string ReplacementNotice =
+        "the old machine is removed now, whether or not the invitation is used. Its messages that other members have stored are delivered, and "
+        + "messages for its name wait for the new machine. Its private documents move only by a backup or an export. If it was stolen, remove it "
+        + "too, which holds its messages";
+
     public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(1), MaxLifetime = TimeSpan.FromDays(365);
+
+    public RosterRepairs Repairs => field ??= new(network, this);
 
     private Roster Roster => network.Roster;
 
@@ -25,12 +32,14 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     public byte[] SecretOf(StatementId invitation) => network.DeriveSecret("invitation", invitation.ToBytes());
 
     /// <returns>The invitation's text.</returns>
-    public string Invite(string name, IEnumerable<string> roles, TimeSpan lifetime, bool replaces)
+    public string Invite(MeshRoster.InviteOptions options)
     {
+        (string name, TimeSpan lifetime, bool replaces) = (options.Name, options.ExpiresIn ?? DefaultLifetime, options.Replace);
         name = RosterNames.ValidateName(name) is { } error ? throw new MeshException(MeshErrors.BadName, error) : Labels.NormalizeName(name);
         if (lifetime <= TimeSpan.Zero || lifetime > MaxLifetime)
             throw new MeshException(MeshErrors.BadCommand, $"an invitation cannot last for {lifetime}; choose up to {MaxLifetime.Days} days");
-        ImmutableArray<string> granted = Normalize(roles);
+        ImmutableArray<string> granted = Normalize(options.Roles);
+        ImmutableArray<Uri> hubs = HubsFor(options.IncludeHubToken);
         RosterEntry[] holders = [.. Roster.Named(name)];
         if (holders.Length > 0 && !replaces)
         {
@@ -38,15 +47,20 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
                 MeshErrors.Conflict, $"member {holders[0].Id} is already named '{name}'; choose another name, or replace that member (--replace)");
         }
 
-        ImmutableArray<string> inherited = holders is [var holder] ? holder.Roles : replaces && holders is [] ? RolesOfFormer(name) : [];
-        granted = granted.IsEmpty ? inherited : granted;
+        // The replacement's invitation may have been lost, so a name whose member is already removed can be replaced again.
+        RosterEntry? former = !replaces ? null : holders.FirstOrDefault() ?? Roster.Former.Named(name).LastOrDefault()?.Entry
+            ?? throw new MeshException(MeshErrors.UnknownPeer, $"no member has had the name '{name}'; check the spelling, or invite it without replacing");
+        granted = granted.IsEmpty && holders.Length <= 1 ? former?.Roles ?? [] : granted;
         Array.ForEach(holders, RequireOther);
-        Array.ForEach(holders, Remove);
 
-        // Otherwise a lost invitation would stay usable beside the one that was issued for it.
-        Array.ForEach([.. Roster.OpenInvitations.Where(open => open.Statement.Name == name && open.Statement.Expires > now())], Withdraw);
-        RosterStatement invite = Sign(new(StatementKind.Invite) { Name = name, Roles = granted, Expires = now() + (long)lifetime.TotalMilliseconds });
-        return new Invitation(network.Profile with { Name = name }, network.Self, invite.Id, SecretOf(invite.Id), invite.Expires).ToText();
+        // Without the withdrawals, a lost invitation would stay usable. The removals come last, in case a power cut tears the write.
+        RosterStatement invite = SignTogether(
+        [
+            .. Roster.OpenInvitations.Where(open => open.Statement.Name == name && open.Statement.Expires > now()).Select(Withdrawal),
+            new(StatementKind.Invite) { Name = name, Roles = granted, Expires = now() + (long)lifetime.TotalMilliseconds, Subject = former?.Id ?? default },
+            .. holders.Select(holder => new RosterStatement(StatementKind.Remove) { Subject = holder.Id, Text = StatementNotes.Replaced }),
+        ]).Single(statement => statement.Kind == StatementKind.Invite);
+        return new Invitation(network.Profile with { Name = name, Hubs = hubs }, network.Self, invite.Id, SecretOf(invite.Id), invite.Expires).ToText();
     }
 
     /// <param name="invitation">Its id, or the name that it gives.</param>
@@ -60,7 +74,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
                 MeshErrors.NotFound, $"no open invitation has the name or id {Labels.Quote(invitation)}; if it has been used, remove the member");
         }
 
-        Array.ForEach(found, Withdraw);
+        Array.ForEach(found, open => Sign(Withdrawal(open)));
     }
 
     public void SetRoles(To member, IEnumerable<string> roles)
@@ -76,14 +90,35 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     }
 
     /// <summary>Removes a member. Repeating that for an id succeeds, so that a call whose answer was lost can be repeated.</summary>
+    /// <remarks>For a replaced member, it holds the messages that have not been delivered yet, because the machine may have been stolen.</remarks>
     public void Remove(To member)
     {
-        if (member.MemberId is not { } id || Roster.RemovalOf(id) is null)
+        FormerMember? former = member.MemberId is { } id ? Roster.Former.Find(id) : Roster.Former.FindAwaiting(member.MemberName!);
+        if (former is null)
             Remove(network.Access.Resolve(member));
+        else if (former.Messages == StoredMessages.Deliver)
+            Decide(former, StoredMessages.Hold);
     }
 
+    public void Decide(FormerMember member, StoredMessages messages)
+    {
+        string note = messages switch
+        {
+            StoredMessages.Deliver => StatementNotes.Release,
+            StoredMessages.Discard => StatementNotes.Discard,
+            _ => StatementNotes.Hold,
+        };
+        if (member.Messages != messages)
+            Sign(new(StatementKind.Withdraw) { Subject = member.Id, Reference = member.Removal.Statement.Id, Text = note });
+    }
+
+    /// <inheritdoc cref="ManagedNetwork.SignTogether" />
+    public IReadOnlyList<RosterStatement> SignTogether(IReadOnlyList<RosterStatement> statements) =>
+        statements.Count == 0 ? [] : network.SignTogether([.. statements.Select(statement => statement with { Time = now() })]);
+
     /// <param name="json">Null ends the policy.</param>
-    public void SetPolicy(string? json) => Sign(new(StatementKind.Policy) { Text = json is null ? "" : Compact(json) });
+    public void SetPolicy(string? json) =>
+        Sign(new(StatementKind.Policy) { Name = StatementNotes.Chosen, Text = json is null ? "" : Compact(json) });
 
     public void Admit(PeerId newcomer, string publicKey, string name, ImmutableArray<string> roles, StatementId? invitation) =>
         Sign(Admission(newcomer, publicKey, name, roles) with { Reference = invitation });
@@ -103,32 +138,33 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             Sign(Admission(network.Self, network.Key.PublicKey, network.Profile.Name, roles), recoveryKey);
     }
 
+    /// <summary>The present or former admin, other than this peer, that a name or id stands for.</summary>
+    public PeerId FindAdmin(To admin) => network.Read(journal => journal.Graph.Nodes.Select(node => node.Statement)
+        .Where(one => one.IsGrant && admin.Matches(one.Subject, one.Name, MemberProfile.NoTags)).Select(grant => grant.Subject).Distinct()
+        .ToArray()) switch
+    {
+        [var id] when id != network.Self => id,
+        [_, _, ..] several => throw new MeshException(
+            MeshErrors.AmbiguousName, $"more than one {admin} has been an admin: {string.Join(", ", several)}; name one by its id"),
+        _ => throw new MeshException(
+            MeshErrors.UnknownPeer, $"no other {admin} has been an admin, as far as this peer knows; `pigeon roster` shows the history"),
+    };
+
     /// <summary>Removes a present or former admin with the recovery key, which no admin can void.</summary>
     /// <param name="admin">The admin.</param>
     /// <param name="lastValid">The last statement that stays valid. The default is an earlier removal of that admin, or else the latest.</param>
     /// <param name="recoveryKey">The key.</param>
-    public void Override(To admin, string? lastValid, IPeerKey recoveryKey)
+    public void Override(PeerId admin, string? lastValid, IPeerKey recoveryKey)
     {
-        StatementNode[] nodes = network.Read(journal => journal.Graph.Nodes.ToArray());
-        PeerId[] found =
-        [
-            .. nodes.Select(node => node.Statement).Where(one => one.IsGrant && admin.Matches(one.Subject, one.Name, MemberProfile.NoTags))
-                .Select(grant => grant.Subject).Distinct(),
-        ];
-        if (found is not [var id] || id == network.Self)
-        {
-            throw new MeshException(
-                found.Length > 1 ? MeshErrors.AmbiguousName : MeshErrors.UnknownPeer,
-                found.Length > 1 ? $"more than one {admin} has been an admin: {string.Join(", ", found)}; name one by its id"
-                    : $"no other {admin} has been an admin, as far as this peer knows; `pigeon roster` shows the history");
-        }
-
+        RosterStatement? earlier = Roster.RemovalOf(admin)?.Statement;
         StatementId? cut = lastValid is null
-            ? Roster.RemovalOf(id)?.Statement is { } earlier ? earlier.Reference ?? earlier.Id : null
-            : Array.Find(nodes, node => $"{node.Statement.Id}" == lastValid)?.Statement.Id
+            ? earlier?.Reference ?? earlier?.Id
+            : network.Read(journal => journal.Graph.Nodes.FirstOrDefault(node => $"{node.Statement.Id}" == lastValid))?.Statement.Id
                 ?? throw new MeshException(MeshErrors.NotFound, $"no statement has the id {Labels.Quote(lastValid)}; `pigeon roster` lists them");
-        Sign(new(StatementKind.Remove) { Subject = id, Reference = cut }, recoveryKey);
+        Sign(new(StatementKind.Remove) { Subject = admin, Reference = cut }, recoveryKey);
     }
+
+    private static RosterStatement Withdrawal(StatementNode invitation) => new(StatementKind.Withdraw) { Reference = invitation.Statement.Id };
 
     private static RosterStatement Admission(PeerId id, string publicKey, string name, ImmutableArray<string> roles) =>
         new(StatementKind.Admit) { Subject = id, SubjectKey = Base64Url.DecodeFromChars(publicKey), Name = name, Roles = roles };
@@ -144,12 +180,15 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             MeshErrors.BadName, $"there are {all.Length} roles, and the limit is {RosterNames.MaxRoles}; combine some in the policy");
     }
 
-    // The replacement's invitation may have been lost, so a name whose member is already removed can be replaced again.
-    private ImmutableArray<string> RolesOfFormer(string name) =>
-        network.Read(journal =>
-            journal.Graph.Nodes.LastOrDefault(node => node.Statement.SetsRoles && node.Statement.Name == name && Roster.IsValid(node)))
-            ?.Statement.Roles
-        ?? throw new MeshException(MeshErrors.UnknownPeer, $"no member has had the name '{name}'; check the spelling, or invite it without replacing");
+    // A token would outlive the invitation.
+    private ImmutableArray<Uri> HubsFor(bool includesToken)
+    {
+        ImmutableArray<Uri> hubs = [.. network.Profile.Hubs.Select(hub => !includesToken ? HubAddress.WithoutToken(hub)
+            : network.HubToken is { } token ? HubAddress.WithToken(hub, token)
+            : hub)];
+        return !includesToken || hubs.Any(LanSettings.HasToken) ? hubs : throw new MeshException(
+            MeshErrors.BadCommand, "this admin has no fixed hub token that an invitation could include; issue it without one");
+    }
 
     private void RequireOther(RosterEntry member)
     {
@@ -163,8 +202,5 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
         Sign(new(StatementKind.Remove) { Subject = member.Id });
     }
 
-    private void Withdraw(StatementNode invitation) => Sign(new(StatementKind.Withdraw) { Reference = invitation.Statement.Id });
-
-    private RosterStatement Sign(RosterStatement statement, IPeerKey? recoveryKey = null) =>
-        network.Sign(statement with { Time = now() }, recoveryKey);
+    private void Sign(RosterStatement statement, IPeerKey? recoveryKey = null) => network.Sign(statement with { Time = now() }, recoveryKey);
 }

@@ -55,7 +55,7 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
                 _hasReceivedAll = true;
                 break;
             case RosterMessage.Removed proof:
-                network.Admission.OnRemoved(proof);
+                network.OnRemoved(proof);
                 break;
         }
 
@@ -118,7 +118,14 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
             if (MayBeOverruled(journal))
                 return [];
             Failure = LinkReasons.Removed;
-            return [new RosterMessage.Removed(removal.Statement.Encoded)];
+            return [RevocationProof.Of(removal).ToMessage()];
+        }
+
+        // It waits for the other end's statements, which may void the removal.
+        if (network.Access.OwnRemoval is { } own && (_hasSentAll || _hasReceivedAll))
+        {
+            Failure = LinkReasons.Removed;
+            return isMember ? [own.ToBatch()] : [];
         }
 
         bool isExhausted = _hasSentAll || _hasReceivedAll || (_summary is { KnowsReceiver: false } && !_isVouched);
@@ -127,7 +134,7 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
         else if (_hasSentAll)
             return Push(journal);
         else if (_summary is { } summary && (isMember || _isVouched))
-            return Transfer(journal, summary, mayOpen: isMember && roster.IsMember(network.Self));
+            return Transfer(journal, summary, mayOpen: isMember && roster.IsMember(network.Self) && network.Access.OwnRemoval is null);
         return [];
     }
 

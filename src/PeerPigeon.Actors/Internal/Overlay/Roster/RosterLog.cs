@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Event;
 using PeerPigeon.Core;
 
@@ -12,6 +13,7 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActor
     private readonly RateLimit _denials = new(perSecond: 0.1, burst: 10);
     private Roster _roster = network.Roster;
     private MeshRoster.Admission? _admission;
+    private ImmutableArray<string> _problems = [];
     private string? _fault;
     private int _suppressed;
 
@@ -38,7 +40,7 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActor
         if (admission != _admission && admission is MeshRoster.Admission.Refused or MeshRoster.Admission.Removed)
             MeshLog.NotAdmitted.To(log, network.Admission.Reason);
         if (network.Fault is { } fault && _fault is null)
-            MeshLog.RosterNotSaved.To(log, fault);
+            OnNotSaved(fault);
         (Roster before, _roster, _admission, _fault) = (_roster, network.Roster, admission, network.Fault);
         if (before == _roster)
             return;
@@ -48,6 +50,15 @@ internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActor
         foreach (MeshRoster.Statement added in network.Read(journal => RosterReports.History(journal.Graph, _roster, first)))
             MeshLog.RosterChanged.To(log, added.Id, added.IsVoid ? $"{added.Description} (void)" : added.Description);
         WarnOfConflicts(before);
+    }
+
+    public void OnNotSaved(string fault) => MeshLog.RosterNotSaved.To(log, fault);
+
+    public void WarnOfProblems()
+    {
+        (ImmutableArray<string> before, _problems) = (_problems, RosterProblems.Of(network));
+        foreach (string problem in _problems.Except(before, StringComparer.Ordinal))
+            MeshLog.RosterProblem.To(log, problem);
     }
 
     private void WarnOfConflicts(Roster before)

@@ -64,7 +64,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
     private void BeginPass()
     {
         _pass++;
-        _poll = network.Read(journal => new RosterMessage.Poll(journal.Graph.Heads, journal.Graph.Nodes.Count));
+        _poll = network.CreatePoll();
 
         // A neighbour can send messages before its first announcement makes it a member.
         NetworkName home = view.Status.OriginalNetworkName;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
@@ -14,9 +15,16 @@ internal static class RosterProtocol
     }
 
     /// <summary>Runs an admin's operation, once the roster is unlikely to be an old backup's. Answered with <see cref="Administered"/>.</summary>
-    public sealed record Administer(Func<RosterAdministration, string?> Run) : MeshProtocol.ICommand;
+    public sealed record Administer(Func<RosterAdministration, object?> Run) : MeshProtocol.ICommand
+    {
+        /// <summary>The member that it removes or leaves without the role admin. If that is an admin, it waits for a comparison.</summary>
+        public To? Revoked { get; init; }
 
-    public sealed record Administered(string? Result);
+        /// <summary>Whether it waits for nothing.</summary>
+        public bool IsForced { get; init; }
+    }
+
+    public sealed record Administered(object? Result);
 
     /// <summary>Asks the members that are present whether they have the latest roster. Answered with <see cref="Polled"/>.</summary>
     public sealed record PollMembers : MeshProtocol.ICommand;
@@ -27,8 +35,11 @@ internal static class RosterProtocol
     /// <summary>From the home network's actor, which sends the signals.</summary>
     public sealed record NetworkStarted(IActorRef Network) : IDeadLetterSuppression;
 
-    /// <summary>A hub or the LAN has introduced a peer to this one, which waits for its admission.</summary>
+    /// <summary>A hub or the LAN has introduced a peer to this one, which waits for its admission or is an admin.</summary>
     public sealed record Discovered(PeerId Peer) : IDeadLetterSuppression;
+
+    /// <summary>To the home network's actor: a member can be reached through the hub.</summary>
+    public sealed record Introduce(PeerId Peer, ImmutableArray<string> Capabilities) : IDeadLetterSuppression;
 
     /// <summary>A signal for or from a peer.</summary>
     /// <param name="Peer">The other end.</param>

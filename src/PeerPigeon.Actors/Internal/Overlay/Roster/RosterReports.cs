@@ -12,26 +12,47 @@ internal static class RosterReports
     /// <param name="now">Leaves out the invitations that have expired by then.</param>
     public static MeshRoster.Snapshot Snapshot(ManagedNetwork network, IReadOnlySet<PeerIdentity>? upToDate, DateTimeOffset now)
     {
-        Roster roster = network.Roster;
+        (RosterReview review, PeerId[] clones) = (network.Review, network.Clones.Members);
+        Roster roster = review.Roster;
         IEnumerable<MeshRoster.Member> members = roster.Members.Select(member => new MeshRoster.Member(member.Id, member.Name, member.Roles)
         {
             AdmittedBy = AuthorOf(member.Admission), AdmittedAt = TimeOf(member.Admission.Statement.Time),
-            HasConflict = member.SharesName || member.IsContested, HasLatestRoster = upToDate?.Contains(member.Id),
+            HasConflict = member.SharesName || member.IsContested || clones.Contains(member.Id), IsCloned = clones.Contains(member.Id),
+            HasLatestRoster = upToDate?.Contains(member.Id),
         });
         IEnumerable<MeshRoster.Invitation> invitations = roster.OpenInvitations.Select(open => new MeshRoster.Invitation(
             $"{open.Statement.Id}", open.Statement.Name, open.Statement.Roles, AuthorOf(open), TimeOf(open.Statement.Expires)));
         return new(
             [.. members.OrderBy(member => member.Name, StringComparer.Ordinal).ThenBy(member => member.PeerId)],
             [.. invitations.Where(open => open.ExpiresAt >= now).OrderBy(open => open.Name, StringComparer.Ordinal)],
-            roster.Policy?.Text, roster.Revision);
+            roster.Policy?.Text, roster.Revision)
+        {
+            Voided = Describe(network, review.Voided), Problems = RosterProblems.Of(network),
+        };
+    }
+
+    public static ImmutableArray<MeshRoster.Statement> Describe(ManagedNetwork network, ImmutableArray<StatementNode> nodes) =>
+        network.Read(journal => nodes.Select(node => Describe(node, journal.Graph, network.Roster)).ToImmutableArray());
+
+    /// <summary>What the members would lose by a policy.</summary>
+    /// <param name="roster">The members, and the policy in force.</param>
+    /// <param name="policy">The text of its statement.</param>
+    public static MeshRoster.PolicyChange Preview(Roster roster, string policy)
+    {
+        AccessPolicy? next = AccessPolicy.OfStatement(policy);
+        return new(next?.Text,
+        [
+            .. roster.Members.SelectMany(member => PolicyRules.LostBy(member, roster.Policy, next), (member, rule) => (member.Name, Rule: rule))
+                .GroupBy(loss => (loss.Rule.Permission, loss.Rule.Pattern), loss => loss.Name)
+                .OrderBy(same => same.Key.Permission).ThenBy(same => same.Key.Pattern, StringComparer.Ordinal)
+                .Select(same => new MeshRoster.LostRight(
+                    AccessPolicy.NameOf(same.Key.Permission), same.Key.Pattern, [.. same.Distinct().Order(StringComparer.Ordinal)])),
+        ]);
     }
 
     /// <summary>The statements of a roster from an index on, in the order in which they arrived.</summary>
     public static ImmutableArray<MeshRoster.Statement> History(StatementGraph graph, Roster roster, int first) =>
-    [
-        .. graph.Nodes.Take(first..roster.Revision).Select(node => new MeshRoster.Statement(
-            $"{node.Statement.Id}", TimeOf(node.Statement.Time), $"{AuthorOf(node)} {Describe(node.Statement, graph)}", !roster.IsValid(node))),
-    ];
+        [.. graph.Nodes.Take(first..roster.Revision).Select(node => Describe(node, graph, roster))];
 
     /// <exception cref="MeshException">The member, action or subject is invalid.</exception>
     public static MeshRoster.Decision Decide(ManagedNetwork network, To member, string action, string subject)
@@ -60,6 +81,9 @@ internal static class RosterReports
 
     private static string AuthorOf(StatementNode node) => node.Grant?.Statement.Name ?? "the recovery key";
 
+    private static MeshRoster.Statement Describe(StatementNode node, StatementGraph graph, Roster roster) =>
+        new($"{node.Statement.Id}", TimeOf(node.Statement.Time), $"{AuthorOf(node)} {Describe(node.Statement, graph)}", !roster.IsValid(node));
+
     private static string Describe(RosterStatement statement, StatementGraph graph)
     {
         string roles = statement.Roles.IsEmpty ? "no role" : string.Join(", ", statement.Roles);
@@ -68,10 +92,19 @@ internal static class RosterReports
         {
             StatementKind.Admit when graph.RoleChangesOf(statement.Subject)[0].Statement.Id == statement.Id => $"admitted {member} with {roles}",
             StatementKind.Admit or StatementKind.Demote => $"gave {member} {roles}",
+            StatementKind.Remove when statement.Text == StatementNotes.Replaced => $"removed {member} to replace it",
             StatementKind.Remove => $"removed {member}{(statement.Reference is { } cut ? $" as of statement {cut}" : "")}",
+            StatementKind.Policy when statement.Name == StatementNotes.Intersection => "set the policy that concurrent ones have in common",
             StatementKind.Policy => statement.Text.Length == 0 ? "ended the policy" : "set the policy",
             StatementKind.Invite => $"invited {statement.Name} with {roles}",
-            StatementKind.Withdraw => $"withdrew invitation {statement.Reference}",
+            StatementKind.Withdraw => statement.Text switch
+            {
+                StatementNotes.Release => $"released the stored messages of {member}",
+                StatementNotes.Discard => $"discarded the stored messages of {member}",
+                StatementNotes.Hold => $"held the stored messages of {member}",
+                StatementNotes.Dismiss => $"dismissed the void statement {statement.Reference}",
+                _ => $"withdrew invitation {statement.Reference}",
+            },
             _ => "signed a statement of a later version",
         };
     }

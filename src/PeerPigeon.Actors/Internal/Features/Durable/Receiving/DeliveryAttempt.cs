@@ -125,7 +125,7 @@ internal sealed class DeliveryAttempt
         bool hasEnded = _pending == 0;
 
         // A batch handler that returns after a cancellation may have skipped the rest.
-        if (_graceEndsAt is not null && Endpoint.BatchSize > 1)
+        if (_graceEndsAt is not null && Endpoint.IsBatchHandler)
             results = Array.ConvertAll(results, one => one.Outcome?.State == QueueState.Handled ? new(Outcome: null, ReplyStatus.Cancelled) : one);
         foreach (DeliveryItem late in _items.Where((item, i) => item.Run != this && results[i].Outcome?.State == QueueState.Handled).ToArray())
             late.HandledLate(late);
@@ -199,7 +199,7 @@ internal class DeliveryItem(ItemKey key, MessageContent content, string senderKe
 internal sealed record AttemptResult(Outcome? Outcome, ReplyStatus Status, string Reason = "", TimeSpan? RetryAfter = null)
 {
     /// <summary>Whether the application has seen the message, so that the attempt counts.</summary>
-    public bool HasRun => Status is not (ReplyStatus.Busy or ReplyStatus.NoHandler);
+    public bool HasRun => Status is not (ReplyStatus.Busy or ReplyStatus.NoHandler or ReplyStatus.Forbidden);
 
     public static AttemptResult NotRun(ReplyStatus status) => new(Outcome: null, status);
 

@@ -24,7 +24,6 @@ internal sealed class DurableInbox
     private readonly Receivers _receivers;
     private readonly HandledMessages _handled;
     private readonly IncomingTable _table;
-    private readonly OrphanedMessages _orphans;
     private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
     private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
 
@@ -34,9 +33,9 @@ internal sealed class DurableInbox
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
         (_context, _held, _receivers, _handled) = (context, held, receivers, new(context, FinishHandled));
-        _table = new(context, describe, sender => new(context, this, receivers, sender));
-        _orphans = new(context, _table);
-        receivers.Changed += _orphans.RestoreUnreadable;
+        _table = new(context, describe, sender => new(context, this, receivers, sender), Expire);
+        Kept = new(context, _table);
+        receivers.Changed += Kept.RestoreUnreadable;
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
     }
@@ -49,34 +48,36 @@ internal sealed class DurableInbox
 
     public QueueQuota Quota => _table.Quota;
 
-    public IEnumerable<BlockedTopic> Blocked => Senders.Values.SelectMany(sender => sender.Blocked).Concat(_orphans.Blocked);
+    public IEnumerable<BlockedTopic> Blocked => Senders.Values.SelectMany(sender => sender.Blocked).Concat(Kept.Blocked);
 
     public DepthCounter Depths => _table.Depths;
 
-    private IReadOnlyDictionary<PeerIdentity, SenderInbox> Senders => _table.Senders;
+    public KeptMessages Kept { get; }
+
+    public IReadOnlyDictionary<PeerIdentity, SenderInbox> Senders => _table.Senders;
 
     public IncomingMessage? Find(ItemKey key) => _table.Find(key);
 
     public QueueState OutcomeOf(ItemKey key) => _handled.Contains(key) ? QueueState.Handled : _context.Ledger.Get(key.From, key.Id);
 
     /// <summary>Whether a message is here, or has been here.</summary>
-    public bool Knows(ItemKey key) => Find(key) is not null || _orphans.Contains(key) || OutcomeOf(key) != QueueState.Waiting;
+    public bool Knows(ItemKey key) => Find(key) is not null || Kept.Find(key) is not null || OutcomeOf(key) != QueueState.Waiting;
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
         IncomingMessage message = IncomingMessage.Read(row, ref fields);
-        if (fields.HasFailed || message.Key.To != _context.Self || Find(message.Key) is not null)
+        if (fields.HasFailed || message.Key.To != _context.Self || (Find(message.Key) ?? Kept.Find(message.Key)) is not null)
             return false;
         message.Deadline = _context.Reload(message.Deadline, message.Key.Id.Expires);
         if (message.IsHandled)
             return _handled.Load(message);
-        if (message is { IsDeferred: false, IsCancelled: false } && message.Deadline <= _context.Steady)
+        if (message.Failure is not null)
         {
-            _orphans.AddExpired(message);
+            Kept.Load(message);
             return true;
         }
 
-        _table.Add(message).IsUnconfirmed = true;
+        _table.Add(message);
         _table.SpillIfBeyondWindow(message);
         return true;
     }
@@ -84,6 +85,8 @@ internal sealed class DurableInbox
     public void Start()
     {
         _handled.Flush();
+        Kept.Start();
+        ForEachSender(sender => sender.IsUnconfirmed = true);
         foreach (IncomingMessage cancelled in _table.InMemory.Where(message => message.IsCancelled).ToArray())
             Finish(cancelled, QueueState.Cancelled);
         if (Senders.Count > 0)
@@ -97,7 +100,7 @@ internal sealed class DurableInbox
     {
         (ItemKey key, bool isDirect) = (offer.Key, member == offer.Key.From);
         if (isDirect)
-            _orphans.OnOffered(key);
+            Kept.OnOffered(key, deadline);
         IncomingMessage? known = Find(key);
         if (known is not null)
             OnRepeated(known, member, deadline);
@@ -106,7 +109,9 @@ internal sealed class DurableInbox
 
         // A custodian could lie about the time that is left, so without the sender, this peer's own clock decides.
         deadline = isDirect ? deadline : ExpiryOf(key) - _context.ClockStep;
-        if (deadline <= _context.Steady)
+
+        // A removed sender cannot retry what has expired, so that is stored, and then kept.
+        if (deadline <= _context.Steady && !_context.IsRemoved(key.From))
             return OfferAnswer.Skipped;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
         SenderInbox? sender = Senders.GetValueOrDefault(key.From);
@@ -162,7 +167,7 @@ internal sealed class DurableInbox
     {
         var state when key.IsNotice => (OfferAnswer.Done, state),
         _ when Find(key) is { } message => (!message.IsDeferred ? OfferAnswer.Stored : mayDefer ? OfferAnswer.Deferred : OfferAnswer.Full, default),
-        _ when _orphans.Contains(key) => (OfferAnswer.Stored, default),
+        QueueState.Waiting when Kept.Find(key) is not null => (OfferAnswer.Stored, default),
         QueueState.Waiting => result == OfferAnswer.Done ? (result, QueueState.Rejected) : (OfferAnswer.Full, default),
 
         // The receipt, which has the details, is on its way.
@@ -195,7 +200,8 @@ internal sealed class DurableInbox
     public void OnCancellation(ItemKey cancellation)
     {
         ItemKey key = cancellation with { Kind = ItemKind.Message };
-        _orphans.Restore(key);
+        if (Kept.Find(key) is { } kept)
+            Kept.Delete(kept);
         if (Find(key) is not { } message)
         {
             if (!Knows(key))
@@ -217,6 +223,7 @@ internal sealed class DurableInbox
     /// <summary>The sender does not wait for these messages any more.</summary>
     public void OnFinished(PeerId sender, QueuePacket.Finished finished)
     {
+        Kept.OnFinished(sender, finished.Ids);
         if (Senders.GetValueOrDefault(sender) is not { } inbox)
             return;
         var hasDropped = false;
@@ -261,10 +268,14 @@ internal sealed class DurableInbox
             return;
         }
 
-        if (outcome is { State: QueueState.Rejected, Cause: RejectionCause.Content } && _orphans.TryAddUnreadable(message, outcome.Reason))
+        if (outcome is { State: QueueState.Rejected, Cause: RejectionCause.Content } && Kept.TryAddUnreadable(message, outcome))
             return;
         _handled.Flush();      // receipts keep their order
-        Finish(message, outcome.State);
+        if (outcome.State == QueueState.Handled || message.IsDocument)
+            Remove(message);
+        else if (_table.Remove(message))
+            Kept.Add(message, outcome);
+        Announce(message.Key, outcome.State, message.Deadline, message.Custodians);
         if (!message.IsDocument)
             SendReceipt(message.Key, item.Content.MessageId, item.SenderKey, outcome, message.Deadline);
         if (outcome.State != QueueState.Handled)
@@ -281,6 +292,8 @@ internal sealed class DurableInbox
         }
         else if (OutcomeOf(item.Key) != QueueState.Handled)
         {
+            if (Kept.Find(item.Key) is { } expired)
+                Kept.Delete(expired);
             Announce(item.Key, handled.State, item.Deadline, custodians: []);
             if (!isDocument)
                 SendReceipt(item.Key, item.Content.MessageId, item.SenderKey, handled, item.Deadline);
@@ -295,6 +308,22 @@ internal sealed class DurableInbox
     {
         Remove(message);
         Announce(message.Key, state, message.Deadline, message.Custodians);
+    }
+
+    /// <summary>Ends a message without an outcome, because its sender may disagree about the time.</summary>
+    public void Expire(IncomingMessage message)
+    {
+        if (message.IsDeferred || message.IsDocument || message.IsCancelled)
+            Remove(message);
+        else if (_table.Remove(message))
+            Kept.Add(message, new(QueueState.Expired, message.Attempts, message.Reason));
+    }
+
+    /// <summary>Erases a kept message for the operator. The outcome keeps custodians from delivering it again.</summary>
+    public void Purge(IncomingMessage kept)
+    {
+        Kept.Delete(kept);
+        Announce(kept.Key, kept.Failure!.State, kept.Deadline, kept.Custodians);
     }
 
     /// <summary>Remembers an outcome for as long as a copy could be accepted, by either clock.</summary>
@@ -330,7 +359,7 @@ internal sealed class DurableInbox
 
     public void DropFrom(PeerId sender)
     {
-        _orphans.RestoreFrom(from => from == sender);
+        Kept.DeleteAllOf(sender);
         if (!Senders.TryGetValue(sender, out SenderInbox? inbox))
             return;
         while (inbox.Messages.FirstOrDefault() is { } message)
@@ -338,18 +367,10 @@ internal sealed class DurableInbox
         RequestResend(sender);
     }
 
-    public void OnRosterChanged(Func<PeerId, bool> isRemoved)
+    public void OnRosterChanged()
     {
-        _orphans.RestoreFrom(isRemoved);
-        foreach (SenderInbox sender in Senders.Where(sender => isRemoved(sender.Key.Id)).Select(sender => sender.Value).ToArray())
-        {
-            while (sender.Messages.FirstOrDefault() is { } message)
-            {
-                _context.Warn(message.Key.Id, $"its sender {message.Key.From} has been removed from the network");
-                Remove(message);
-            }
-        }
-
+        foreach (PeerId sender in Senders.Keys.Select(sender => sender.Id).Union(Kept.Senders).Where(_context.IsDiscarded).ToArray())
+            DropFrom(sender);
         ForEachSender(sender => sender.Wake());
     }
 

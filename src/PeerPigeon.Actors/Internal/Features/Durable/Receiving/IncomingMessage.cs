@@ -14,7 +14,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
 
     public long Row => row;
 
-    public RowKind Kind => RowKind.Incoming;
+    public RowKind Kind => Failure is null ? RowKind.Incoming : RowKind.FailedIncoming;
 
     public ItemKey Key => key;
 
@@ -53,6 +53,9 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     /// <summary>Whether it is one of the <see cref="HandledMessages"/>.</summary>
     public bool IsHandled { get; set; }
 
+    /// <summary>Set while it is one of the <see cref="KeptMessages"/>.</summary>
+    public Outcome? Failure { get; set; }
+
     /// <summary>Its content, during an attempt.</summary>
     public DeliveryItem? Item { get; set; }
 
@@ -88,6 +91,7 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
 
             // The rows of version 0.4.0 end here.
             IsDeferred = !fields.Remaining.IsEmpty && fields.ReadFlag(), IsHandled = !fields.Remaining.IsEmpty && fields.ReadFlag(),
+            Failure = fields.Remaining.IsEmpty ? null : Outcome.Read(ref fields),
         };
 
     public void Write(ArrayBufferWriter<byte> output)
@@ -104,5 +108,6 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
         output.WriteFlag(IsCancelled);
         output.WriteFlag(IsDeferred);
         output.WriteFlag(IsHandled);
+        Failure?.Write(output);
     }
 }

@@ -7,7 +7,9 @@ namespace PeerPigeon.Actors;
 /// <param name="context">The shared components.</param>
 /// <param name="describe">Names a sender.</param>
 /// <param name="newSender">Makes the inbox of a sender.</param>
-internal sealed class IncomingTable(QueueContext context, Func<To, string> describe, Func<PeerId, SenderInbox> newSender)
+/// <param name="expire">Removes a message at its deadline.</param>
+internal sealed class IncomingTable(
+    QueueContext context, Func<To, string> describe, Func<PeerId, SenderInbox> newSender, Action<IncomingMessage> expire)
 {
     private readonly Dictionary<ItemKey, IncomingMessage> _window = [];
     private readonly Dictionary<PeerIdentity, SenderInbox> _senders = [];
@@ -123,7 +125,7 @@ internal sealed class IncomingTable(QueueContext context, Func<To, string> descr
     private void Schedule(IncomingMessage message)
     {
         context.SteadyDeadlines.Cancel(message.Timer);
-        message.Timer = context.SteadyDeadlines.Add(message.Deadline, () => Delete(message));
+        message.Timer = context.SteadyDeadlines.Add(message.Deadline, () => expire(message));
     }
 
     private void Count(IncomingMessage message, int sign)

@@ -72,16 +72,16 @@ internal sealed class Receivers
                 MessageId = item.Content.MessageId.ToString(), Attempt = item.Attempt,
             });
         batch[0].Batch = batch.Length > 1 ? batch : null;
-        MeshException? denied = _context.Managed?.Access.Deny(sender, Permission.Publish, _context.Self, Permission.Subscribe, items[0].Topic);
+        MeshException? denied = _context.Managed?.Access.DenyStored(sender, items[0].Topic);
 
-        // A denial is not final, because a mistake in the policy would otherwise destroy every waiting message.
+        // A denial is neither final nor an attempt, because a mistake in the policy would otherwise destroy every waiting message.
         if (denied?.Code == MeshErrors.Forbidden)
             Array.ForEach(batch, delivery => delivery.Decline = new(denied.Message, DeniedRetry));
 
         // While this peer has no roster, it cannot decide, and the message waits.
         SessionMessage.Reply reply = denied is null
             ? await endpoint.DeliverAsync(batch[0], cancel)
-            : new(0, batch[0].Decline is null ? ReplyStatus.Busy : ReplyStatus.Ok);
+            : new(0, batch[0].Decline is null ? ReplyStatus.Busy : ReplyStatus.Forbidden);
         AttemptResult[] results = Array.ConvertAll(batch, delivery => AttemptResult.Of(delivery, delivery.OwnReply ?? reply));
         _context.Clock.Next(() => then(results));
     }

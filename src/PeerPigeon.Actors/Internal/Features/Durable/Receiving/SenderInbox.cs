@@ -22,7 +22,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     /// <summary>The messages in memory.</summary>
     public IReadOnlyCollection<IncomingMessage> Messages => _order.All;
 
-    public InboxTails Tails { get; } = new(context, inbox.Remove);
+    public InboxTails Tails { get; } = new(context, inbox.Expire);
 
     public ContentRequests Requests => field ??= new(context, inbox, _order, sender);
 
@@ -149,8 +149,8 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     private void RemoveExpired()
     {
         foreach (IncomingMessage spilled in Tails.All.Where(HasExpired))
-            inbox.Remove(spilled);
-        Array.ForEach([.. Messages.Where(HasExpired)], inbox.Remove);
+            inbox.Expire(spilled);
+        Array.ForEach([.. Messages.Where(HasExpired)], inbox.Expire);
 
         bool HasExpired(IncomingMessage message) => message.Key.Id.Expires <= context.Now;
     }
@@ -228,7 +228,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         }
         else if (first.Deadline <= context.Steady)
         {
-            inbox.Remove(first);
+            inbox.Expire(first);
         }
         else if (RetryPolicy.IsExhausted(first.Attempts, item.LimitAt(endpoint)))
         {
@@ -284,7 +284,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
         else if (result.Outcome is { } outcome)
             inbox.Complete(message, item, outcome);
         else if (!result.HasRun)
-            Uncount(message, result.Status == ReplyStatus.Busy ? RetryPolicy.Backoff(1) : TimeSpan.Zero);
+            Uncount(message, result);
         else if (RetryPolicy.IsExhausted(message.Attempts, message.AttemptLimit))
             inbox.Complete(message, item, new(QueueState.Dead, message.Attempts, result.Reason));
         else
@@ -333,11 +333,14 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
     }
 
     // The application has not seen the message, so the attempt does not count.
-    private void Uncount(IncomingMessage message, TimeSpan delay)
+    private void Uncount(IncomingMessage message, AttemptResult result)
     {
         message.Attempts--;
         context.Journal.Save(message);
-        Pause(message, delay);
+        if (result.Status == ReplyStatus.Forbidden)
+            Retry(message, result.Reason, result.RetryAfter);
+        else
+            Pause(message, result.Status == ReplyStatus.Busy ? RetryPolicy.Backoff(1) : TimeSpan.Zero);
     }
 
     private void Pause(IncomingMessage message, TimeSpan delay)

@@ -123,7 +123,9 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         Dictionary<PeerId, string> found = [];
         if (Mesh.Ports.Managed is { } managed)
         {
-            foreach (RosterEntry member in managed.Roster.Members.Where(member => Matches(member.Id, Find($"{member.Id}"), member.Roles)))
+            // A machine that is being replaced stands for its successor.
+            foreach (RosterEntry member in managed.Roster.Members.Concat(managed.Roster.Former.AwaitingSuccessor.Select(former => former.Entry))
+                .Where(member => Matches(member.Id, Find($"{member.Id}"), member.Roles)))
                 found[member.Id] = member.Admission.Statement.SubjectKeyText;
         }
         else
@@ -162,6 +164,11 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             Save(name, address);
         return Find(name)?.Pinned;
     }
+
+    /// <summary>The id that a name is pinned to, if it was last seen with that id.</summary>
+    public (PeerId Id, string Key)? FindPinned(string name) => Find(name) is { } known && known.Id == known.Pinned ? (known.Id, known.Key) : null;
+
+    public PeerId? FindLastSeen(string name) => Find(name)?.Id;
 
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");

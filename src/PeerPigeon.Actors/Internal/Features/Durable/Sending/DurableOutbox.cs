@@ -14,14 +14,14 @@ internal sealed class DurableOutbox
     public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
     private readonly QueueContext _context;
-    private readonly AddressBook _addresses;
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
+    private bool _hasWarnedOfTag;
 
     public DurableOutbox(QueueContext context, AddressBook addresses, Forwarder forwarder, HeldItems held, Func<To, string> describe)
     {
-        (_context, _addresses, _forwarder, _held, Ids, Table) = (context, addresses, forwarder, held, new(context), new(context, describe));
-        Window = new(context, Table, forwarder, Open, Expire);
+        (_context, _forwarder, _held, Ids, Table) = (context, forwarder, held, new(context), new(context, describe));
+        (Window, Successions) = (new(context, Table, forwarder, Open, Expire), new(context, this, addresses));
         forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
         forwarder.Damaged += item => Finish(FindOwn(item), Outcome.Unreadable with { Reason = OwnCopyDamaged });
@@ -36,6 +36,8 @@ internal sealed class DurableOutbox
 
     public OutboxWindow Window { get; }
 
+    public Successions Successions { get; }
+
     /// <summary>Finds a message, also one that is spilled.</summary>
     public OutgoingMessage? Find(DurableId id) => Table.Find(id) ?? Window.Find(id);
 
@@ -46,10 +48,12 @@ internal sealed class DurableOutbox
         (To to, string publicKey) = (call.To, _context.Mesh.Ports.Key!.PublicKey);
         _context.Managed?.Access.Require(Permission.Publish, call.Payload.Topic);
         if (to.IsSingle)
-            (to, publicKey) = _addresses.Resolve(to, options.AcceptChangedId);
+            (to, publicKey) = Successions.Resolve(to, options.AcceptChangedId);
+        else
+            WarnOfTag(to);
         RequireSubscriber(to, call.Payload.Topic);
         UInt128 keyHash = HashOf(to.Label, call);
-        OutgoingMessage? earlier = keyHash == 0 ? null : Window.FindByKey(to, keyHash) ?? Table.FindByKey(keyHash);
+        OutgoingMessage? earlier = keyHash == 0 ? null : FindByKey(call, to, keyHash);
         if (earlier is { CanBeRevived: false })
         {
             ReplyWithDuplicate(() => Find(earlier.MessageId)?.Row == earlier.Row ? Describe(earlier) : null, reply);
@@ -81,7 +85,8 @@ internal sealed class DurableOutbox
         {
             From = _context.Self, PublicKey = publicKey, KeyHash = keyHash, EnqueuedAt = _context.Now, MaxAttempts = content.MaxAttempts,
             Name = call.To.MemberName ?? (to.MemberId is { } member ? _context.Members.NameOf(member) : null) ?? "",
-            WorkTimeout = options.WorkTimeout, Size = size, Terms = content.Terms,
+            WorkTimeout = options.WorkTimeout, Size = size,
+            Terms = content.Terms | (call.To.MemberId is not null ? DeliveryTerms.ById : call.To.IsSingle ? DeliveryTerms.ByName : default),
         };
         Store(message, body, isOld: false, error => reply(error is null ? Describe(message) : NotStored(error)));
     }
@@ -131,8 +136,12 @@ internal sealed class DurableOutbox
     public void Retry(OutgoingMessage message, long? lifetime)
     {
         (To to, string publicKey) = (message.To, message.PublicKey);
-        if (to.MemberId is { } former && _context.Managed?.Roster.RemovalOf(former) is not null && message.Name.Length > 0)
-            (to, publicKey) = _addresses.Resolve(To.Name(message.Name), acceptsChange: false);
+        if (to.MemberId is { } former && message.Name.Length > 0)
+        {
+            (to, publicKey) = _context.IsRemoved(former) ? Successions.Resolve(To.Name(message.Name), acceptsChange: false)
+                : Successions.FindAccepted(message) ?? (former, publicKey);
+        }
+
         RequireSubscriber(to, message.Topic);
         RequireRoom(to, size: 0);
         MessageContent content = Open(message) ?? throw Damaged(message.MessageId);
@@ -156,7 +165,7 @@ internal sealed class DurableOutbox
         Table.Update(message, () =>
         {
             (message.Id, message.Outcome, message.MaxAttempts, message.After) = (id, new(QueueState.Waiting), content.MaxAttempts, after);
-            message.Terms = content.Terms;
+            message.Terms = content.Terms | (message.Terms & (DeliveryTerms.ById | DeliveryTerms.ByName));
             (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, bodyBytes + QueueQuota.Overhead);
             (message.EnqueuedAt, message.FinishedAt, message.NotBefore, message.IsSuspended) = (_context.Now, 0, default, false);
         });
@@ -177,14 +186,33 @@ internal sealed class DurableOutbox
         };
     }
 
-    /// <summary>Turns the messages for removed members into dead letters, so that the operator still has their content.</summary>
-    public void OnRosterChanged(Func<PeerId, bool> isRemoved)
+    /// <summary>Makes a waiting message or a dead letter wait for another machine, under the same id.</summary>
+    /// <returns>False if it is damaged.</returns>
+    /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
+    public bool TryReaddress(OutgoingMessage message, (PeerId Id, string Key) addressee)
     {
-        foreach ((_, AddresseeQueue queue) in Table.Addressees.Where(queue => queue.Key.MemberId is { } id && isRemoved(id)).ToArray())
+        if (Open(message) is not { } content)
+            return false;
+        if (message.Item is { } item)
+            _forwarder.Remove(item, releases: true);
+        Window.Release(message);
+        DurableId? after = LastWaiting(addressee.Id) is { } last && DurableId.BySequence.Compare(last, message.Id) < 0 ? last : null;
+        if (message.Parent is null)
         {
-            while (queue.Waiting.Min is { } message)
-                Finish(message, message.Outcome with { State = QueueState.Dead, Reason = AddresseeRemoved });
+            ItemKey key = message.Key with { To = addressee.Id };
+            _context.Journal.Add(message, _context.Cipher.Seal(key, addressee.Key, (content with { After = after }).Encode().Span), onRefused: null);
         }
+
+        // Otherwise this peer would tell a restarted addressee that the message has finished.
+        if (HasFinished(message.Id))
+            _context.Ledger.Set(OutcomeLedger.Own, addressee.Id, message.Id, QueueState.Waiting, keepUntil: 0);
+        Table.Update(message, () =>
+        {
+            (message.To, message.PublicKey, message.After, message.Item) = (addressee.Id, addressee.Key, after, null);
+            (message.Outcome, message.FinishedAt) = (new(QueueState.Waiting), 0);
+        });
+        SendWhenStored(message, isOld: false);
+        return true;
     }
 
     public void OnReceipt(ItemKey receipt, ReadOnlyMemory<byte> content)
@@ -338,8 +366,29 @@ internal sealed class DurableOutbox
 
     private void RequireSubscriber(To to, string topic)
     {
-        if (to.MemberId is { } id && _context.Managed?.Access.Deny(id, Permission.Subscribe, topic) is { } denied)
+        if (to.MemberId is { } id && _context.Managed?.Access.DenyAddressee(id, topic) is { } denied)
             throw denied;
+    }
+
+    // A key's hash names the machine that the message was first stored for.
+    private OutgoingMessage? FindByKey(Enqueue call, To to, UInt128 keyHash)
+    {
+        To[] ids = to.MemberId is { } id ? [to, .. Successions.OtherIdsOf(call.To, id)] : [to];
+        foreach (UInt128 hash in ids.Skip(1).Select(other => HashOf(other.Label, call)).Prepend(keyHash))
+        {
+            if ((ids.Select(lane => Window.FindByKey(lane, hash)).FirstOrDefault(one => one is not null) ?? Table.FindByKey(hash)) is { } earlier)
+                return earlier;
+        }
+
+        return null;
+    }
+
+    private void WarnOfTag(To work)
+    {
+        if (_hasWarnedOfTag || _context.Managed is null || !work.Label.Contains('=', StringComparison.Ordinal))
+            return;
+        _hasWarnedOfTag = true;
+        MeshLog.UnprovenTag.To(_context.Log, work.Label);
     }
 
     private void Store(OutgoingMessage message, byte[] body, bool isOld, Action<string?> then)

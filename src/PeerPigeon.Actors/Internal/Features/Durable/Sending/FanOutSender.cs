@@ -45,10 +45,9 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
         outbox.RequireRoomForKey(keyHash);
         (PeerId Id, string Key)[] found = addresses.ResolveAll(call.To, call.Options.AcceptChangedId);
-        (PeerId Id, string Key)[] allowed =
-            Array.FindAll(found, member => context.Managed?.Access.Allows(member.Id, Permission.Subscribe, topic) != false);
+        (PeerId Id, string Key)[] allowed = [.. found.Where(member => MayReceive(member.Id, topic)).Select(outbox.Successions.Redirect)];
         if (allowed.Length == 0)
-            throw context.Managed!.Access.Deny(found[0].Id, Permission.Subscribe, topic)!;
+            throw context.Managed!.Access.DenyAddressee(found[0].Id, topic)!;
         FanOut fanOut = new(context.Journal.NewRow(), outbox.NextId(To.Any, call.Lifetime), call.To.AsWorkQueue(), topic)
         {
             From = context.Self, Addressees = [.. allowed.Select(member => member.Id)], KeyHash = keyHash, EnqueuedAt = context.Now,
@@ -84,6 +83,9 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         });
     }
 
+    private bool MayReceive(PeerId member, string topic) =>
+        context.FindFormer(member)?.Entry.Allows(Permission.Subscribe, topic) ?? context.Managed?.Access.Allows(member, Permission.Subscribe, topic) ?? true;
+
     private static EnqueuedMessage Describe(FanOut fanOut) =>
         new(fanOut.Id.ToString(), default, fanOut.Parts.Select(part => part.Id).Append(fanOut.Id).Max(id => id.ExpiresAt))
         {
@@ -95,7 +97,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     {
         (OutgoingMessage Part, (PeerId Id, string Key) Addressee)[] revived =
             earlier.Parts.Any(part => part is { HasBody: true, CanBeRevived: false }) ? []
-            : [.. earlier.Parts.Where(part => part.CanBeRevived).Select(part => (part, addresses.Resolve(part.To, acceptsChange: false)))];
+            : [.. earlier.Parts.Where(part => part.CanBeRevived).Select(part => (part, AddresseeOf(part)))];
         if (revived.Length == 0)
         {
             outbox.ReplyWithDuplicate(() => Table.FindFanOut(earlier.Id) == earlier ? Describe(earlier) : null, reply);
@@ -117,6 +119,9 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             outbox.Requeue(part, (id, key), outbox.NextId(id, call.Lifetime), content, bodyBytes: 0);
         context.Journal.AfterCommit(() => reply(Describe(earlier)));
     }
+
+    private (PeerId Id, string Key) AddresseeOf(OutgoingMessage part) =>
+        outbox.Successions.Resolve(context.FindFormer(part.Key.To) is { } former ? To.Name(former.Name) : part.To, acceptsChange: false);
 
     private byte[] Seal(FanOut fanOut, MessageContent content) =>
         context.Cipher.Seal(fanOut.Key, context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);

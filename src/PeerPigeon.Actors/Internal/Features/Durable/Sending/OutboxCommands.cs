@@ -37,7 +37,8 @@ internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox,
     public void Retry(RetryMessages command, Action<object> reply)
     {
         Queue<OutgoingMessage> left = new(Select(command.MessageId, command.Query));
-        (int retried, int skipped, MeshProtocol.Refused? first) = (0, 0, null);
+        int moved = command.Query is { To.MemberName: { } name, State: null, Topic: null } ? outbox.Successions.Follow(name) : 0;
+        (int retried, int skipped, MeshProtocol.Refused? first) = (moved, 0, null);
         RetrySome();
 
         void RetrySome()

@@ -19,6 +19,10 @@ internal sealed class OutboxReports
         outbox.Finished += OnFinished;
     }
 
+    /// <exception cref="MeshException">It is not a message id.</exception>
+    public static DurableId? PositionOf(QueueQuery query) => query.After is null ? null : DurableId.Parse(query.After) ?? throw new MeshException(
+        MeshErrors.BadContent, $"{Labels.Quote(query.After)} is not a message id; continue after the last message of the previous page");
+
     public FanOut? FindFanOut(string messageId) => _table.FindFanOut(DurableId.Parse(messageId));
 
     /// <summary>Finds a message, which is null if only its outcome is still known.</summary>
@@ -70,8 +74,7 @@ internal sealed class OutboxReports
     /// <exception cref="MeshException">The query's position is not a message id.</exception>
     public QueuedMessage[] List(QueueQuery query)
     {
-        DurableId? after = query.After is null ? null : DurableId.Parse(query.After) ?? throw new MeshException(
-            MeshErrors.BadContent, $"{Labels.Quote(query.After)} is not a message id; continue after the last message of the previous page");
+        DurableId? after = PositionOf(query);
         IEnumerable<OutgoingMessage> listed = query.ParentId is null ? Merge([_table.After(after), .. Spilled(query, after)])
             : FindFanOut(query.ParentId)?.Parts.Where(part => after is null || DurableId.BySequence.Compare(part.MessageId, after) > 0) ?? [];
         return
@@ -205,7 +208,7 @@ internal sealed class OutboxReports
                 + "check that it runs, handles the topic and has a correct clock, and then retry the message"),
             { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
             { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(
-                MeshErrors.Dead, $"{receiver} has been removed from the network; purge the dead letter, or retry it if another member has its name"),
+                MeshErrors.Dead, $"{receiver} has been removed from the network; the dead letter follows its name if that is replaced, and can be purged"),
             { State: QueueState.Dead, Reason: DurableOutbox.ClockAdvanced } => new(
                 MeshErrors.Dead, $"the message is overdue{reason}; check the clock, and retry or purge the dead letter"),
             { State: QueueState.Dead } => new(

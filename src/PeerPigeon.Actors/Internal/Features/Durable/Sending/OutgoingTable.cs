@@ -11,7 +11,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     private const int HistoryLength = 1000;
 
     private const int MaxIdleAddressees = 4096;
-    private const long KeyLifetime = TimeSpan.MillisecondsPerDay;
+    private const long KeyLifetime = TimeSpan.MillisecondsPerDay, MaxClockStep = 60_000;
 
     private readonly SortedSet<OutgoingMessage> _all = new(OutgoingMessage.ByMessageId), _failed = new(OutgoingMessage.ByMessageId);
     private readonly SortedSet<OutgoingMessage> _evictable = new(OutgoingMessage.ByMessageId);
@@ -123,24 +123,31 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     public void MakeRoom(To to, long size, IJournaled? revived)
     {
         if (!_pinned.Allows(context.Self, to, size))
-        {
-            throw new MeshException(
-                MeshErrors.StoreFull,
-                $"there is no room for a durable message of {size} bytes: {_pinned.Explain(context.Self, to, size)}; "
-                + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
-        }
-
+            throw NoRoom(_pinned);
         while (!Quota.Allows(context.Self, to, size))
         {
             bool isOwnLimit = Quota.IsAtAddresseeLimit(context.Self, to, size);
             if (_evictable.Where(FreesRoom).FirstOrDefault(old => !isOwnLimit || old.To == to || old.Parent?.To == to) is not { } oldest)
+            {
+                if (_evictable.Any(MayBeFresh))
+                    throw NoRoom(Quota);
                 return;
+            }
+
             context.Warn(oldest.MessageId, $"its content was evicted, because new messages need its room in the quota; its state was {oldest.State}");
             Update(oldest, () => oldest.PublicKey = "");
             QueueOf(oldest.To).Evicted++;
         }
 
-        bool FreesRoom(OutgoingMessage old) => ((IJournaled?)old.Parent ?? old) != revived && old.Parent is not { Users.Pinned: > 0 };
+        bool FreesRoom(OutgoingMessage old) => ((IJournaled?)old.Parent ?? old) != revived && old.Parent is not { Users.Pinned: > 0 } && !MayBeFresh(old);
+
+        // It has expired by a clock that was set forward in this run, or that has been set back since.
+        bool MayBeFresh(OutgoingMessage old) => old.State == QueueState.Expired && old.Id.Expires > Math.Min(context.Now, context.Steady + MaxClockStep);
+
+        MeshException NoRoom(QueueQuota quota) => new(
+            MeshErrors.StoreFull,
+            $"there is no room for a durable message of {size} bytes: {quota.Explain(context.Self, to, size)}; "
+            + "wait for receipts, cancel messages or purge failed ones (pigeon queue lists them), or raise the limit");
     }
 
     /// <summary>Deletes a failed message for the application. That frees its key, and the key of a fan-out with the last of its content.</summary>

@@ -19,6 +19,9 @@ internal enum RowKind
 
     /// <summary>A rejected or expired message with its content. Version 0.4.0 leaves it alone, instead of forgetting it as mere history.</summary>
     Kept = 7,
+
+    /// <summary>An incoming message that has failed, and whose sender may no longer have it. Version 0.4.0 leaves it alone.</summary>
+    FailedIncoming = 8,
 }
 
 /// <summary>An object that is stored as the head of a row. It is encoded when its commit starts.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -15,6 +16,7 @@ internal sealed class HeldItems
     private readonly Dictionary<ItemKey, Held> _items = [];      // those in memory
     private readonly Dictionary<FlowKey, FlowTail> _tails = [];
     private readonly List<Held> _stored = [];      // on the disk, but not forwarded yet
+    private readonly Dictionary<PeerIdentity, int> _bySender = [];
     private readonly QueueQuota _notices;
 
     public HeldItems(QueueContext context, Forwarder forwarder, Func<To, string> describe)
@@ -29,6 +31,9 @@ internal sealed class HeldItems
     public QueueQuota Quota { get; }
 
     public DepthCounter Depths { get; } = new();
+
+    /// <summary>The number of messages from each sender.</summary>
+    public IEnumerable<(PeerId Id, int Count)> Senders => _bySender.Select(sender => (sender.Key.Id, sender.Value));
 
     public bool Contains(ItemKey key) => Find(key) is not null;
 
@@ -51,10 +56,11 @@ internal sealed class HeldItems
     /// <param name="expectsMore">Whether others will follow at once, so that it waits a moment to share their packet.</param>
     public void AddNotice(ItemKey key, string publicKey, ReadOnlySpan<byte> content, long deadline, bool expectsMore = false)
     {
-        if (!_context.IsAmongMembers(key))
+        if (!_context.MayCarry(key))
             return;
         byte[] body = _context.Cipher.Seal(key, publicKey, content);
-        if (!Contains(key) && _notices.Allows(key.From, key.To, body.Length + QueueQuota.Overhead))
+        Remove(Find(key));      // a message that is retried here has a new outcome
+        if (_notices.Allows(key.From, key.To, body.Length + QueueQuota.Overhead))
             Add(key, body, deadline, mayBeRefused: false, expectsMore);
     }
 
@@ -91,7 +97,9 @@ internal sealed class HeldItems
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
 
-    public void DropOf(Func<PeerId, bool> isEnd) => RemoveAll(key => isEnd(key.From) || isEnd(key.To));
+    /// <summary>Drops what an admin has discarded, and what only a machine that has been replaced could read. Its senders have the originals.</summary>
+    public void OnRosterChanged() => RemoveAll(key => _context.IsDiscarded(key.From)
+        || (_context.FindFormer(key.To) is { } former && (key.IsNotice || former.IsReplaced || former.Messages != StoredMessages.Hold)));
 
     // Each removal may move a spilled item into memory.
     private void RemoveAll(Func<ItemKey, bool> matches)
@@ -151,7 +159,7 @@ internal sealed class HeldItems
             return;
         }
 
-        tail ??= _tails[key] = new(new(_context.SteadyDeadlines, position => Remove(Read(key, position))), position => Read(key, position));
+        tail ??= _tails[key] = new(new(_context.SteadyDeadlines, position => Expire(Read(key, position))), position => Read(key, position));
         Unindex(item);
         tail.Rows.Add(item.Position, item.Deadline);
         item.IsSpilled = true;
@@ -213,8 +221,22 @@ internal sealed class HeldItems
         if (item.Deadline > item.Timer!.At)
             Schedule(item);
         else
-            Remove(item);
+            Expire(item);
     });
+
+    // This may be the last copy of a removed member's message, so it still goes to its addressee, which keeps it for an operator.
+    private void Expire(Held item)
+    {
+        if (item.Key.IsNotice || !_context.IsRemoved(item.Key.From) || _context.IsRemoved(item.Key.To))
+        {
+            Remove(item);
+            return;
+        }
+
+        Extend(item, _context.Steady + DurableId.Retention);
+        if (!item.IsSpilled)
+            Schedule(item);
+    }
 
     private void Remove(Held? held)
     {
@@ -233,8 +255,11 @@ internal sealed class HeldItems
     private void Count(Held item, int sign)
     {
         QuotaOf(item.Key).Count(item.Key.From, item.Key.To, sign * item.Size);
-        if (!item.Key.IsNotice)
-            Depths.Count(item.Key.To, sign * item.Size);
+        if (item.Key.IsNotice)
+            return;
+        Depths.Count(item.Key.To, sign * item.Size);
+        if ((_bySender[item.Key.From] = _bySender.GetValueOrDefault(item.Key.From) + sign) == 0)
+            _bySender.Remove(item.Key.From);
     }
 
     private sealed class Held(ItemKey key, long row, long deadline, int size) : QueueItem(key, row, deadline, size), IJournaled

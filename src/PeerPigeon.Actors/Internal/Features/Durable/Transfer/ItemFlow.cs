@@ -328,6 +328,14 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         if (IsEmpty || !HasDeposits)
             return;
 
+        // No custodian takes items for a removed member, and the former ones may have dropped theirs.
+        if (context.IsRemoved(key.To))
+        {
+            SetTransfers([]);
+            (_chosen, _isReplicating) = (null, false);
+            return;
+        }
+
         // Members that are known early would be sent copies that the right custodians already have.
         if (IsOwn && _custodians.Count == 0 && !_isAwaited && context.Members.IsJoining && _items.Min is { IsOld: true } or { WasSent: true })
             return;

@@ -58,7 +58,7 @@ internal sealed class OfferIntake(
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
     {
         long deadline = context.Steady + Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
-        if (!context.IsAmongMembers(offer.Key))
+        if (!context.MayCarry(offer.Key))
             return OfferAnswer.Skipped;
         if (offer.Key.To != context.Self)
             return held.OnOffer(member, offer, deadline);

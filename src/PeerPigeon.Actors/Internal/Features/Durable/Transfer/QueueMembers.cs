@@ -56,7 +56,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>Whether a member is known to run version 0.4.0.</summary>
     public bool IsV040(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Binary) == false;
 
-    public string? NameOf(PeerId peer) => context.Managed?.Access.NameOf(peer)
+    public string? NameOf(PeerId peer) => context.Managed?.Access.LastEntryOf(peer)?.Name
         ?? (peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name);
 
     /// <summary>Servers first, and then by rendezvous hashing, so that all holders of items for one member choose the same custodians.</summary>

@@ -74,6 +74,12 @@ internal enum DeliveryTerms
 
     /// <summary>The message was enqueued by version 0.4.0 or earlier.</summary>
     Unknown = 4,
+
+    /// <summary>The application has addressed it by id, so it does not follow its addressee's name to another machine.</summary>
+    ById = 8,
+
+    /// <summary>The application has addressed it by name. Older messages, and those to several members, have neither flag.</summary>
+    ByName = 16,
 }
 
 /// <summary>How a message has ended. It is the content of a receipt.</summary>

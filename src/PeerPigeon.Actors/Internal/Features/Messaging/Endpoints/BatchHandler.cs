@@ -10,6 +10,8 @@ internal sealed class BatchHandler<T>(
 {
     public override int BatchSize => Options.MaxBatchSize;
 
+    public override bool IsBatchHandler => true;
+
     protected override async ValueTask<ReadOnlyMemory<byte>> CallAsync(TopicMessage<T> message, CancellationToken cancel)
     {
         await handler([message], cancel);

@@ -20,6 +20,9 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
     /// <summary>How many durable messages it takes in one call.</summary>
     public virtual int BatchSize => 1;
 
+    /// <summary>Whether its return confirms all messages of a call, however many it has looked at.</summary>
+    public virtual bool IsBatchHandler => false;
+
     /// <summary>When the endpoint was registered. The registry sets it.</summary>
     public TimeSpan? StartedAt { get; set; }
 
@@ -70,8 +73,8 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     public TopicMessage<T> Read<T>(PayloadSerializer serializer, TimeSpan? timeLeft = null) =>
         new(Payload.Topic, Payloads.Deserialize<T>(Payload.Bytes, serializer), From, Network)
         {
-            FromName = Access is { } access ? access.NameOf(From) : FromName,
-            FromRoles = Access is null ? Array.Empty<string>() : Access.RolesOf(From),
+            FromName = Access is { } access ? access.LastEntryOf(From)?.Name : FromName,
+            FromRoles = Access is null ? Array.Empty<string>() : Access.LastEntryOf(From)?.Roles ?? [],
             MessageId = MessageId,
             Attempt = Attempt,
             Handle = MessageId is null && timeLeft is null ? default : new(this),

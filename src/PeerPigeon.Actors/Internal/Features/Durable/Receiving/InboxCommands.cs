@@ -1,0 +1,100 @@
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Shows the incoming messages that need an operator, and retries or purges the failed ones among them.</summary>
+/// <remarks>Those are the <see cref="KeptMessages"/>, and the messages that wait because their sender has been removed.</remarks>
+internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, HeldItems custody)
+{
+    /// <summary>How long a sender may take to confirm a failed message, before health reports it here.</summary>
+    public static readonly TimeSpan ConfirmationTime = TimeSpan.FromMinutes(1);
+
+    private KeptMessages Kept => inbox.Kept;
+
+    private IEnumerable<PeerId> HeldSenders => inbox.Senders.Keys.Select(sender => sender.Id).Where(context.IsOnHold);
+
+    /// <summary>Whether the warning can change merely because time passes.</summary>
+    public bool MayAge => Kept.Senders.Any(sender => !IsOverdue(sender));
+
+    public IncomingMessage? Find(string messageId) => DurableId.Parse(messageId) is not { } id ? null
+        : Kept.Senders.Select(sender => Kept.Find(new(sender, context.Self, id)))
+            .Concat(HeldSenders.Select(sender => inbox.Find(new(sender, context.Self, id)))).FirstOrDefault(message => message is not null);
+
+    /// <exception cref="MeshException">The query's position is not a message id.</exception>
+    public QueuedMessage[] List(QueueQuery query)
+    {
+        DurableId? after = OutboxReports.PositionOf(query);
+        IEnumerable<IncomingMessage> held = HeldSenders.Select(sender => inbox.Senders[sender]).SelectMany(one => one.Messages.Concat(one.Tails.All));
+        return
+        [
+            .. Kept.All.Concat(held).Where(message => Matches(message, query.From!.Value, query.State)
+                    && (after is null || DurableId.BySequence.Compare(message.Key.Id, after) > 0))
+                .Order(IncomingMessage.InOrder).Take(query.Limit).Select(Describe),
+        ];
+    }
+
+    public QueuedMessage Describe(IncomingMessage message) =>
+        new(message.Key.Id.ToString(), NameOf(context.Self), message.Topic, message.Failure?.State ?? QueueState.Waiting)
+        {
+            To = context.Self, From = message.Key.From, Sender = NameOf(message.Key.From), Attempts = message.Attempts, Bytes = message.Size,
+            Reason = message.Failure is not { } failure ? "its sender is no longer a member" : failure.Reason.Length > 0 ? failure.Reason : null,
+            HasContent = !message.IsDeferred, EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.StoredAt),
+            ExpiresAt = message.Key.Id.ExpiresAt,
+        };
+
+    /// <exception cref="MeshException">It is damaged, or the disk cannot be read at the moment.</exception>
+    public TopicPayload GetContent(IncomingMessage message) => inbox.Read(message, out bool isDamaged)?.Content.Payload
+        ?? throw (isDamaged ? DurableOutbox.Damaged(message.Key.Id) : new(MeshErrors.Busy, "the disk cannot be read at the moment; try again"));
+
+    /// <exception cref="MeshException">The id is not that of a failed message.</exception>
+    public Total Retry(RetryMessages command) => ForEach(command.MessageId, command.Query, message =>
+    {
+        DurableId id = message.Key.Id;
+        long lifetime = command.Lifetime ?? Math.Max(id.Expires - id.Sequence, TimeSpan.MillisecondsPerHour);
+        Kept.Restore(message, context.Steady + Math.Min(lifetime, DurableId.MaxRetention));
+    });
+
+    /// <inheritdoc cref="Retry" />
+    public Total Purge(PurgeMessages command) => ForEach(command.MessageId, command.Query, inbox.Purge);
+
+    public IEnumerable<QueueDepth> Depths()
+    {
+        Dictionary<PeerId, int> waiting = inbox.Depths.Report(context.Now, _ => null).Where(depth => context.IsOnHold(depth.Id!.Value))
+            .Select(depth => (Id: depth.Id!.Value, Count: depth.Waiting)).Concat(custody.Senders.Where(sender => context.IsOnHold(sender.Id)))
+            .GroupBy(sender => sender.Id).ToDictionary(same => same.Key, same => same.Sum(sender => sender.Count));
+        return waiting.Keys.Union(Kept.Senders).Select(sender => new QueueDepth(NameOf(sender), sender)
+        {
+            Waiting = waiting.GetValueOrDefault(sender), Failed = Kept.Of(sender).Count,
+        });
+    }
+
+    /// <summary>Describes the first sender of <see cref="Depths"/> that needs an operator; null if there is none.</summary>
+    public string? WarningOf(IReadOnlyList<QueueDepth> depths) =>
+        depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed
+            ? $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
+                + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`"
+        : depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone
+            ? $"{gone.Failed} durable messages from '{gone.Member}' have failed here, and their sender has not confirmed that it still has them; "
+                + "if it has lost them, see `pigeon queue list --incoming`, and retry or purge them"
+        : null;
+
+    private bool IsOverdue(PeerId sender) => context.Clock.Monotonic - Kept.SinceOf(sender) >= ConfirmationTime;
+
+    private string NameOf(PeerId member) => context.Members.NameOf(member) ?? member.ToString();
+
+    private bool Matches(IncomingMessage message, To from, QueueState? state) =>
+        (state is null || state == (message.Failure?.State ?? QueueState.Waiting))
+        && (!from.IsSingle || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
+
+    private Total ForEach(string? messageId, FailedQuery query, Action<IncomingMessage> change)
+    {
+        IncomingMessage[] chosen = messageId is null
+            ? [.. Kept.All.Where(message => Matches(message, query.From!.Value, query.State)
+                && (query.Topic is null || Topics.Matches(query.Topic, message.Topic))).Order(IncomingMessage.InOrder)]
+            : Find(messageId) is { Failure: not null } one ? [one]
+            : throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
+        Array.ForEach(chosen, change);
+        return new(chosen.Length);
+    }
+}

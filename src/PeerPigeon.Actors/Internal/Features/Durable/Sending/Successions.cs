@@ -1,0 +1,154 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Makes this peer's messages follow a name from a removed or replaced machine to its successor.</summary>
+/// <remarks>
+/// A message keeps its id, and so its place and its expiry, and is sealed again. A backlog moves in several commits. Until it has, new messages
+/// for the name join it, so that they cannot overtake it.
+/// </remarks>
+internal sealed class Successions(QueueContext context, DurableOutbox outbox, AddressBook addresses)
+{
+    private const int MessagesPerCommit = 256, BytesPerCommit = 4 << 20;
+
+    private static readonly TimeSpan ReadRetry = TimeSpan.FromSeconds(10);
+
+    private readonly List<Move> _moves = [];
+    private Roster? _roster;
+    private bool _isRunning;
+
+    private OutgoingTable Table => outbox.Table;
+
+    /// <summary>The member that a new message is stored for, and its public key.</summary>
+    /// <exception cref="MeshException">See <see cref="AddressBook.Resolve"/>.</exception>
+    public (PeerId Id, string Key) Resolve(To to, bool acceptsChange)
+    {
+        if (to.MemberName is { } name && context.Managed?.Roster.Former.FindAwaiting(name) is { } former)
+            return KeyOf(former.Entry);
+        return to.MemberName is null ? addresses.Resolve(to, acceptsChange) : Redirect(addresses.Resolve(to, acceptsChange));
+    }
+
+    /// <summary>The predecessor of a member while its backlog is moving, and otherwise that member.</summary>
+    public (PeerId Id, string Key) Redirect((PeerId Id, string Key) member)
+    {
+        Review();
+        return _moves.FindLast(move => move.To.Id == member.Id)?.From ?? member;
+    }
+
+    /// <summary>The other ids under which a message for the same name may be stored, with its deduplication key.</summary>
+    public IEnumerable<To> OtherIdsOf(To named, PeerId addressee) => named.MemberName is not { } name || context.Managed?.Roster is not { } roster
+        ? []
+        : roster.Former.Named(name).Where(former => former.IsReplaced).Select(former => former.Id)
+            .Concat(roster.Named(name).Select(member => member.Id)).Where(id => id != addressee).Select(To.Peer);
+
+    /// <summary>Acts on the removals and replacements since the last call.</summary>
+    public void Review()
+    {
+        if (context.Managed?.Roster is not { } roster || roster == _roster)
+            return;
+        _roster = roster;
+        _moves.Clear();
+        foreach (PeerId id in Table.Addressees.Where(queue => !queue.Value.IsIdle).Select(queue => queue.Key.MemberId).OfType<PeerId>()
+            .OrderBy(id => roster.RemovalOf(id)?.Rank).ToArray())
+        {
+            // A member whose removal has been voided is its own successor.
+            FormerMember? former = context.FindFormer(id);
+            if ((former is null ? roster.Find(id) : roster.Former.SuccessorOf(former)) is { } successor)
+                Add(KeyOf(former?.Entry ?? successor), KeyOf(successor));
+            else if (former is not null && roster.Former.FindAwaiting(former.Name) is null)
+                GiveUp(id);
+        }
+    }
+
+    /// <summary>In a network without a roster, sends the waiting messages for a name to the id that the application has accepted for it.</summary>
+    /// <returns>Their number.</returns>
+    public int Follow(string name)
+    {
+        if (context.Managed is not null || addresses.FindPinned(name) is not { } successor)
+            return 0;
+        AddresseeQueue[] queues = [.. FindStranded().Where(queue => Labels.NameComparer.Equals(queue.Name, name) && queue.Waiting.Min!.To != successor.Id)];
+        foreach (OutgoingMessage first in queues.Select(queue => queue.Waiting.Min!))
+            Add((first.Key.To, first.PublicKey), successor);
+        return (int)queues.Sum(queue => queue[QueueState.Waiting]);
+    }
+
+    /// <summary>In a network without a roster, the id that the application has accepted for the name of a message's addressee.</summary>
+    public (PeerId Id, string Key)? FindAccepted(OutgoingMessage message) =>
+        context.Managed is null && message.Terms.HasFlag(DeliveryTerms.ByName) ? addresses.FindPinned(message.Name) : null;
+
+    /// <summary>In a network without a roster, the queues whose name was last seen with another id.</summary>
+    public IEnumerable<AddresseeQueue> FindStranded() => context.Managed is not null ? [] : Table.Addressees
+        .Where(queue => queue is { Key.MemberId: { } id, Value: { Name.Length: > 0, Waiting.Min: { } first } }
+            && first.Terms.HasFlag(DeliveryTerms.ByName) && addresses.FindLastSeen(queue.Value.Name) is { } seen && seen != id
+            && !context.Members.IsPresent(id))
+        .Select(queue => queue.Value);
+
+    private static (PeerId Id, string Key) KeyOf(RosterEntry member) => (member.Id, member.Admission.Statement.SubjectKeyText);
+
+    private void GiveUp(PeerId removed)
+    {
+        while (Table.Addressees.GetValueOrDefault(removed)?.Waiting.Min is { } message)
+            GiveUp(message);
+    }
+
+    private void GiveUp(OutgoingMessage message) =>
+        outbox.Finish(message, message.Outcome with { State = QueueState.Dead, Reason = DurableOutbox.AddresseeRemoved });
+
+    private void Add((PeerId Id, string Key) from, (PeerId Id, string Key) to)
+    {
+        Queue<OutgoingMessage> dead = new(Table.Addressees[from.Id].Failed == 0 ? [] : Table.Failed.Where(
+            message => message.To.MemberId == from.Id && message.Outcome is { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved }));
+        if (dead.Count == 0 && from.Id == to.Id)
+            return;
+        _moves.Add(new(from, to, dead));
+        if (!_isRunning)
+            context.Clock.Next(MoveSome);
+        _isRunning = true;
+    }
+
+    private void MoveSome()
+    {
+        Review();
+        try
+        {
+            for (int count = 0, bytes = 0; count < MessagesPerCommit && bytes < BytesPerCommit && _moves is [var move, ..]; count++)
+            {
+                if (move.Dead.TryPeek(out OutgoingMessage? dead))
+                {
+                    bytes += TryMove(dead, move) ? dead.Parent?.Size ?? dead.Size : 0;
+                    move.Dead.Dequeue();
+                }
+                else if (move.From.Id == move.To.Id || Table.Addressees.GetValueOrDefault(move.From.Id)?.Waiting.Min is not { } waiting)
+                {
+                    _moves.RemoveAt(0);
+                }
+                else
+                {
+                    bytes += waiting.Parent?.Size ?? waiting.Size;
+                    if (!TryMove(waiting, move))
+                        GiveUp(waiting);
+                }
+            }
+        }
+        catch (IOException)
+        {
+            context.Clock.Once(this, ReadRetry, MoveSome);
+            return;
+        }
+
+        if (_isRunning = _moves.Count > 0)
+            context.Journal.AfterCommit(() => context.Clock.Next(MoveSome));
+    }
+
+    // The operator may have purged or retried a dead letter meanwhile.
+    private bool TryMove(OutgoingMessage message, Move move) =>
+        Table.Find(message.MessageId) == message && message.To.MemberId == move.From.Id
+        && (message.State == QueueState.Waiting ? move.From.Id != move.To.Id : message.State == QueueState.Dead && message.Id.Expires > context.Now)
+        && (!message.Terms.HasFlag(DeliveryTerms.ById) || move.From.Id == move.To.Id)
+        && context.Managed?.Access.Allows(move.To.Id, Permission.Subscribe, message.Topic) != false
+        && outbox.TryReaddress(message, move.To);
+
+    /// <summary>The messages for one machine, and the dead letters among them that its removal has caused.</summary>
+    private sealed record Move((PeerId Id, string Key) From, (PeerId Id, string Key) To, Queue<OutgoingMessage> Dead);
+}
