@@ -49,8 +49,7 @@ internal abstract record RosterMessage
             7 => new Poll(StatementId.ReadList(ref fields), fields.ReadCount()),
             8 => new Seen(fields.ReadCount()),
             9 => new Behind(StatementId.ReadList(ref fields), fields.ReadCount()),
-            10 => new Update(
-                fields.ReadText(ProtocolLimits.MaxKeyLength), [.. fields.ReadText(MaxItems).Split(' ')], fields.ReadCount(), fields.ReadBlock()),
+            10 => new Update(fields.ReadText(ProtocolLimits.MaxKeyLength), fields.ReadCount(), fields.ReadBlock()),
             _ => null,
         };
         return fields.HasFailed ? null : message;
@@ -218,16 +217,14 @@ internal abstract record RosterMessage
 
     /// <summary>An admin's answer to <see cref="Behind"/>.</summary>
     /// <param name="Key">Its public key.</param>
-    /// <param name="Capabilities">Its capabilities, so that the member can offer it a link.</param>
     /// <param name="Next">The number of its statements that it has gone through.</param>
     /// <param name="Encrypted">A <see cref="Batch"/> without keys.</param>
-    public sealed record Update(string Key, ImmutableArray<string> Capabilities, int Next, ReadOnlyMemory<byte> Encrypted) : RosterMessage
+    public sealed record Update(string Key, int Next, ReadOnlyMemory<byte> Encrypted) : RosterMessage
     {
         private protected override void Write(ArrayBufferWriter<byte> output)
         {
             output.WriteNumber(10);
             output.WriteText(Key);
-            output.WriteText(string.Join(' ', Capabilities));
             output.WriteNumber(Next);
             output.WriteBlock(Encrypted.Span);
         }

@@ -57,7 +57,7 @@ internal sealed class CarelessAdmin(SimulatedWorld world, ManagedFleet fleet, Ro
         ManagedMember successor = fleet.Redeem(till.Name, till.Peer.Options.NodeType ?? NodeType.Member, invitation);
         commands.Add(workload.Enqueue(deputy, till));
         _signed.Add(($"removed {till.Name}", judge => judge.KnowsRemovalOf(till)));
-        _signed.Add(($"admitted {till.Name}", judge => judge.Network.Roster.IsMember(successor.Peer.Id)));
+        _signed.Add(($"admitted {till.Name}", judge => judge.Network.Roster.IsMember(successor.Peer.Id) || judge.KnowsRemovalOf(successor)));
         fleet.WaitUntil(() => fleet.Honest.All(member => !member.Peer.IsRunning || member.KnowsRemovalOf(till)));
         Disturb();
 
@@ -93,16 +93,19 @@ internal sealed class CarelessAdmin(SimulatedWorld world, ManagedFleet fleet, Ro
         Heal();
         fleet.Retire(deputy);
 
+        // A partition would not keep the laptop stale, because admins also reach it through the hub.
         bool isAlone = Random.Next(2) == 0;
-        fleet.Partition(isAlone ? [_spare] : []);
         _spare.IsRetired = false;
-        ManagedFleet.Start(_spare);
+        if (isAlone)
+            _spare.Peer.StartOffline();
+        else
+            ManagedFleet.Start(_spare);
         _spare.Log($"removes {deputy}");
         MeshException? refusal = _spare.Try(mesh => mesh.Roster.RemoveAsync(deputy.Peer.Id));
         checkers.Expect(RosterCheckers.VoidIsReported, !isAlone || refusal is not null, "an admin was removed without a comparison");
         if (refusal is not null)
             _spare.Require(mesh => mesh.Roster.RemoveAsync(deputy.Peer.Id, force: true));
-        fleet.Partition();
+        ManagedFleet.Start(_spare);
         fleet.WaitUntil(() => RosterCheckers.FindDifference([Office, _spare]) is null);
 
         MeshRoster.Statement[] reported =

@@ -57,6 +57,21 @@ public sealed class RemovedMemberTests : ManagedSpec
         }
     }
 
+    [Fact]
+    public void Leaves_reach_an_admin_while_their_removed_server_stays_at_the_hub()
+    {
+        (TestPeer server, TestPeer[] leaves) = AddServerWithLeaves();
+        Pass(600);
+        Remove(server);
+        Pass(3600);
+        Restart(leaves[0]);
+        Serve(leaves[0]);
+        Pass(60);
+
+        Assert.All(leaves, leaf => Assert.Equal(Office.Id, Assert.Single(leaf.Mesh.GetPeers()).PeerId));
+        Assert.Equal("leaf-0", Ask(Office, To.Name("leaf-0")));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(200)]

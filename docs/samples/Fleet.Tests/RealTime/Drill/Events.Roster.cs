@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace Fleet.RealTime.Drill;
@@ -86,7 +87,8 @@ internal sealed partial class Events
             if (isForced)
             {
                 Operator.Report report = await _operator.AwaitMeshHealthAsync([Chain.Laptop], "roster", "pigeon repair");
-                await _chain.WaitUntilAsync(() => laptop.Mesh.Roster.GetSnapshot().Revision >= _chain[_chain.Offices[^1]].Mesh.Roster.GetSnapshot().Revision);
+                MeshRoster other = _chain[_chain.Offices[^1]].Mesh.Roster;
+                await _chain.WaitUntilAsync(() => laptop.Mesh.Roster.GetSnapshot().Revision >= other.GetSnapshot().Revision);
                 await _operator.AdministerAsync(report, Chain.Laptop, "repair", new() { ["all"] = true });
             }
 

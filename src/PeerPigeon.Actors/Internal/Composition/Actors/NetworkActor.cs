@@ -98,7 +98,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
             case HubAvailability m: OnHub(m); break;
             case RosterProtocol.Signal m: _meshSignals.Send(m); break;
-            case RosterProtocol.Introduce m: _signals.Discover(m.Peer, m.Capabilities); break;
+            case RosterProtocol.SuggestUplinks m: _signals.SuggestUplinks(m.Members); break;
             case RosterProtocol.Changed: OnRosterChanged(_mesh.Ports.Managed!); break;
             case LanProtocol.Found m: _lan!.OnFound(m); break;
             case LanProtocol.Lost m: _lan!.OnLost(m.Peer); break;

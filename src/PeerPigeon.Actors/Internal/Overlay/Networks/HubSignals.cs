@@ -158,6 +158,15 @@ internal sealed class HubSignals(
         decisions.Arm();
     }
 
+    /// <summary>Records members that a leaf may use while it has no server.</summary>
+    public void SuggestUplinks(ImmutableArray<PeerId> members)
+    {
+        peers.IntroduceNamed(members, topology.IsKnown);
+        foreach (PeerId member in members)
+            topology.SuggestUplink(member);
+        decisions.DecideSoon();
+    }
+
     private void OnOffer(PeerId peer, RawJson offer)
     {
         ILinkTransport? transport = mesh.Ports.Links.FirstOrDefault(link => link.Handles(offer));

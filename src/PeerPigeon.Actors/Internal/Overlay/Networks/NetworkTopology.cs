@@ -158,6 +158,12 @@ internal sealed class NetworkTopology
     /// <summary>Records a server of the member list as a candidate for an uplink.</summary>
     public void OnServer(MemberFact server) => _uplinks?.OnServer(server.Id, server.Incarnation, _clock.Now);
 
+    public void SuggestUplink(PeerId peer)
+    {
+        _uplinks?.Add(peer, isServer: null);
+        _uplinks?.OnPresent(peer, _clock.Now);
+    }
+
     /// <returns>The effects. The first one is the decision on the offer.</returns>
     public ImmutableArray<TopologyEffect> Offered(PeerId peer, OfferHints hints)
     {

@@ -8,15 +8,15 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Carries revocations through the hub to members that no informed link reaches, such as the leaves of a stolen server.</summary>
 /// <remarks>An admin polls each member until it confirms. A member that is behind answers with its locator, and gets the statements.</remarks>
-/// <param name="mesh">Has this peer's capabilities.</param>
+/// <param name="mesh">Has this peer's node type.</param>
 /// <param name="network">The roster.</param>
 /// <param name="view">Has the links.</param>
 /// <param name="send">Sends a signal.</param>
-/// <param name="introduce">Makes the sender of an update a candidate for a link.</param>
+/// <param name="suggest">Offers a leaf other uplinks, because the hub introduces it to no member while a removed server is connected.</param>
 /// <param name="clock">The time.</param>
 internal sealed class HubUpdates(
-    MeshContext mesh, ManagedNetwork network, OverlayView view, Action<RosterProtocol.Signal> send, Action<RosterProtocol.Introduce> introduce,
-    IActorClock clock)
+    MeshContext mesh, ManagedNetwork network, OverlayView view, Action<RosterProtocol.Signal> send,
+    Action<RosterProtocol.SuggestUplinks> suggest, IActorClock clock)
 {
     private const int PollsPerSecond = 20, UpdateBytes = 16 * 1024, PauseGrowth = 3;
 
@@ -35,20 +35,28 @@ internal sealed class HubUpdates(
 
     private IEnumerable<PeerId> Neighbours => view.LinksOf(view.Status.OriginalNetworkName).Entries.Keys;
 
+    private IEnumerable<PeerId> OtherAdmins =>
+        network.Roster.Members.Where(member => member.IsAdmin && member.Id != network.Self).Select(member => member.Id).Take(PollsPerSecond);
+
+    private bool IsLeaf => mesh.Settings.NodeType == NodeType.Leaf;
+
     private bool IsResponsible => network.Roster.HasRevocations && network.Admission.Error is null && network.Roster.IsAdmin(network.Self);
 
     public void OnChanged()
     {
         GreetAdmins();
         (Roster? before, Roster roster) = (_roster, _roster = network.Roster);
+        bool isNewEpoch = before is null || !before.EpochBytes.AsSpan().SequenceEqual(roster.EpochBytes);
+        if (isNewEpoch && IsLeaf && roster.HasRevocations)
+            clock.Once(nameof(suggest), MinPause, () => suggest(new([.. OtherAdmins])));
         if (before == roster || !IsResponsible)
             return;
-        if (before is null || !before.EpochBytes.AsSpan().SequenceEqual(roster.EpochBytes))
+        if (isNewEpoch)
         {
             _confirmed.Clear();
             (_revision, _changedAt) = (roster.Revision, clock.Monotonic);
         }
-        else if (before.IsAdmin(network.Self) && roster.Members.All(member => before.IsMember(member.Id) || IsNewcomer(member)))
+        else if (before!.IsAdmin(network.Self) && roster.Members.All(member => before.IsMember(member.Id) || IsNewcomer(member)))
         {
             return;
         }
@@ -76,8 +84,11 @@ internal sealed class HubUpdates(
     // A newcomer gets the roster on its first link, together with the keys.
     public void OnPoll(PeerId from, RosterMessage.Poll poll)
     {
-        if (network.Admission.Invitation is null && MayListenTo(from))
-            Reply(from, poll.Heads.All(network.Has) ? new RosterMessage.Seen(poll.Revision) : Behind(next: 0));
+        if (network.Admission.Invitation is not null || !MayListenTo(from))
+            return;
+        Reply(from, poll.Heads.All(network.Has) ? new RosterMessage.Seen(poll.Revision) : Behind(next: 0));
+        if (IsLeaf && network.Roster.IsAdmin(from))
+            suggest(new([from]));
     }
 
     public void OnBehind(PeerId from, RosterMessage.Behind behind)
@@ -87,7 +98,7 @@ internal sealed class HubUpdates(
         using NetworkCipher? cipher = CipherFor(network.Roster.Find(from)?.Admission.Statement.SubjectKeyText);
         (RosterMessage.Batch batch, int next) = network.Read(journal => NextBatch(journal.Graph, behind));
         if (cipher?.Seal(batch.ToJson().Utf8.Span, AssociatedData(network.Self)) is { } encrypted)
-            Reply(from, new RosterMessage.Update(network.Key.PublicKey, mesh.Capabilities, next, encrypted));
+            Reply(from, new RosterMessage.Update(network.Key.PublicKey, next, encrypted));
     }
 
     public void OnUpdate(PeerId from, RosterMessage.Update update)
@@ -100,8 +111,6 @@ internal sealed class HubUpdates(
             || RosterMessage.Read(json) is not RosterMessage.Batch batch || !network.Accept(batch with { Keys = [] }))
             return;
         Reply(from, batch.HasMore ? Behind(update.Next) : new RosterMessage.Seen(update.Next));
-        if (!batch.HasMore && network.Roster.IsMember(from))
-            introduce(new(from, update.Capabilities));
     }
 
     private static string AssociatedData(PeerIdentity sender) => $"roster\n{sender}";
@@ -138,14 +147,14 @@ internal sealed class HubUpdates(
     // The hub does not tell every admin that a leaf has started, and an admin's next round may be an hour away.
     private void GreetAdmins()
     {
-        if (_hasGreeted || !network.HasCompared || mesh.Settings.NodeType != NodeType.Leaf)
+        if (_hasGreeted || !network.HasCompared || !IsLeaf)
             return;
         _hasGreeted = true;
         clock.Once(nameof(GreetAdmins), MinPause, () =>
         {
-            HashSet<PeerIdentity> reached = [network.Self, .. Neighbours];
-            foreach (RosterEntry admin in network.Roster.Members.Where(one => one.IsAdmin && !reached.Contains(one.Id)).Take(PollsPerSecond))
-                Reply(admin.Id, new RosterMessage.Seen(Revision: 0));
+            HashSet<PeerIdentity> neighbours = [.. Neighbours];
+            foreach (PeerId admin in OtherAdmins.Where(admin => !neighbours.Contains(admin)))
+                Reply(admin, new RosterMessage.Seen(Revision: 0));
         });
     }
 

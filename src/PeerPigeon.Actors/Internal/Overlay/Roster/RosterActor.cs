@@ -39,7 +39,7 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
         _answers = new(mesh, network, _administration, Send, () => IsCurrent, _clock);
         _polls = new(network, view, Send, _clock);
         _comparisons = new(network, view, Send, _clock);
-        _updates = new(mesh, network, view, Send, introduce => memory.Network?.Tell(introduce), _clock);
+        _updates = new(mesh, network, view, Send, uplinks => memory.Network?.Tell(uplinks), _clock);
         _log = new(mesh, network, _clock, log);
         _hasWaited = network.Roster.Members.Count <= 1 && !network.Roster.OpenInvitations.Any();
         network.Access.Report = _log.OnDenied;

@@ -38,8 +38,8 @@ internal static class RosterProtocol
     /// <summary>A hub or the LAN has introduced a peer to this one, which waits for its admission or is an admin.</summary>
     public sealed record Discovered(PeerId Peer) : IDeadLetterSuppression;
 
-    /// <summary>To the home network's actor: a member can be reached through the hub.</summary>
-    public sealed record Introduce(PeerId Peer, ImmutableArray<string> Capabilities) : IDeadLetterSuppression;
+    /// <summary>To the home network's actor: these members may serve this leaf, although the hub has not introduced them.</summary>
+    public sealed record SuggestUplinks(ImmutableArray<PeerId> Members) : IDeadLetterSuppression;
 
     /// <summary>A signal for or from a peer.</summary>
     /// <param name="Peer">The other end.</param>
