@@ -46,6 +46,26 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
         });
     }
 
+    [Fact]
+    public async Task Row_that_accepts_a_changed_id_frees_the_rows_before_it()
+    {
+        (Site old, Site shop) = (await StartSiteAsync("office"), await StartSiteAsync("shop"));
+        shop.Send(old.Address, [1]);
+        await UntilEmptyAsync(shop);
+        await old.Machine.StopAsync();
+        Site successor = AddSite("successor", await NewDatabaseAsync(Provider.Sqlite));
+        successor.Machine.Settings["PeerPigeon:Name"] = "office";
+        await successor.StartAsync();
+        await UntilAsync(() => shop.Mesh.FindMembers(successor.Mesh.PeerId).Any());
+        shop.Send(old.Address, [2]);
+        await UntilAsync(() => shop.Database.Outbox.Any(row => row.Error?.StartsWith(MeshErrors.NameChanged, StringComparison.Ordinal) == true));
+
+        shop.Send(old.Address, [3], options: new() { AcceptChangedId = true });
+        await UntilEmptyAsync(shop);
+
+        Assert.Equal([2, 3], successor.Database.Booked);
+    }
+
     [Theory, OnPostgres]
     public async Task Transaction_that_commits_after_a_later_one_is_not_missed(Provider provider)
     {

@@ -75,7 +75,8 @@ public sealed class RosterFormatTests
         [
             new RosterMessage.Summary([Parent], [(1, 2)], KnowsReceiver: true, [Key], Key), new RosterMessage.Batch([Key], [Key], HasMore: true),
             new RosterMessage.Redeem(Parent, "key", Key, Key), new RosterMessage.Verdict(Id, RedemptionOutcome.Used, "key", Key),
-            new RosterMessage.Poll([Parent], 7), new RosterMessage.Removed(Key),
+            new RosterMessage.Poll([Parent], 7), new RosterMessage.Removed(Key), new RosterMessage.Removed(Key) { Grants = [Key] },
+            new RosterMessage.Behind([Parent], 7), new RosterMessage.Update("key", 7, Key),
         ];
         foreach (RosterMessage message in messages)
         {

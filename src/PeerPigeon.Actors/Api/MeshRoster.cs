@@ -152,7 +152,8 @@ public sealed partial class MeshRoster
         ArgumentNullException.ThrowIfNull(options);
         RosterProtocol.Administer call = new(admin => admin.Invite(options))
         {
-            Revoked = options.Replace && RosterNames.ValidateName(options.Name) is null ? To.Name(options.Name) : default(To?), IsForced = options.Force,
+            Revoked = options.Replace && RosterNames.ValidateName(options.Name) is null ? To.Name(options.Name) : default(To?),
+            IsForced = options.Force,
         };
         return (string)(await AskAsync(call, cancellationToken))!;
     }
@@ -266,7 +267,8 @@ public sealed partial class MeshRoster
             ? DateTimeOffset.FromUnixTimeMilliseconds(context.Mesh.Stamp(context.UtcNow))
             : TimeProvider.System.GetUtcNow());
 
-    private Task<object?> ChangeAsync(Action<RosterAdministration> change, CancellationToken cancellationToken, To? revoked = null, bool force = false) =>
+    private Task<object?> ChangeAsync(
+        Action<RosterAdministration> change, CancellationToken cancellationToken, To? revoked = null, bool force = false) =>
         AskAsync(
             new(admin =>
             {
@@ -282,7 +284,8 @@ public sealed partial class MeshRoster
         IEnumerable<string>? statementIds, Func<RosterRepairs, string[]?, ImmutableArray<StatementNode>> decide, CancellationToken cancellationToken)
     {
         string[]? ids = statementIds?.ToArray();
-        return RosterReports.Describe(Network, (ImmutableArray<StatementNode>)(await AskAsync(new(admin => decide(admin.Repairs, ids)), cancellationToken))!);
+        object? chosen = await AskAsync(new(admin => decide(admin.Repairs, ids)), cancellationToken);
+        return RosterReports.Describe(Network, (ImmutableArray<StatementNode>)chosen!);
     }
 
     private async Task<object?> AskAsync(RosterProtocol.Administer call, CancellationToken cancellationToken)

@@ -46,7 +46,7 @@ internal static class QueueFields
         ? throw Bad($"the deduplication key has {key.Length} characters; use 1 to {CallOptions.MaxKeyLength}, or omit it")
         : key;
 
-    /// <summary>One of <c>to</c>, <c>tag</c>, <c>anyWorker</c> and <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
+    /// <summary>An addressee or <c>from</c>, and <c>state</c>, <c>parentId</c>, <c>after</c> and <c>limit</c>.</summary>
     public static QueueQuery Query(CommandFields fields) => new()
     {
         To = Filter(fields.WithOnly(["to", "tag", "role", "anyWorker", "from", "state", "parentId", "after", "limit", "content"])),

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Remote;

@@ -48,7 +48,8 @@ internal sealed class FormerMembers
             StatementNode? decision = Array.FindLast(valid, node => DecisionOf(node.Statement) is StoredMessages.Deliver or StoredMessages.Discard);
             bool isHeld = decision is null || about.Any(node => DecisionOf(node.Statement) == StoredMessages.Hold && !decision.Follows(node));
             bool isReplaced = Array.Exists(valid, node => node.Statement is { Kind: StatementKind.Invite } or { Text: StatementNotes.Replaced });
-            _byId[about.Key] = new(entry, roster.RemovalOf(entry.Id)!, isReplaced, isHeld ? StoredMessages.Hold : DecisionOf(decision!.Statement)!.Value);
+            _byId[about.Key] = new(
+                entry, roster.RemovalOf(entry.Id)!, isReplaced, isHeld ? StoredMessages.Hold : DecisionOf(decision!.Statement)!.Value);
         }
     }
 

@@ -48,7 +48,9 @@ internal static class PolicyRules
     {
         if (one.Permission is Permission.Read or Permission.Write && other.Permission is Permission.Read or Permission.Write)
         {
-            string? buckets = CoversBuckets(other.Pattern, one.Pattern) ? one.Pattern : CoversBuckets(one.Pattern, other.Pattern) ? other.Pattern : null;
+            string? buckets = CoversBuckets(other.Pattern, one.Pattern) ? one.Pattern
+                : CoversBuckets(one.Pattern, other.Pattern) ? other.Pattern
+                : null;
             return buckets is null ? null : new(one.Role, one.Permission == other.Permission ? one.Permission : Permission.Read, buckets);
         }
 

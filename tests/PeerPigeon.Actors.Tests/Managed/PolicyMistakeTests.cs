@@ -1,3 +1,4 @@
+using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
@@ -57,6 +58,18 @@ public sealed class PolicyMistakeTests : ManagedSpec
         }
 
         Assert.Equal((6, 3), (got.Count, got.Sum(message => message.Missed)));
+    }
+
+    [Fact]
+    public void Work_for_a_tag_is_warned_about_once_and_work_for_a_role_never()
+    {
+        Listener log = new();
+        World.System.EventStream.Subscribe(log, typeof(Warning));
+
+        foreach (To workers in (To[])[To.Role("office"), To.Tag("site", "north"), To.Tag("site", "south")])
+            World.Run(() => Office.Mesh.EnqueueAsync(workers, "sales", 1, TimeSpan.FromDays(1)));
+
+        Assert.Contains("site=north", $"{Assert.Single(log.Messages.OfType<Warning>()).Message}", StringComparison.Ordinal);
     }
 
     [Fact]

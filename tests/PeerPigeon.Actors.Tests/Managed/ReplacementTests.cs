@@ -183,7 +183,8 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
     private EnqueuedMessage Command(int value, string? key = null) =>
         World.Run(() => Office.Mesh.EnqueueAsync(To.Name("till"), "work", value, Day, new CallOptions { DeduplicationKey = key }));
 
-    private string Replace(string name, TestPeer? admin = null) => World.Run(() => (admin ?? Office).Mesh.Roster.InviteAsync(name, [], replace: true));
+    private string Replace(string name, TestPeer? admin = null) =>
+        World.Run(() => (admin ?? Office).Mesh.Roster.InviteAsync(name, [], replace: true));
 
     private void SellAndDie(TestPeer till, int count, TimeSpan? lifetime = null)
     {

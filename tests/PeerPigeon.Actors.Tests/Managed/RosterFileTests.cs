@@ -48,6 +48,20 @@ public sealed class RosterFileTests : IDisposable
     }
 
     [Fact]
+    public void Pending_recovery_is_read_back_and_a_truncated_one_names_the_remedy()
+    {
+        using var key = EcdsaPeerKey.Create();
+        string text = new PendingRecovery(key, [key.Id]).ToJson();
+
+        var read = PendingRecovery.Parse(text);
+
+        Assert.Equal((key.Id, key.Id), (read.Key.Id, Assert.Single(read.Admins)));
+        Assert.All(Enumerable.Range(0, text.Length), length => Assert.Contains(
+            "run `pigeon recover` again", Assert.Throws<InvalidDataException>(() => PendingRecovery.Parse(text[..length])).Message,
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Network_is_created_once_and_its_recovery_key_opens_it()
     {
         MeshOptions options = new() { StatePath = _directory, NetworkName = "chain", Name = "office", SignalingUrl = new("ws://hub.test") };

@@ -100,6 +100,16 @@ public sealed class BatchHandlerTests : DurableSpec
         Assert.Equal([0, 1, 3, 4], booked.Order());
     }
 
+    [Fact]
+    public void Return_after_a_time_limit_confirms_nothing_with_batches_of_one()
+    {
+        EnqueuedMessage sent = Enqueue(7, options: new() { WorkTimeout = TimeSpan.FromSeconds(1) });
+        Handle((_, _) => _calls.Count == 1 ? Delay(2, CancellationToken.None) : Task.CompletedTask, new() { MaxBatchSize = 1 });
+        AwaitReceipt(sent);
+
+        Assert.Equal(["7", "7"], _calls);
+    }
+
     private void Handle(Func<IReadOnlyList<TopicMessage<int>>, CancellationToken, Task> act, ReceiveOptions? options = null, string topic = "work") =>
         Edge.Mesh.HandleBatch<int>(
             topic,

@@ -128,6 +128,20 @@ public sealed class FailedMessageTests() : DurableSpec("peerpigeon.storage.queue
         Enqueue(large);
     }
 
+    [Fact]
+    public void Quota_does_not_evict_messages_that_a_step_of_the_clock_has_expired()
+    {
+        string large = new('.', 100_000);
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 5).Select(_ => Enqueue(large, seconds: 86_400))];
+        Office.ClockOffset = TimeSpan.FromDays(30);
+        Pass(2 * 3600);
+        Assert.All(sent, message => Assert.Equal(QueueState.Expired, Describe(message).State));
+
+        Fails(MeshErrors.StoreFull, () => Enqueue(large));
+
+        Assert.All(sent, message => Assert.True(Describe(message).HasContent));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

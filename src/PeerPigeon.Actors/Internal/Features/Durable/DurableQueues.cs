@@ -270,7 +270,8 @@ internal sealed class DurableQueues
     };
 
     // A message to this peer itself is managed as an outgoing one.
-    private IncomingMessage? FindIncoming(string messageId) => _incoming.Find(messageId) is { } found && found.Key.From != _context.Self ? found : null;
+    private IncomingMessage? FindIncoming(string messageId) =>
+        _incoming.Find(messageId) is { } found && found.Key.From != _context.Self ? found : null;
 
     private bool IsIncoming(string? messageId, FailedQuery query) => messageId is null ? query.From is not null : FindIncoming(messageId) is not null;
 

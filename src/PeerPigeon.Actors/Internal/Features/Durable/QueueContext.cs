@@ -107,7 +107,8 @@ internal sealed class QueueContext
 
     /// <summary>Whether an item may be stored and forwarded. A thief's receipts would erase messages, so they count only after a release.</summary>
     public bool MayCarry(ItemKey key) => Managed?.Roster is not { } roster || (roster.IsMember(key.To) && (roster.IsMember(key.From)
-        || FindFormer(key.From) is { Messages: StoredMessages.Deliver } || (key.Kind != ItemKind.Receipt && IsRemoved(key.From) && !IsDiscarded(key.From))));
+        || FindFormer(key.From) is { Messages: StoredMessages.Deliver }
+        || (key.Kind != ItemKind.Receipt && IsRemoved(key.From) && !IsDiscarded(key.From))));
 
     /// <summary>Whether a sender's stored messages must wait. The arrival of this peer's keys would interrupt a delivery, and repeat it.</summary>
     public bool HoldsBack(PeerId sender) => Managed is not null && (_storage.Transport.Network.AwaitsKeys || IsOnHold(sender));

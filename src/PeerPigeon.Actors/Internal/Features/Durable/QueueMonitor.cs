@@ -73,7 +73,8 @@ internal sealed class QueueMonitor
 
     public void End() => (_context.Queue.Usage, _context.Queue.Warning) = (null, null);
 
-    private string? OutgoingWarning() => (_outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
+    private string? OutgoingWarning() =>
+        (_outbox.Table.Quota.FindShortage() ?? _inbox.Quota.FindShortage() ?? _held.Quota.FindShortage()) is { } shortage
         ? $"{shortage}; pigeon queue shows what is waiting"
         : _outbox.Table.Failed.Count is > 0 and var failed
             ? $"{failed} durable messages are dead letters, rejected or expired; see pigeon queue list, and then retry or purge them"

@@ -67,7 +67,8 @@ internal sealed class TopicBacklog(NetworkContext network, MemberQueue member)
     public void OnRosterChanged()
     {
         bool wasFull = _denied.Count >= MaxSkippedTopics;
-        foreach ((TopicScope scope, TimedCount lost) in _denied.Where(one => network.Allows(member.Id, Permission.Subscribe, one.Key.Topic)).ToArray())
+        foreach ((TopicScope scope, TimedCount lost) in
+            _denied.Where(one => network.Allows(member.Id, Permission.Subscribe, one.Key.Topic)).ToArray())
         {
             _denied.Remove(scope);
             AddSkipped(scope, lost);

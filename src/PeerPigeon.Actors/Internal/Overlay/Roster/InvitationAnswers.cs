@@ -52,7 +52,8 @@ internal sealed class InvitationAnswers(
     }
 
     private StatementNode? FindRevocation(PeerId issuer) => network.Roster.IsAdmin(issuer) ? null : network.Roster.RemovalOf(issuer)
-        ?? network.Read(journal => journal.Graph.RoleChangesOf(issuer).LastOrDefault(node => node.Statement.IsRevocation && network.Roster.IsValid(node)));
+        ?? network.Read(journal => journal.Graph.RoleChangesOf(issuer)
+            .LastOrDefault(node => node.Statement.IsRevocation && network.Roster.IsValid(node)));
 
     private bool IsGenuine(RosterMessage.Redeem request, PeerId newcomer) =>
         CryptographicOperations.FixedTimeEquals(

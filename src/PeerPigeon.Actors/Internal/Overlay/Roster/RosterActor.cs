@@ -170,7 +170,8 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
 
     private void OnAdminister(RosterProtocol.Administer call, IActorRef caller)
     {
-        RosterEntry[] admins = call is { IsForced: false, Revoked: { } member } && _network.Roster.IsAdmin(_network.Self) && _network.Admission.Error is null
+        RosterEntry[] admins = call is { IsForced: false, Revoked: { } member }
+            && _network.Roster.IsAdmin(_network.Self) && _network.Admission.Error is null
             ? Array.FindAll(_network.Access.FindAll(member), one => one.IsAdmin && one.Id != _network.Self)
             : [];
         if (admins.Length == 0)

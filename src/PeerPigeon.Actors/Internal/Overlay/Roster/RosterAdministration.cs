@@ -57,10 +57,14 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
         RosterStatement invite = SignTogether(
         [
             .. Roster.OpenInvitations.Where(open => open.Statement.Name == name && open.Statement.Expires > now()).Select(Withdrawal),
-            new(StatementKind.Invite) { Name = name, Roles = granted, Expires = now() + (long)lifetime.TotalMilliseconds, Subject = former?.Id ?? default },
+            new(StatementKind.Invite)
+            {
+                Name = name, Roles = granted, Expires = now() + (long)lifetime.TotalMilliseconds, Subject = former?.Id ?? default,
+            },
             .. holders.Select(holder => new RosterStatement(StatementKind.Remove) { Subject = holder.Id, Text = StatementNotes.Replaced }),
         ]).Single(statement => statement.Kind == StatementKind.Invite);
-        return new Invitation(network.Profile with { Name = name, Hubs = hubs }, network.Self, invite.Id, SecretOf(invite.Id), invite.Expires).ToText();
+        return new Invitation(network.Profile with { Name = name, Hubs = hubs }, network.Self, invite.Id, SecretOf(invite.Id), invite.Expires)
+            .ToText();
     }
 
     /// <param name="invitation">Its id, or the name that it gives.</param>

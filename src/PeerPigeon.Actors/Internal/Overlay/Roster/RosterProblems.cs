@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using PeerPigeon.Core;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -38,7 +37,7 @@ internal static class RosterProblems
     }
 
     private static IEnumerable<string> OfClones(ManagedNetwork network) =>
-        network.Clones.Members.Select(network.Roster.Find).OfType<RosterEntry>().OrderBy(member => member.Name, StringComparer.Ordinal).Select(member =>
-            $"member {MemberLabel.Of(member.Id, member.Name)} is cloned: two machines run with copies of its state directory; "
-            + "let one of them deliver its messages, and then give it an empty directory and an invitation of its own");
+        network.Clones.Members.Select(network.Roster.Find).OfType<RosterEntry>().OrderBy(member => member.Name, StringComparer.Ordinal)
+            .Select(member => $"member {MemberLabel.Of(member.Id, member.Name)} is cloned: two machines run with copies of its state "
+                + "directory; let one of them deliver its messages, and then give it an empty directory and an invitation of its own");
 }

@@ -183,7 +183,8 @@ internal sealed class KeptMessages
         _context.Members.Follow(new() { Id = sender.Id });
         if (!_context.Members.IsPresent(sender.Id))
             return;
-        _context.Clock.Once(sender, sender.Pause = sender.Pause * PauseGrowth < MaxPause ? sender.Pause * PauseGrowth : MaxPause, () => BeginRound(sender));
+        sender.Pause = sender.Pause * PauseGrowth < MaxPause ? sender.Pause * PauseGrowth : MaxPause;
+        _context.Clock.Once(sender, sender.Pause, () => BeginRound(sender));
 
         // An inbox that was just loaded would take the answer for its own.
         if (_table.Senders.GetValueOrDefault(sender.Id) is { IsUnconfirmed: true })

@@ -84,7 +84,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     }
 
     private bool MayReceive(PeerId member, string topic) =>
-        context.FindFormer(member)?.Entry.Allows(Permission.Subscribe, topic) ?? context.Managed?.Access.Allows(member, Permission.Subscribe, topic) ?? true;
+        context.FindFormer(member)?.Entry.Allows(Permission.Subscribe, topic)
+        ?? context.Managed?.Access.Allows(member, Permission.Subscribe, topic) ?? true;
 
     private static EnqueuedMessage Describe(FanOut fanOut) =>
         new(fanOut.Id.ToString(), default, fanOut.Parts.Select(part => part.Id).Append(fanOut.Id).Max(id => id.ExpiresAt))

@@ -139,10 +139,12 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
             QueueOf(oldest.To).Evicted++;
         }
 
-        bool FreesRoom(OutgoingMessage old) => ((IJournaled?)old.Parent ?? old) != revived && old.Parent is not { Users.Pinned: > 0 } && !MayBeFresh(old);
+        bool FreesRoom(OutgoingMessage old) =>
+            ((IJournaled?)old.Parent ?? old) != revived && old.Parent is not { Users.Pinned: > 0 } && !MayBeFresh(old);
 
         // It has expired by a clock that was set forward in this run, or that has been set back since.
-        bool MayBeFresh(OutgoingMessage old) => old.State == QueueState.Expired && old.Id.Expires > Math.Min(context.Now, context.Steady + MaxClockStep);
+        bool MayBeFresh(OutgoingMessage old) =>
+            old.State == QueueState.Expired && old.Id.Expires > Math.Min(context.Now, context.Steady + MaxClockStep);
 
         MeshException NoRoom(QueueQuota quota) => new(
             MeshErrors.StoreFull,

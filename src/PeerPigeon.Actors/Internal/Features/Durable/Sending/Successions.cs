@@ -67,7 +67,8 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
     {
         if (context.Managed is not null || addresses.FindPinned(name) is not { } successor)
             return 0;
-        AddresseeQueue[] queues = [.. FindStranded().Where(queue => Labels.NameComparer.Equals(queue.Name, name) && queue.Waiting.Min!.To != successor.Id)];
+        AddresseeQueue[] queues =
+            [.. FindStranded().Where(queue => Labels.NameComparer.Equals(queue.Name, name) && queue.Waiting.Min!.To != successor.Id)];
         foreach (OutgoingMessage first in queues.Select(queue => queue.Waiting.Min!))
             Add((first.Key.To, first.PublicKey), successor);
         return (int)queues.Sum(queue => queue[QueueState.Waiting]);

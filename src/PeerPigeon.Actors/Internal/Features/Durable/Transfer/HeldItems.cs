@@ -97,7 +97,7 @@ internal sealed class HeldItems
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
 
-    /// <summary>Drops what an admin has discarded, and what only a machine that has been replaced could read. Its senders have the originals.</summary>
+    /// <summary>Drops what an admin has discarded, and what only a replaced machine could read. Its senders have the originals.</summary>
     public void OnRosterChanged() => RemoveAll(key => _context.IsDiscarded(key.From)
         || (_context.FindFormer(key.To) is { } former && (key.IsNotice || former.IsReplaced || former.Messages != StoredMessages.Hold)));
 
