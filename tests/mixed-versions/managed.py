@@ -82,7 +82,8 @@ def replace_a_till(office: JsonPeer, shop: JsonPeer) -> None:
     office.expect_state(command, "handled")
     successor.kill()
     expect("the notice", "private documents" in pigeon("invite", "--name", "till", "--replace", at=office), True)
-    pigeon("queue", "discard", "till", at=office)
+    pigeon("queue", "discard", "till", at=office, status=1)
+    pigeon("queue", "discard", successor.wait_for("ready")["peerId"], at=office)
     agree("removal, release, replacement and discard", office, shop, "laptop office shop")
 
 

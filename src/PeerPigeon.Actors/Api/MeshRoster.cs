@@ -262,6 +262,8 @@ public sealed partial class MeshRoster
     private static To Single(To member) =>
         member.IsSingle ? member : throw new MeshException(MeshErrors.BadName, $"'{member.Label}' is not one member; give a name or an id");
 
+    internal string ReplacementNotice(string name) => RosterAdministration.ReplacementNotice(Network.Roster, name);
+
     private Snapshot Describe(IReadOnlySet<PeerIdentity>? upToDate) =>
         RosterReports.Snapshot(Network, upToDate, _view.Endpoints.Context is { } context
             ? DateTimeOffset.FromUnixTimeMilliseconds(context.Mesh.Stamp(context.UtcNow))

@@ -116,7 +116,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         return new()
         {
             ["invitation"] = await mesh.Roster.InviteAsync(options, stop),
-            ["notice"] = options.Replace ? RosterAdministration.ReplacementNotice : null,
+            ["notice"] = options.Replace ? mesh.Roster.ReplacementNotice(options.Name) : null,
         };
     }
 

@@ -59,7 +59,7 @@ internal sealed class Roster
     private readonly Dictionary<PeerIdentity, RosterEntry> _members = [];
     private readonly Dictionary<PeerIdentity, StatementNode> _removals = [];
     private readonly Dictionary<StatementId, StatementNode> _invitations = [];
-    private readonly HashSet<StatementId> _withdrawn = [];
+    private readonly HashSet<StatementId> _withdrawn = [], _closed = [];
     private readonly Dictionary<StatementId, ImmutableArray<PeerId>> _users = [];
     private readonly HashSet<StatementNode> _void = [];
 
@@ -76,6 +76,8 @@ internal sealed class Roster
                 Apply(node);
             else if (_void.Add(node) && revocations.IsDisputed(node) && disputed.Add(node) && node.Statement.Kind == StatementKind.Remove)
                 Apply(node);
+            if (node.Statement is { Kind: StatementKind.Withdraw, Reference: { } invitation })
+                _closed.Add(invitation);
             if (node.Statement.Kind == StatementKind.Policy && (IsValid(node) || disputed.Contains(node)))
                 policy = StatementNode.Later(policy, node);
         }
@@ -122,7 +124,8 @@ internal sealed class Roster
     /// <summary>Whether a statement that this roster includes takes effect.</summary>
     public bool IsValid(StatementNode node) => !_void.Contains(node);
 
-    public bool IsWithdrawn(StatementId invitation) => _withdrawn.Contains(invitation);
+    /// <summary>Whether an invitation may no longer be accepted. A void withdrawal counts, although it takes no roles from a member.</summary>
+    public bool IsWithdrawn(StatementId invitation) => _closed.Contains(invitation);
 
     /// <summary>The ids that were admitted with an invitation.</summary>
     public ImmutableArray<PeerId> UsersOf(StatementId invitation) => _users.GetValueOrDefault(invitation, []);
@@ -168,7 +171,7 @@ internal sealed class Roster
             }
 
             bool isContested = latest!.Statement.Reference is { } invitation
-                && (IsWithdrawn(invitation) || UsersOf(invitation).Any(user => user != id.Id && admissions.ContainsKey(user)));
+                && (_withdrawn.Contains(invitation) || UsersOf(invitation).Any(user => user != id.Id && admissions.ContainsKey(user)));
             ImmutableArray<string> roles = isContested || !IsValid(latest) ? [] : latest.Statement.Roles;
             grant = isContested ? null : grant;
             _members[id] = new(admission, Policy)

@@ -6,7 +6,7 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A wrong policy can be seen before, undone afterwards, and loses nothing silently.</summary>
-public sealed class PolicyMistakeTests : ManagedSpec
+public sealed class PolicyMistakeTests() : ManagedSpec("akka.loglevel = WARNING")
 {
     [Theory]
     [InlineData("publish")]
@@ -68,6 +68,7 @@ public sealed class PolicyMistakeTests : ManagedSpec
 
         foreach (To workers in (To[])[To.Role("office"), To.Tag("site", "north"), To.Tag("site", "south")])
             World.Run(() => Office.Mesh.EnqueueAsync(workers, "sales", 1, TimeSpan.FromDays(1)));
+        Pass(1);
 
         Assert.Contains("site=north", $"{Assert.Single(log.Messages.OfType<Warning>()).Message}", StringComparison.Ordinal);
     }

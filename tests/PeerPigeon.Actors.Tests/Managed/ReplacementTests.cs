@@ -178,6 +178,167 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
         Fails(MeshErrors.Forbidden, () => Store(till, "takings", 8));
     }
 
+    [Fact]
+    public void Messages_with_a_receipt_at_a_custodian_do_not_run_again_at_the_successor()
+    {
+        TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");
+        Admit("shop");
+        SellAndDie(till, count: 200);
+        Office.Start();
+        List<int> booked = Serve(Office, "sales.*");
+        Pass(600);
+        Office.Crash();
+        TestPeer successor = Redeem(Replace("office", deputy));
+        AwaitAdmission(successor);
+        List<int> again = Serve(successor, "sales.*");
+        till.Start();
+        Pass(120);
+
+        Assert.Equal((200, 0, 0), (booked.Count, again.Count, till.State!.Disk.QueueBodies));
+    }
+
+    [Theory]
+    [InlineData("till", "office")]
+    [InlineData("office", "till")]
+    public void Copies_whose_two_ends_are_replaced_are_kept_and_reported(string first, string second)
+    {
+        TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");
+        Admit("shop");
+        SellAndDie(till, count: 3);
+        Pass(600);
+        Array.ForEach([first, second], name => Replace(name, deputy));
+        Pass(60);
+
+        Assert.Equal(3, deputy.State!.Disk.QueueBodies);
+        Assert.Contains("both machines have been removed", WarningAt(deputy), StringComparison.Ordinal);
+        World.Run(() => deputy.Mesh.Roster.DiscardMessagesAsync(till.Id));
+        Pass(60);
+        Assert.Equal((null, 0), (WarningAt(deputy), deputy.State!.Disk.QueueBodies));
+    }
+
+    [Fact]
+    public void Removing_a_name_that_awaits_its_successor_ends_the_invitation_and_the_name()
+    {
+        Admit("till").Crash();
+        string invitation = Replace("till");
+        World.Run(() => Office.Mesh.Roster.RemoveAsync(To.Name("till")));
+
+        Assert.Contains("withdrawn", Assert.Throws<MeshException>(() => AwaitAdmission(Redeem(invitation))).Message, StringComparison.Ordinal);
+        Fails(MeshErrors.UnknownPeer, () => Command(1));
+    }
+
+    [Fact]
+    public void Repeated_discard_does_not_reach_another_machine_of_the_name_and_cannot_be_released()
+    {
+        TestPeer stolen = Admit("till");
+        Remove(stolen);
+        AwaitAdmission(Redeem(Replace("till")));
+        Replace("till");
+        World.Run(() => Office.Mesh.Roster.DiscardMessagesAsync(To.Name("till")));
+
+        Fails(MeshErrors.AmbiguousName, () => World.Run(() => Office.Mesh.Roster.DiscardMessagesAsync(To.Name("till"))));
+        Fails(MeshErrors.Conflict, () => World.Run(() => Office.Mesh.Roster.ReleaseMessagesAsync(stolen.Id)));
+    }
+
+    [Fact]
+    public void Removal_of_a_name_at_a_laptop_that_has_missed_its_replacement_is_reported()
+    {
+        TestPeer laptop = Admit("laptop", "admin");
+        Admit("till").Crash();
+        laptop.Leave();
+        AwaitAdmission(Redeem(Replace("till")));
+        using (World.Disconnect(laptop))
+        {
+            laptop.Start();
+            World.Run(() => laptop.Mesh.Roster.RemoveAsync(To.Name("till")));
+        }
+
+        Pass(120);
+        Assert.Contains("if its successor was meant", Assert.Single(laptop.Mesh.Roster.GetSnapshot().Problems), StringComparison.Ordinal);
+        World.Run(() => laptop.Mesh.Roster.RemoveAsync(To.Name("till")));
+        Assert.Empty(laptop.Mesh.Roster.GetSnapshot().Problems);
+    }
+
+    [Fact]
+    public void Messages_return_from_a_successor_whose_admission_is_void()
+    {
+        TestPeer laptop = Admit("laptop", "admin"), deputy = Admit("deputy", "admin"), till = Admit("till");
+        Array.ForEach([laptop, till], peer => peer.Leave());
+        Command(1);
+        TestPeer wrong = Redeem(Replace("till", deputy));
+        AwaitAdmission(wrong);
+        Pass(60);
+        Array.ForEach([wrong, deputy], peer => peer.Crash());
+        ForceRemoval(deputy, laptop);
+        till.Start();
+        List<int> commands = Serve(till);
+        Command(2);
+        Pass(120);
+
+        Assert.Equal([1, 2], commands);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Sales_of_a_till_with_a_void_admission_can_be_delivered(bool wasReplaced)
+    {
+        Allow("'publish': ['sales.{name}']");
+        TestPeer laptop = Admit("laptop", "admin"), deputy = Admit("deputy", "admin");
+        laptop.Leave();
+        TestPeer till = Admit("till", admin: deputy);
+        SellAndDie(till, count: 3);
+        Office.Start();
+        Pass(60);
+        if (wasReplaced)
+            Replace("till", deputy);
+        Pass(5);
+        deputy.Crash();
+        ForceRemoval(deputy, laptop);
+
+        MeshRoster roster = laptop.Mesh.Roster;
+        if (wasReplaced)
+        {
+            World.Run(() => roster.RepairAsync(null));
+        }
+        else
+        {
+            Fails(MeshErrors.Conflict, () => World.Run(() => roster.ReleaseMessagesAsync(till.Id)));
+            World.Run(() => roster.RemoveAsync(To.Name("till")));
+            World.Run(() => roster.ReleaseMessagesAsync(till.Id));
+        }
+
+        List<int> sales = Serve(Office, "sales.*");
+        Pass(120);
+        Assert.Equal([0, 1, 2], sales);
+    }
+
+    [Fact]
+    public void Invitation_stays_withdrawn_when_its_withdrawal_becomes_void()
+    {
+        TestPeer laptop = Admit("laptop", "admin"), deputy = Admit("deputy", "admin");
+        string invitation = Invite("till", admin: laptop);
+        Pass(5);
+        laptop.Leave();
+        World.Run(() => deputy.Mesh.Roster.WithdrawAsync("till"));
+        Pass(5);
+        deputy.Crash();
+        ForceRemoval(deputy, laptop);
+
+        Assert.Contains("withdrawn", Assert.Throws<MeshException>(() => AwaitAdmission(Redeem(invitation))).Message, StringComparison.Ordinal);
+    }
+
+    private void ForceRemoval(TestPeer admin, TestPeer stale)
+    {
+        using (World.Disconnect(stale))
+        {
+            stale.Start();
+            World.Run(() => stale.Mesh.Roster.RemoveAsync(admin.Id, force: true));
+        }
+
+        Pass(120);
+    }
+
     private static string? WarningAt(TestPeer peer) => ViewOf(peer).Queue.Warning;
 
     private EnqueuedMessage Command(int value, string? key = null) =>

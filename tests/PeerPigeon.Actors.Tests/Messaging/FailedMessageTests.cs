@@ -132,7 +132,7 @@ public sealed class FailedMessageTests() : DurableSpec("peerpigeon.storage.queue
     public void Quota_does_not_evict_messages_that_a_step_of_the_clock_has_expired()
     {
         string large = new('.', 100_000);
-        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 5).Select(_ => Enqueue(large, seconds: 86_400))];
+        EnqueuedMessage[] sent = [.. Enumerable.Range(0, 6).Select(_ => Enqueue(large, seconds: 86_400))];
         Office.ClockOffset = TimeSpan.FromDays(30);
         Pass(2 * 3600);
         Assert.All(sent, message => Assert.Equal(QueueState.Expired, Describe(message).State));

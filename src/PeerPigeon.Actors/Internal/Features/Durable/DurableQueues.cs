@@ -157,7 +157,7 @@ internal sealed class DurableQueues
         if (!_isStarted)
             return;
         _addresses.Forget(_context.IsRemoved);
-        _held.OnRosterChanged();
+        _held.DropObsolete();
         _inbox.OnRosterChanged();
         _outbox.Successions.Review();
         _dispatcher.OnWorkersChanged();

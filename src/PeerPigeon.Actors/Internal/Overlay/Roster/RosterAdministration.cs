@@ -11,11 +11,6 @@ namespace PeerPigeon.Actors;
 /// <param name="now">This peer's wall clock, in Unix milliseconds.</param>
 internal sealed class RosterAdministration(ManagedNetwork network, Func<long> now)
 {
-    public const string ReplacementNotice =
-        "the old machine is removed now, whether or not the invitation is used. Its messages that other members have stored are delivered, and "
-        + "messages for its name wait for the new machine. Its private documents move only by a backup or an export. If it was stolen, remove it "
-        + "too, which holds its messages";
-
     public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(1), MaxLifetime = TimeSpan.FromDays(365);
 
     public RosterRepairs Repairs => field ??= new(network, this);
@@ -27,6 +22,12 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
         AccessPolicy.TryParse(policy, out AccessPolicy? parsed, out string? error)
             ? parsed.Text
             : throw new MeshException(MeshErrors.BadContent, error);
+
+    /// <summary>Explains the consequences of replacing a name.</summary>
+    public static string ReplacementNotice(Roster roster, string name) =>
+        "the old machine is removed now, whether or not the invitation is used. Its messages that other members have stored are delivered, and "
+        + "messages for its name wait for the new machine. Its private documents move only by an export, from that machine or from its backup. "
+        + $"If it was stolen, also run `pigeon remove {roster.Former.Named(name).LastOrDefault()?.Id}`, which holds its messages";
 
     /// <summary>The secret of an invitation that this peer has issued.</summary>
     public byte[] SecretOf(StatementId invitation) => network.DeriveSecret("invitation", invitation.ToBytes());
@@ -94,15 +95,28 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
     }
 
     /// <summary>Removes a member. Repeating that for an id succeeds, so that a call whose answer was lost can be repeated.</summary>
-    /// <remarks>For a replaced member, it holds the messages that have not been delivered yet, because the machine may have been stolen.</remarks>
+    /// <remarks>
+    /// For a replaced member, it holds the messages that have not been delivered yet, because the machine may have been stolen. Its name also stands
+    /// for the successor that has not joined yet.
+    /// </remarks>
     public void Remove(To member)
     {
         FormerMember? former = member.MemberId is { } id ? Roster.Former.Find(id) : Roster.Former.FindAwaiting(member.MemberName!);
         if (former is null)
-            Remove(network.Access.Resolve(member));
-        else if (former.Messages == StoredMessages.Deliver)
+        {
+            Remove(FindUnadmitted(member) ?? network.Access.Resolve(member));
+            return;
+        }
+
+        if (member.MemberId is null && former.Invitation is { } invitation)
+            Sign(Withdrawal(invitation));
+        if (former.Messages == StoredMessages.Deliver)
             Decide(former, StoredMessages.Hold);
     }
+
+    /// <summary>The one machine with a void admission that a name or id stands for, unless it stands for a member.</summary>
+    public RosterEntry? FindUnadmitted(To member) => network.Access.FindAll(member).Length == 0
+        && Roster.Former.Unadmitted.Values.Where(one => member.Matches(one.Id, one.Name, MemberProfile.NoTags)).ToArray() is [var only] ? only : null;
 
     public void Decide(FormerMember member, StoredMessages messages)
     {

@@ -26,6 +26,16 @@ internal static class RosterProblems
                 + "`pigeon repair` lists them, and signs again or dismisses those that you choose";
         }
 
+        Roster roster = review.Roster;
+        foreach (FormerMember former in roster.Former.All.Where(one => one.HasStaleRemoval && roster.Former.SuccessorOf(one) is not null))
+        {
+            yield return $"an admin has removed {MemberLabel.Of(former.Id, former.Name)} without knowing that it had been replaced; if its "
+                + $"successor was meant, run `pigeon remove {former.Name}`, and otherwise `pigeon queue release {former.Id}`";
+        }
+
+        foreach (string name in roster.Members.Where(member => member.SharesName).Select(member => member.Name).Distinct().Order(StringComparer.Ordinal))
+            yield return $"several members are named '{name}', so the name grants nothing; see `pigeon members`, and remove all but one by id";
+
         if (review.HasPolicyConflict)
         {
             string effect = PolicyRules.AreEqual(review.Roster.Policy, review.WantedPolicy)

@@ -53,21 +53,30 @@ internal sealed class RosterRepairs(ManagedNetwork network, RosterAdministration
         return chosen;
     }
 
-    /// <summary>Decides on the stored messages of a removed member. A name stands for the one whose messages are held, or else the last.</summary>
+    /// <summary>Decides on the stored messages of a removed member. A name stands for the only one, or the only one that is held.</summary>
     public void Decide(To member, StoredMessages messages)
     {
+        if (administration.FindUnadmitted(member) is { } unadmitted)
+        {
+            throw new MeshException(
+                MeshErrors.Conflict,
+                $"the admission of {member} is void; sign it again with `pigeon repair`, or first run `pigeon remove {unadmitted.Id}`");
+        }
+
         FormerMembers removed = Roster.Former;
         FormerMember[] all = member.MemberId is not { } id ? [.. removed.Named(member.MemberName!)] : removed.Find(id) is { } one ? [one] : [];
-        FormerMember former = Array.FindAll(all, other => other.Messages == StoredMessages.Hold) switch
+        FormerMember former = (Array.FindAll(all, other => other.Messages == StoredMessages.Hold) is [_, ..] held ? held : all) switch
         {
             [var only] => only,
-            [] => all.LastOrDefault() ?? throw new MeshException(
+            [] => throw new MeshException(
                 MeshErrors.UnknownPeer, $"no {member} has been removed from '{network.Profile.Network}'; `pigeon roster` shows the history"),
             var several => throw new MeshException(
                 MeshErrors.AmbiguousName,
-                $"more than one removed {member} may have held messages, the latest last: {string.Join(", ", several.Select(other => other.Id))}; "
+                $"more than one {member} has been removed, the latest last: {string.Join(", ", several.Select(other => other.Id))}; "
                 + "name one by its id"),
         };
+        if (former.Messages == StoredMessages.Discard && messages != StoredMessages.Discard)
+            throw new MeshException(MeshErrors.Conflict, $"the stored messages of {member} have been discarded; only that machine still has them");
         administration.Decide(former, messages);
     }
 

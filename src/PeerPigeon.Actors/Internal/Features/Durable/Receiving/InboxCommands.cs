@@ -71,7 +71,10 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
 
     /// <summary>Describes the first sender of <see cref="Depths"/> that needs an operator; null if there is none.</summary>
     public string? WarningOf(IReadOnlyList<QueueDepth> depths) =>
-        depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed
+        custody.FindUnreadable() is { } key
+            ? $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' cannot be delivered, because both machines have been removed and "
+                + $"only they can read them; export them at the sender if it still works, and then run `pigeon queue discard {key.From}` at an admin"
+        : depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed
             ? $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
                 + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`"
         : depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone

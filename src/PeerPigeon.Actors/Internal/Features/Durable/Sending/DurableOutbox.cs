@@ -227,7 +227,9 @@ internal sealed class DurableOutbox
             if (isHandled && _context.Ledger.WasSentTo(messageId, receipt.From))
                 _context.Ledger.Set(OutcomeLedger.Own, receipt.From, messageId, outcome.State, keepUntil: 0);
         }
-        else if ((message.IsWork || message.Key.To == receipt.From) && (isHandled || message.Id == receipt.Id))
+        else if (message.IsWork || message.Key.To == receipt.From
+            ? isHandled || message.Id == receipt.Id
+            : isHandled && _context.FindFormer(receipt.From) is { IsReplaced: true } former && former.Name == _context.Members.NameOf(message.Key.To))
         {
             message.Worker = message is { IsWork: true, State: not QueueState.Handled } ? receipt.From : message.Worker;
             Finish(message, outcome);

@@ -52,10 +52,12 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
         foreach (PeerId id in Table.Addressees.Where(queue => !queue.Value.IsIdle).Select(queue => queue.Key.MemberId).OfType<PeerId>()
             .OrderBy(id => roster.RemovalOf(id)?.Rank).ToArray())
         {
-            // A member whose removal has been voided is its own successor.
+            // A member whose removal has been voided is its own successor, and takes the name back from one whose admission is void.
             FormerMember? former = context.FindFormer(id);
             if ((former is null ? roster.Find(id) : roster.Former.SuccessorOf(former)) is { } successor)
                 Add(KeyOf(former?.Entry ?? successor), KeyOf(successor));
+            else if (roster.Former.Unadmitted.GetValueOrDefault(id) is { } voided && roster.Named(voided.Name).ToArray() is [var holder])
+                Add(KeyOf(voided), KeyOf(holder));
             else if (former is not null && roster.Former.FindAwaiting(former.Name) is null)
                 GiveUp(id);
         }
@@ -104,8 +106,17 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
             return;
         _moves.Add(new(from, to, dead));
         if (!_isRunning)
-            context.Clock.Next(MoveSome);
+            AwaitReceipts();
         _isRunning = true;
+    }
+
+    // Custodians may have receipts of the old machine. A message that moved before its receipt arrived would run twice.
+    private void AwaitReceipts()
+    {
+        OutgoingMessage?[] before = FirstWaiting();
+        context.WhenSettled(() => (before.SequenceEqual(FirstWaiting()) ? (Action)MoveSome : AwaitReceipts)());
+
+        OutgoingMessage?[] FirstWaiting() => [.. _moves.Select(move => Table.Addressees.GetValueOrDefault(move.From.Id)?.Waiting.Min)];
     }
 
     private void MoveSome()

@@ -26,6 +26,11 @@ internal sealed class HeldItems
         forwarder.Done += (item, _) => Remove(item as Held);
         forwarder.HandedOver += item => Remove(item as Held);
         forwarder.Damaged += item => Remove(item as Held);
+        context.Members.PresenceChanged += member =>
+        {
+            if (_bySender.ContainsKey(member) && context.Managed?.Roster.HasRevocations == true)
+                context.Clock.Next(DropObsolete);
+        };
     }
 
     public QueueQuota Quota { get; }
@@ -97,9 +102,15 @@ internal sealed class HeldItems
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
 
-    /// <summary>Drops what an admin has discarded, and what only a replaced machine could read. Its senders have the originals.</summary>
-    public void OnRosterChanged() => RemoveAll(key => _context.IsDiscarded(key.From)
-        || (_context.FindFormer(key.To) is { } former && (key.IsNotice || former.IsReplaced || former.Messages != StoredMessages.Hold)));
+    /// <summary>Drops what an admin has discarded, and what only a replaced machine could read, once its sender is there to send it anew.</summary>
+    public void DropObsolete() => RemoveAll(key => _context.IsDiscarded(key.From)
+        || (_context.FindFormer(key.To) is { } former && (key.IsNotice || (former.IsReplaced && IsSenderBack(key.From)))));
+
+    /// <summary>A message whose sender and addressee have both been removed, so that no member can read it; null if there is none.</summary>
+    public ItemKey? FindUnreadable() => !_bySender.Keys.Any(sender => _context.IsRemoved(sender.Id)) ? null
+        : _items.Values.FirstOrDefault(item => !item.Key.IsNotice && _context.IsRemoved(item.Key.From) && _context.IsRemoved(item.Key.To))?.Key;
+
+    private bool IsSenderBack(PeerId sender) => !_context.IsRemoved(sender) && _context.Members.IsPresent(sender);
 
     // Each removal may move a spilled item into memory.
     private void RemoveAll(Func<ItemKey, bool> matches)
