@@ -262,7 +262,9 @@ public sealed partial class MeshRoster
     private static To Single(To member) =>
         member.IsSingle ? member : throw new MeshException(MeshErrors.BadName, $"'{member.Label}' is not one member; give a name or an id");
 
-    internal string ReplacementNotice(string name) => RosterAdministration.ReplacementNotice(Network.Roster, name);
+    // By now the name stands for the successor, so the notice gives the id.
+    internal string ReplacementNotice(string name) => $"{RosterAdministration.ReplacementNotice}. If it was stolen, also run "
+        + $"`pigeon remove {Network.Roster.Former.Named(name).LastOrDefault()?.Id}`, which holds its messages";
 
     private Snapshot Describe(IReadOnlySet<PeerIdentity>? upToDate) =>
         RosterReports.Snapshot(Network, upToDate, _view.Endpoints.Context is { } context

@@ -11,6 +11,10 @@ namespace PeerPigeon.Actors;
 /// <param name="now">This peer's wall clock, in Unix milliseconds.</param>
 internal sealed class RosterAdministration(ManagedNetwork network, Func<long> now)
 {
+    public const string ReplacementNotice =
+        "the old machine is removed now, whether or not the invitation is used. Its messages that other members have stored are delivered, and "
+        + "messages for its name wait for the new machine. Its private documents move only by an export, from that machine or from its backup";
+
     public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(1), MaxLifetime = TimeSpan.FromDays(365);
 
     public RosterRepairs Repairs => field ??= new(network, this);
@@ -22,12 +26,6 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
         AccessPolicy.TryParse(policy, out AccessPolicy? parsed, out string? error)
             ? parsed.Text
             : throw new MeshException(MeshErrors.BadContent, error);
-
-    /// <summary>Explains the consequences of replacing a name.</summary>
-    public static string ReplacementNotice(Roster roster, string name) =>
-        "the old machine is removed now, whether or not the invitation is used. Its messages that other members have stored are delivered, and "
-        + "messages for its name wait for the new machine. Its private documents move only by an export, from that machine or from its backup. "
-        + $"If it was stolen, also run `pigeon remove {roster.Former.Named(name).LastOrDefault()?.Id}`, which holds its messages";
 
     /// <summary>The secret of an invitation that this peer has issued.</summary>
     public byte[] SecretOf(StatementId invitation) => network.DeriveSecret("invitation", invitation.ToBytes());
