@@ -27,14 +27,19 @@ internal static class DocumentLayout
         Migrate = DocumentMigration.Run, Shrinks = true,
     };
 
+    // Creating a hash costs more than hashing a small row.
+    [field: ThreadStatic]
+    private static IncrementalHash Sha256 => field ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
     public static long ChecksumOf(long number, long proof, string? signer, byte[] content)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        IncrementalHash hash = Sha256;
         Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes];
         BinaryPrimitives.WriteInt64BigEndian(bytes, number);
         BinaryPrimitives.WriteInt64BigEndian(bytes[sizeof(long)..], proof);
+        byte[] signerBytes = Encoding.UTF8.GetBytes(signer ?? "");
         hash.AppendData(bytes[..(2 * sizeof(long))]);
-        hash.AppendData(Encoding.UTF8.GetBytes(signer ?? ""));
+        hash.AppendData(signerBytes);
         hash.AppendData(content);
         hash.GetHashAndReset(bytes);
         return BinaryPrimitives.ReadInt64BigEndian(bytes);
