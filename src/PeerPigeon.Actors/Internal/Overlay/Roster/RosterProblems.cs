@@ -33,7 +33,7 @@ internal static class RosterProblems
                 + $"successor was meant, run `pigeon remove {former.Name}`, and otherwise `pigeon queue release {former.Id}`";
         }
 
-        foreach (string name in roster.Members.Where(member => member.SharesName).Select(member => member.Name).Distinct().Order(StringComparer.Ordinal))
+        foreach (string name in roster.Members.Where(one => one.SharesName).Select(one => one.Name).Distinct().Order(StringComparer.Ordinal))
             yield return $"several members are named '{name}', so the name grants nothing; see `pigeon members`, and remove all but one by id";
 
         if (review.HasPolicyConflict)

@@ -1,5 +1,4 @@
 using System.Buffers;
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
