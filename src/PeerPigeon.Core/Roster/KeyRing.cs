@@ -9,6 +9,9 @@ internal sealed class KeyRing(StatementGraph graph)
     // An honest member creates one key for each set of revocations. Only a restored backup gives it two sets of one size.
     private const int MaxPerEpoch = 4, MaxAdopted = 8, MaxKeys = StatementGraph.MaxStatements;
 
+    // An admin can sign many such sets, and members that kept different keys of it would accept different documents. It can fill the roster anyway.
+    private const int MaxPerEpochOfAdmin = 256;
+
     private readonly List<(SignedKey Key, int Epoch)> _keys = [];
     private readonly HashSet<UInt128> _ids = [];
     private readonly Dictionary<(PeerIdentity Creator, int Epoch), int> _counts = [];
@@ -28,7 +31,8 @@ internal sealed class KeyRing(StatementGraph graph)
         int count = _counts.GetValueOrDefault(slot);
         bool hasRoom = key.IsAdopted
             ? count < MaxAdopted && graph.RoleChangesOf(key.Creator) is [{ Index: 0 }, ..]
-            : count < MaxPerEpoch && _keys.Count < MaxKeys;
+            : count < (graph.RoleChangesOf(key.Creator).Any(node => node.Statement.IsGrant) ? MaxPerEpochOfAdmin : MaxPerEpoch)
+                && _keys.Count < MaxKeys;
         if (!hasRoom && !isOwn)
             return false;
         _counts[slot] = count + 1;

@@ -101,6 +101,23 @@ public sealed class RemovedMemberTests : ManagedSpec
         Assert.InRange(World.Hub.Connections.Counters.MessagesToHubs - before, 0, 5);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    [InlineData(60)]
+    public void Leaf_is_listed_although_a_short_partition_has_swallowed_its_first_frames(int milliseconds)
+    {
+        (TestPeer server, _) = AddServerWithLeaves();
+        TestPeer leaf = Redeem(Invite("late"), mesh => mesh.NodeType = NodeType.Leaf);
+        World.WaitUntil(() => leaf.Mesh.GetPeers().Any());
+        Pass(milliseconds / 1000.0);
+        using (World.Partition(leaf))
+            Pass(10);
+        Pass(300);
+
+        Assert.Contains(server.Mesh.GetMembers().Members, member => member.PeerId == leaf.Id);
+    }
+
     [Fact]
     public void Admin_sees_a_cloned_machine_but_not_one_that_only_restarts()
     {

@@ -28,7 +28,7 @@ internal sealed class LeafDirectory(
     public void OnLinkUp(MemberLink link)
     {
         // A restarted server has not seen this peer's announcement.
-        clock.Once(link, settings.Gather, () => link.Transfer.Send(own.Handed is { } announcement ? [announcement] : []));
+        clock.Once(link, settings.Gather, () => Announce(link));
         if (_source is null)
             Switch(link);
     }
@@ -57,7 +57,9 @@ internal sealed class LeafDirectory(
 
     public void Receive(MemberLink link, LinkControl.Departed departed)
     {
-        if (link == _source)
+        if (departed.Peers.IsEmpty)
+            Announce(link);
+        else if (link == _source)
             members.Remove(departed.Peers.Where(peer => links.Find(peer) is null));
     }
 
@@ -72,6 +74,8 @@ internal sealed class LeafDirectory(
             _source.Transfer.Send(new LinkControl.Departed([.. batch]));
         }
     }
+
+    private void Announce(MemberLink link) => link.Transfer.Send(own.Handed is { } announcement ? [announcement] : []);
 
     private void Switch(MemberLink? source)
     {

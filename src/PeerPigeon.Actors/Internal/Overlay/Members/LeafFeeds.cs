@@ -6,9 +6,15 @@ namespace PeerPigeon.Actors;
 /// <summary>Passes to each leaf that this peer serves the membership notices that concern it. Leaves receive no floods of them.</summary>
 internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresence own, IActorClock clock)
 {
+    private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(30), MaxAnnouncementTimeout = TimeSpan.FromMinutes(4);
+
     private readonly SortedDictionary<PeerId, Feed> _feeds = [];
 
-    public void OnLinkUp(MemberLink link) => SendOwn(link);
+    public void OnLinkUp(MemberLink link)
+    {
+        SendOwn(link);
+        AwaitAnnouncement(link, AnnouncementTimeout);
+    }
 
     public void OnLinkDown(MemberLink link) => _feeds.Remove(link.Peer);
 
@@ -77,6 +83,16 @@ internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresen
     }
 
     private static void Pass(MemberLink leaf, GossipFrame frame) => leaf.Transfer.Send([new(frame.ToJson(), Left: 0)]);
+
+    // Leaves take no part in the comparison of member lists, which repairs a lost announcement of any other member.
+    private void AwaitAnnouncement(MemberLink leaf, TimeSpan timeout) => clock.Once((this, leaf.Peer), timeout, () =>
+    {
+        if (!links.IsOpen(leaf) || members.View.Find(leaf.Peer) is not null)
+            return;
+        leaf.Transfer.Send(new LinkControl.Departed([]));
+        if (timeout < MaxAnnouncementTimeout)
+            AwaitAnnouncement(leaf, 2 * timeout);
+    });
 
     private void SendOwn(MemberLink leaf)
     {
