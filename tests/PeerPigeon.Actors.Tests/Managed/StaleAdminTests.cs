@@ -77,6 +77,24 @@ public sealed class StaleAdminTests : ManagedSpec
     }
 
     [Fact]
+    public void Member_whose_admission_was_signed_again_no_longer_redeems_its_invitation()
+    {
+        using (World.Disconnect(_laptop))
+        {
+            _laptop.Start();
+            World.Run(() => _laptop.Mesh.Roster.RemoveAsync(Office.Id, force: true));
+        }
+
+        Pass(120);
+        World.Run(() => _laptop.Mesh.Roster.RepairAsync(null));
+        Pass(120);
+        Restart(_late);
+        AwaitAdmission(_late);
+
+        Assert.Null(ViewOf(_late).Managed!.Admission.Invitation);
+    }
+
+    [Fact]
     public void Only_the_chosen_statements_are_signed_again_and_dismissed_ones_stay_void()
     {
         ForceRemoval();

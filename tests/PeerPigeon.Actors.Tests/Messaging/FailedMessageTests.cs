@@ -186,6 +186,21 @@ public sealed class FailedMessageTests() : DurableSpec("peerpigeon.storage.queue
         Assert.Equal((1, QueueState.Handled), (Assert.Single(received), Describe(sent).State));
     }
 
+    // The outbox of Entity Framework enqueues its row again only for this reason.
+    [Fact]
+    public void Damaged_work_is_blamed_on_the_sender_and_not_on_a_worker()
+    {
+        EnqueuedMessage sent = World.Run(() => Office.Mesh.EnqueueAsync(To.Any, "work", 1, TimeSpan.FromDays(1)));
+        Office.Crash();
+        Core.QueueRow row = Office.State!.Disk.ReadQueue(Office.Mesh.OriginalNetworkName).Single(row => row.Body is not null);
+        Office.State.Disk.WriteQueue(Office.Mesh.OriginalNetworkName, [row with { Body = [] }], mayUseReserve: true);
+        Office.Start();
+        Serve(Edge);
+        Pass(30);
+
+        Assert.Equal((QueueState.Rejected, DurableOutbox.OwnCopyDamaged), (Describe(sent).State, Describe(sent).Reason));
+    }
+
     private void EnqueueMany(int first, int count) => World.Run(
         () => Task.WhenAll(Enumerable.Range(first, count).Select(i => Office.Mesh.EnqueueAsync(Edge.Id, "work", i, TimeSpan.FromHours(1)))));
 }

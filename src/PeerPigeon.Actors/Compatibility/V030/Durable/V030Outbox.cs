@@ -134,7 +134,7 @@ internal sealed class V030Outbox
             else if (_outbox.Open(message) is { } content)
                 _store.Write(key, Envelope(message, content).ToJson(), Grants.None.Grant(to, message.PublicKey), OnWritten);
             else
-                End(Outcome.Unreadable);
+                End(DurableOutbox.DamagedOwnCopy);
         }
         catch (IOException error)
         {

@@ -189,6 +189,10 @@ internal sealed class ManagedNetwork : IMessageKeys
         Notify();
     }
 
+    /// <summary>Whether a peer was admitted with an invitation. An admission that was signed again does not name it, but the void one does.</summary>
+    public bool HasUsed(PeerId peer, StatementId invitation) => Roster.UsersOf(invitation).Contains(peer)
+        || (Roster.IsMember(peer) && Read(journal => journal.Graph.RoleChangesOf(peer).Any(node => node.Statement.Reference == invitation)));
+
     /// <summary>Asks a member whether it has this peer's statements.</summary>
     public RosterMessage.Poll CreatePoll() => Read(journal => new RosterMessage.Poll(journal.Graph.Heads, journal.Graph.Nodes.Count));
 

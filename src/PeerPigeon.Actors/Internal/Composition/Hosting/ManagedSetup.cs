@@ -37,7 +37,7 @@ internal static class ManagedSetup
         profile = options.Hubs.IsEmpty ? profile : profile with { Hubs = options.Hubs };
         MeshOptions effective = Apply(profile, options);
         ManagedNetwork network = new(profile, store, key, verifier, random) { HubToken = options.HubToken };
-        Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.Roster.UsersOf(any.Statement).Contains(key.Id) ? any : null;
+        Invitation? pending = (given ?? saved?.Invitation) is { } any && !network.HasUsed(key.Id, any.Statement) ? any : null;
         network.Admission.Invitation = pending;
         if (new SavedProfile(profile, pending).ToJson() is var json && json != saved?.ToJson())
             store.WriteProfile(json);

@@ -24,7 +24,7 @@ internal sealed class InvitationAnswers(
         if (network.Read(journal => journal.Graph.Find(request.Invitation)) is not { Statement.Kind: StatementKind.Invite, Author: { } issuer } invite
             || network.Signatures.IdOf(request.Key) is not { } newcomer)
             return;
-        if (network.Roster.UsersOf(request.Invitation).Contains(newcomer) && network.Roster.IsMember(newcomer))
+        if (network.HasUsed(newcomer, request.Invitation) && network.Roster.IsMember(newcomer))
         {
             send(signal with { Message = new RosterMessage.Verdict(newcomer, RedemptionOutcome.Accepted) });
         }

@@ -43,7 +43,7 @@ internal sealed class InvitationRequests(
 
     public void OnChanged()
     {
-        if (Invitation is { } invitation && network.Roster.UsersOf(invitation.Statement).Contains(network.Self))
+        if (Invitation is { } invitation && network.HasUsed(network.Self, invitation.Statement))
             End();
     }
 

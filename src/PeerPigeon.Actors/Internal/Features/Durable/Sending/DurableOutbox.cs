@@ -13,6 +13,8 @@ internal sealed class DurableOutbox
     public const string ClockAdvanced = "the clock of its sender has advanced by more than a year";
     public const string OwnCopyDamaged = "the sender's copy is damaged on its disk";
 
+    public static readonly Outcome DamagedOwnCopy = Outcome.Unreadable with { Reason = OwnCopyDamaged };
+
     private readonly QueueContext _context;
     private readonly Forwarder _forwarder;
     private readonly HeldItems _held;
@@ -24,7 +26,7 @@ internal sealed class DurableOutbox
         (Window, Successions) = (new(context, Table, forwarder, Open, Expire), new(context, this, addresses));
         forwarder.DocumentsNeeded += Window.OnDocumentsNeeded;
         forwarder.Done += OnDone;
-        forwarder.Damaged += item => Finish(FindOwn(item), Outcome.Unreadable with { Reason = OwnCopyDamaged });
+        forwarder.Damaged += item => Finish(FindOwn(item), DamagedOwnCopy);
     }
 
     /// <summary>Raised when a message has a new outcome.</summary>

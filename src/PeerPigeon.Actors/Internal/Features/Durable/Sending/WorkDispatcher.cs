@@ -381,7 +381,7 @@ internal sealed class WorkDispatcher
         (Worker worker, long timeLeft) = (slots.Worker, message.Id.Expires - _context.Now);
         queue.RemoveReady(message);
         if (content is null || HasReachedLimit(message))
-            _outbox.Finish(message, content is null ? Outcome.Unreadable : message.Outcome with { State = QueueState.Dead });
+            _outbox.Finish(message, content is null ? DurableOutbox.DamagedOwnCopy : message.Outcome with { State = QueueState.Dead });
         if (message.State != QueueState.Waiting || timeLeft <= 0)
         {
             MakeReady(message, WorkRunner.MaxWait);      // it does not expire if the clock is corrected in time
