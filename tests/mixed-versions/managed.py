@@ -81,9 +81,10 @@ def replace_a_till(office: JsonPeer, shop: JsonPeer) -> None:
     successor("subscribe", topic="commands")
     office.expect_state(command, "handled")
     successor.kill()
+    successor_id = next(member["peerId"] for member in office("roster")["members"] if member["name"] == "till")
     expect("the notice", "private documents" in pigeon("invite", "--name", "till", "--replace", at=office), True)
     pigeon("queue", "discard", "till", at=office, status=1)
-    pigeon("queue", "discard", successor.wait_for("ready")["peerId"], at=office)
+    pigeon("queue", "discard", successor_id, at=office)
     agree("removal, release, replacement and discard", office, shop, "laptop office shop")
 
 
