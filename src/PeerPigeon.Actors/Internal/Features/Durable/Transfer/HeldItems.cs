@@ -101,7 +101,7 @@ internal sealed class HeldItems
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
 
-    /// <summary>Drops what an admin has discarded, and what only a replaced machine could read, once its sender is there to send it anew.</summary>
+    /// <summary>Drops discarded messages, and copies for a replaced machine once their sender is present and can send them again.</summary>
     public void DropObsolete() => RemoveAll(key => _context.IsDiscarded(key.From)
         || (_context.FindFormer(key.To) is { } former && (key.IsNotice || (former.IsReplaced && IsSenderBack(key.From)))));
 
