@@ -88,6 +88,25 @@ def replace_a_till(office: JsonPeer, shop: JsonPeer) -> None:
     agree("removal, release, replacement and discard", office, shop, "laptop office shop")
 
 
+def replace_both_ends(office: JsonPeer, shop: JsonPeer) -> None:
+    admit(office, "desk", "admin", binaries=old).kill()
+    kiosk = admit(office, "kiosk", binaries=old)
+    kiosk.enqueue("sales", "orphaned", to="desk")
+    until(lambda: office("queueUsage")["custody"], "the office does not get a copy of the sale")
+    kiosk.kill()
+    office("invite", name="kiosk", replace=True)
+    desk = admit(office, "desk", "admin", state="new-desk", replace=True)
+    desk("subscribe", topic="sales")
+    until(lambda: "encrypted" in pigeon("queue", "list", "--incoming", "--json", at=desk), "the successor does not get the copy")
+    expect("a mistyped directory", "has no peer.json" in pigeon("queue", "decrypt", f"{root}/deks", at=desk, status=2), True)
+    expect("another key", "has not replaced" in pigeon("queue", "decrypt", f"{root}/shop", at=desk, status=1), True)
+    expect("the result", pigeon("queue", "decrypt", f"{root}/desk", at=desk), "1 message decrypted\n")
+    desk.expect_received("sales", ["orphaned"])
+    desk.kill()
+    pigeon("remove", "desk", at=office)
+    agree("a sale is delivered after both of its ends are replaced", office, shop, "laptop office shop")
+
+
 def play() -> None:
     write("token", os.environ["PIGEON_TOKEN"])
     recover = ["recover", "--recovery-key", f"{root}/recovery.key", "--state"]
@@ -103,10 +122,12 @@ def play() -> None:
     typo = write("policy.json", json.dumps(policy("slaes")))
     expect("the preview", "publish sales would be lost by shop" in pigeon("policy", "set", typo, "--dry-run", at=office), True)
     pigeon("policy", "set", typo, at=office)
-    pigeon("policy", "revert", at=office)
+    office("policy", policy=policy("sails"))
+    pigeon("policy", "revert", "--steps", "2", at=office)
     expect("the reverted policy", office("roster")["policy"], policy("sales"))
     agree("a policy is previewed, mistyped and reverted", office, shop, "laptop office shop")
     replace_a_till(office, shop)
+    replace_both_ends(office, shop)
 
     late = admit(office, "late", binaries=old)
     agree("a later shop joins", office, shop, "laptop late office shop")

@@ -211,13 +211,27 @@ public sealed partial class MeshRoster
     public PolicyChange PreviewPolicy(string? json) => RosterReports.Preview(Network.Roster, json is null ? "" : RosterAdministration.Compact(json));
 
     /// <summary>Shows what <see cref="RevertPolicyAsync"/> would do.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/> if the network has never had a policy.</exception>
-    public PolicyChange PreviewRevert() => RosterReports.Preview(Network.Roster, Network.Review.PreviousPolicy ?? throw new MeshException(
-        MeshErrors.NotFound, "the network has never had a policy, so there is none to return to"));
+    /// <param name="steps">How many different policies to go back.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/> if the network has not had that many.</exception>
+    public PolicyChange PreviewRevert(int steps = 1)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(steps);
+        string[] earlier = [.. Network.Review.EarlierPolicies().Take(steps)];
+        return earlier.Length == steps ? RosterReports.Preview(Network.Roster, earlier[^1]) : throw new MeshException(
+            MeshErrors.NotFound,
+            earlier.Length == 0 ? "the network has never had a policy, so there is none to return to"
+                : $"the policy cannot go back {steps} steps; use at most {earlier.Length}");
+    }
 
     /// <summary>Returns to the previous policy, or to none if the present one is the first. A second call undoes the first.</summary>
+    /// <param name="steps">How many different policies to go back.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <inheritdoc cref="PreviewRevert" path="/exception" />
-    public Task<PolicyChange> RevertPolicyAsync(CancellationToken cancellationToken = default) => ApplyAsync(PreviewRevert, cancellationToken);
+    public Task<PolicyChange> RevertPolicyAsync(int steps = 1, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(steps);
+        return ApplyAsync(() => PreviewRevert(steps), cancellationToken);
+    }
 
     /// <summary>Replaces the policy. Whatever it does not list is denied.</summary>
     /// <param name="json">The policy; null lets every member do everything except administer.</param>

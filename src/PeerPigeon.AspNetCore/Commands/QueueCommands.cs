@@ -1,5 +1,7 @@
+using System.Security.Cryptography;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -74,6 +76,24 @@ internal sealed class QueueCommands(IPeerPigeonMesh mesh, TimeProvider time)
             return new() { ["purged"] = await mesh.Queue.PurgeFailedAsync(query, stop) };
         await mesh.Queue.PurgeAsync(id, stop);
         return new() { ["purged"] = 1 };
+    }
+
+    public async Task<JObject> DecryptAsync(CommandFields fields, CancellationToken stop)
+    {
+        using EcdsaPeerKey key = ImportKey(fields.WithOnly(["key"]).Text("key"));
+        return new() { ["decrypted"] = await mesh.Queue.DecryptAsync(key, stop) };
+    }
+
+    private static EcdsaPeerKey ImportKey(string text)
+    {
+        try
+        {
+            return EcdsaPeerKey.Import(Convert.FromBase64String(text));
+        }
+        catch (Exception error) when (error is FormatException or CryptographicException)
+        {
+            throw new MeshException(MeshErrors.BadCommand, "'key' is not a peer key; use the field 'key' of the replaced machine's peer.json");
+        }
     }
 
     private static JObject Changed(string id, QueueState state) => new() { ["messageId"] = id, ["state"] = state.ToText() };

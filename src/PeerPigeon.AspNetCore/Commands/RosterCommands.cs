@@ -41,7 +41,7 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
         "release" => await DoneAsync(mesh.Roster.ReleaseMessagesAsync(Member(fields.WithOnly(["member"])), stop)),
         "discard" => await DoneAsync(mesh.Roster.DiscardMessagesAsync(Member(fields.WithOnly(["member"])), stop)),
         "repair" => await RepairAsync(fields.WithOnly(["statements", "all", "dismiss"]), stop),
-        "policy" => await SetPolicyAsync(fields.WithOnly(["policy", "clear", "revert", "dryRun"]), stop),
+        "policy" => await SetPolicyAsync(fields.WithOnly(["policy", "clear", "revert", "steps", "dryRun"]), stop),
         _ => Check(fields.WithOnly(["member", "action", "subject"])),
     };
 
@@ -138,10 +138,12 @@ internal sealed class RosterCommands(IPeerPigeonMesh mesh)
             // The raw text, so that the policy's own parser sees a role that is given twice.
             (true, false, false) when fields.RawText("policy") is var text => () => roster.PreviewPolicy(text),
             (false, true, false) => () => roster.PreviewPolicy(null),
-            (false, false, true) => roster.PreviewRevert,
+            (false, false, true) when fields.OptionalNumber("steps", 1, int.MaxValue) is var steps => () => roster.PreviewRevert((int)(steps ?? 1)),
             _ => throw new MeshException(
                 MeshErrors.BadCommand, "give either the object 'policy', or 'revert': true, or 'clear': true to let every member do everything"),
         };
+        if (fields.Has("steps") && !fields.OptionalFlag("revert"))
+            throw new MeshException(MeshErrors.BadCommand, "'steps' applies only with 'revert': true");
         MeshRoster.PolicyChange change = fields.OptionalFlag("dryRun") ? preview() : await roster.ApplyAsync(preview, stop);
         return new()
         {

@@ -79,5 +79,12 @@ internal sealed partial class NodeApiEndpoints
             Responses = [(200, typeof(PurgedBody), Json)],
             Problems = [400, 404, 409, 507],
         },
+        new("POST", "/api/queue/decrypt", "Deliver the messages for a machine that this one has replaced", Command(_commands.Queue.DecryptAsync))
+        {
+            Description = "409 conflict: this member has not replaced the owner of the key.",
+            Body = typeof(DecryptRequest),
+            Responses = [(200, typeof(DecryptedBody), Json)],
+            Problems = [400, 409, 507],
+        },
     ];
 }

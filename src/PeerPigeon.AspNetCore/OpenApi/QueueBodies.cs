@@ -133,6 +133,12 @@ internal sealed record PurgeRequest(
 [Description("The result of a purge.")]
 internal sealed record PurgedBody([property: Description("How many messages were deleted.")] int Purged);
 
+[Description("The key of a replaced machine.")]
+internal sealed record DecryptRequest([property: Description("The field `key` of its peer.json. It is not stored.")] string Key);
+
+[Description("The result of a decryption.")]
+internal sealed record DecryptedBody([property: Description("How many messages were decrypted.")] int Decrypted);
+
 [Description("Selects failed messages. Give exactly one of the first seven fields. The others apply only without `messageId`.")]
 internal sealed record RetryRequest(
     [property: Description("The id of one message.")] string? MessageId = null,

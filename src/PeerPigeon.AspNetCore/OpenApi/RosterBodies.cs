@@ -99,6 +99,7 @@ internal sealed record PolicyRequest(
     [property: Description("An object with `roles`.")] JsonNode? Policy = null,
     [property: Description("Ends the policy, so that every member may do everything except administer.")] bool Clear = false,
     [property: Description("Returns to the previous policy.")] bool Revert = false,
+    [property: Description("With `revert`: how many different policies to go back.")] int Steps = 1,
     [property: Description("Whether to change nothing, and only show the result.")] bool DryRun = false);
 
 [Description("The effect of a new policy.")]

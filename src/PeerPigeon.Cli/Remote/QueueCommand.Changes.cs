@@ -5,10 +5,11 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Roster;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
 
-// The subcommands that change the queue: add, cancel, retry, purge, release and discard.
+// The subcommands that change the queue: add, cancel, retry, purge, decrypt, release and discard.
 internal static partial class QueueCommand
 {
     private const int DefaultExpirySeconds = 86_400;
@@ -18,6 +19,8 @@ internal static partial class QueueCommand
     private static readonly Argument<string[]> Ids = new("ID") { Description = "The ids of the messages", Arity = ArgumentArity.OneOrMore };
 
     private static readonly Argument<string[]> FailedIds = new("ID") { Description = "The ids of failed messages", Arity = ArgumentArity.ZeroOrMore };
+
+    private static readonly Argument<string> OldState = new("DIR") { Description = "The replaced machine's state directory, or a copy of it" };
 
     private static readonly Option<bool> All = new("--all") { Description = "Those of all addressees" };
 
@@ -90,6 +93,9 @@ internal static partial class QueueCommand
             "queue", "purge", "Delete failed messages: by id, those of one addressee, or all.", env, PurgeAsync, [FailedIds],
             [Member, Tag, Role, AnyWorker, All, Incoming, From, PurgedState, OfTopic],
             ["pigeon queue purge ID", "pigeon queue purge --to edge-1", "pigeon queue purge --all --state expired"], ["One purged line: count."]),
+        NodeVerb.Sub(
+            "queue", "decrypt", "Deliver the messages that are encrypted for a machine that this one has replaced.", env, DecryptAsync, [OldState],
+            [], ["pigeon queue decrypt old-office"], ["One decrypted line: count."]),
         DecisionVerb("release", "At an admin, let all members deliver the messages that they hold from a removed member.", "released", env),
         DecisionVerb("discard", "At an admin, make all members erase the messages that they hold from a removed member.", "discarded", env),
     ];
@@ -182,6 +188,32 @@ internal static partial class QueueCommand
             env.WriteEvent("purged", ("count", count));
         else
             env.Out.WriteLine($"{Counted.Of(count, parsed.GetValue(PurgedState) is null or "dead" ? "dead letter" : "message")} purged");
+    }
+
+    private static async Task DecryptAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    {
+        JObject request;
+        try
+        {
+            using EcdsaPeerKey key = PeerState.ReadKey(parsed.GetValue(OldState)!);
+            request = new() { ["key"] = Convert.ToBase64String(key.Export()) };
+        }
+        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw Usage.Error(
+                "queue decrypt",
+                $"'{parsed.GetValue(OldState)}' has no {PeerState.KeyFileName}; give a state directory, or first run pigeon restore FILE --state DIR");
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            throw new CliException(ExitCodes.Failed, $"pigeon queue decrypt: {error.Message}");
+        }
+
+        long count = Count(await node.PostAsync("api/queue/decrypt", request, ("decrypted", JTokenType.Integer)), "decrypted");
+        if (parsed.GetValue(NodeUrl.Json))
+            env.WriteEvent("decrypted", ("count", count));
+        else
+            env.Out.WriteLine($"{Counted.Of(count, "message")} decrypted");
     }
 
     private static (string[] Ids, JObject Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime)

@@ -18,6 +18,7 @@ internal static class PolicyCommand
         ["One roster-changed line, or with --dry-run policy-preview: revision, policy, and losses with action, subject and members."];
 
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show who would lose which rights" };
+    private static readonly Option<int?> Steps = CliOptions.Number("--steps", 1, 1000, "policies", "Different policies to go back [default: 1]");
     private static readonly Argument<FileInfo?> File = CliOptions.FileArgument("FILE", "The policy as JSON");
     private static readonly Argument<string> Action = new("ACTION") { Description = "publish, subscribe, call, serve, read, write or use" };
     private static readonly Argument<string> Subject = new("SUBJECT") { Description = "The topic, bucket or feature" };
@@ -47,12 +48,14 @@ internal static class PolicyCommand
                 ["pigeon policy clear"], ChangeOutput),
             NodeVerb.Sub(
                 "policy", "revert", "Return to the previous policy. A second revert undoes the first.", env,
-                (node, parsed, _) => ChangeAsync(node, new() { ["revert"] = true }, "policy reverted", parsed, env), [], [DryRun],
-                ["pigeon policy revert"], ChangeOutput),
+                (node, parsed, _) => ChangeAsync(node, RevertRequest(parsed), "policy reverted", parsed, env), [], [Steps, DryRun],
+                ["pigeon policy revert", "pigeon policy revert --steps 2 --dry-run"], ChangeOutput),
         };
         verb.Sections = NodeVerb.Help(["pigeon policy set policy.json --node http://127.0.0.1:8080", "pigeon policy check shop-31 write config"]);
         return verb;
     }
+
+    private static JObject RevertRequest(ParseResult parsed) => new() { ["revert"] = true, ["steps"] = parsed.GetValue(Steps) ?? 1 };
 
     private static Task SetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {

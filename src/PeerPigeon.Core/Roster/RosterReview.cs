@@ -6,6 +6,8 @@ namespace PeerPigeon.Core;
 /// <summary>What an admin may have to repair in a <see cref="Roster"/> (docs/decisions/0026-managed-networks.md, "Repairs").</summary>
 internal sealed class RosterReview
 {
+    private readonly StatementNode[] _policies;      // the valid ones, latest first
+
     public RosterReview(StatementGraph graph, Roster roster)
     {
         Roster = roster;
@@ -26,8 +28,7 @@ internal sealed class RosterReview
         }
 
         HasPolicyConflict |= LatestPolicies.Any(node => !PolicyRules.AreEqual(node.Policy, LatestPolicies[0].Policy));
-        PreviousPolicy = valid.Where(node => !PolicyRules.AreEqual(node.Policy, roster.Policy)).Select(node => node.Statement.Text)
-            .FirstOrDefault() ?? (roster.Policy is null ? null : "");
+        _policies = valid;
 
         HashSet<StatementId?> dismissed = [.. graph.Nodes
             .Where(node => node.Statement is { Kind: StatementKind.Withdraw, Text: StatementNotes.Dismiss } && roster.IsValid(node))
@@ -59,9 +60,19 @@ internal sealed class RosterReview
     /// <summary>Whether an admin should sign <see cref="WantedPolicy"/>. That happens once for the same policies.</summary>
     public bool NeedsIntersection { get; }
 
-    /// <summary>The text of the latest valid policy that differs from the one in force: empty for no policy, null if none differs.</summary>
-    public string? PreviousPolicy { get; }
-
     /// <summary>Whether admins have set different policies without knowing of each other's.</summary>
     public bool HasPolicyConflict { get; }
+
+    /// <summary>The texts of the valid policies that differ from the one in force and from each other, latest first. An empty one is none.</summary>
+    public IEnumerable<string> EarlierPolicies()
+    {
+        List<AccessPolicy?> seen = [Roster.Policy];
+        foreach ((AccessPolicy? policy, string text) in _policies.Select(node => (node.Policy, node.Statement.Text)).Append((null, "")))
+        {
+            if (seen.Exists(other => PolicyRules.AreEqual(other, policy)))
+                continue;
+            seen.Add(policy);
+            yield return text;
+        }
+    }
 }

@@ -239,7 +239,13 @@ internal sealed class DurableScenario
 
     private void CheckBaseline()
     {
-        Array.ForEach(_fleet.All, member => member.Call(mesh => mesh.Queue.PurgeFailedAsync()));
+        foreach (QueueMember member in _fleet.All)
+        {
+            _oracle.ListedIncoming(member, member.Call(mesh => mesh.Queue.ListAsync(new() { From = To.All })));
+            member.Call(mesh => mesh.Queue.PurgeFailedAsync(new() { From = To.All }));
+            member.Call(mesh => mesh.Queue.PurgeFailedAsync());
+        }
+
         CheckTraffic();
         foreach (QueueMember member in _fleet.All)
         {

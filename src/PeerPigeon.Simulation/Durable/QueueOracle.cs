@@ -89,6 +89,16 @@ internal sealed class QueueOracle(Findings findings)
         }
     }
 
+    /// <summary>Checks the failed messages that an addressee keeps for its operator. Their sender must have lost them.</summary>
+    public void ListedIncoming(QueueMember addressee, IEnumerable<QueuedMessage> list)
+    {
+        foreach (QueuedMessage kept in list)
+        {
+            TrackedMessage? message = Messages.Find(message => message.Id == kept.MessageId);
+            Expect(QueueFreed, message is not { IsAtSender: true }, $"{addressee} keeps {message}, which its sender has too");
+        }
+    }
+
     public void Reported(TrackedMessage message, QueueState state)
     {
         bool isLateReceipt = state == QueueState.Handled && message.Outcome is QueueState.Expired or QueueState.Cancelled or QueueState.Dead;

@@ -126,6 +126,21 @@ public sealed class PolicyMistakeTests() : ManagedSpec("akka.loglevel = WARNING"
     }
 
     [Fact]
+    public void Revert_goes_back_past_several_bad_policies()
+    {
+        MeshRoster roster = Office.Mesh.Roster;
+        Allow("'publish': ['sales']");
+        string? good = roster.GetSnapshot().Policy;
+        Array.ForEach(["slaes", "sails", "slaes"], typo => Allow($"'publish': ['{typo}']"));
+
+        Assert.Null(roster.PreviewRevert(steps: 3).Policy);
+        Fails(MeshErrors.NotFound, () => roster.PreviewRevert(steps: 4));
+        World.Run(() => roster.RevertPolicyAsync(steps: 2));
+
+        Assert.Equal(good, roster.GetSnapshot().Policy);
+    }
+
+    [Fact]
     public void Concurrent_policies_are_intersected_once_and_reported_until_an_admin_sets_one()
     {
         (TestPeer deputy, TestPeer shop) = (Admit("deputy", "admin"), Admit("shop"));

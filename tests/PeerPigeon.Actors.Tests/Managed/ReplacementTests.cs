@@ -216,6 +216,106 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
         Assert.Equal((null, 0), (WarningAt(deputy), deputy.State!.Disk.QueueBodies));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Sales_of_a_dead_till_for_a_replaced_office_are_delivered_with_the_old_key(bool isTillFirst)
+    {
+        TestPeer deputy = Admit("deputy", "admin"), shop = Admit("shop");
+        SellAndDie(Admit("till"), count: 40);
+        if (isTillFirst)
+            Replace("till", deputy);
+        TestPeer successor = ReplaceOffice(deputy);
+        if (!isTillFirst)
+            Replace("till", deputy);
+        Pass(60);
+        Restart(successor);
+        List<TopicMessage<int>> sales = Subscribe<int>(successor, "sales.till");
+        Pass(120);
+
+        Assert.Contains("40 durable messages", WarningAt(successor), StringComparison.Ordinal);
+        Assert.Contains("pigeon queue decrypt", WarningAt(successor), StringComparison.Ordinal);
+        IMeshQueue queue = successor.Mesh.Queue;
+        QueuedMessage first = World.Run(() => queue.ListAsync(new() { From = To.Name("till") }))[0];
+        Fails(MeshErrors.Conflict, () => World.Run(() => queue.RetryAsync(first.MessageId)));
+        Assert.Equal(0, World.Run(() => queue.RetryAllAsync(new() { From = To.All })));
+        Fails(MeshErrors.Conflict, () => World.Run(() => queue.DecryptAsync(shop.Key!)));
+
+        Assert.Equal(40, World.Run(() => queue.DecryptAsync(Office.Key!)));
+        Pass(60);
+
+        Assert.Equal(Enumerable.Range(0, 40), sales.Select(sale => sale.Value));
+        Assert.All(sales, sale => Assert.Equal("till", sale.FromName));
+        Assert.All([successor, deputy, shop], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
+    }
+
+    [Fact]
+    public void Copies_for_a_replaced_office_outlast_their_expiry_and_a_full_disk()
+    {
+        TestPeer deputy = Admit("deputy", "admin");
+        SellAndDie(Admit("till"), count: 3, lifetime: TimeSpan.FromMinutes(10));
+        Replace("till", deputy);
+        string invitation = Replace("office", deputy);
+        Pass(1200);
+        TestPeer successor = Redeem(invitation);
+        AwaitAdmission(successor);
+        Pass(60);
+
+        successor.IsDiskFull = true;
+        Assert.Equal(3, World.Run(() => successor.Mesh.Queue.DecryptAsync(Office.Key!)));
+        successor.Crash();
+        successor.IsDiskFull = false;
+        successor.Start();
+        List<int> sales = Serve(successor, "sales.*");
+        Pass(10);
+        Assert.Empty(sales);
+        World.Run(() => successor.Mesh.Queue.RetryAllAsync(new() { From = To.All }));
+        Pass(10);
+
+        Assert.Equal([0, 1, 2], sales);
+    }
+
+    [Fact]
+    public void Only_the_sales_that_a_restored_till_has_lost_need_the_old_key()
+    {
+        TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");
+        Admit("shop");
+        Office.Leave();
+        World.Run(() => till.Mesh.EnqueueAsync(To.Name("office"), "sales.till", -1, Day));
+        Action restore = till.BackUp();
+        SellAndDie(till, count: 3);
+        restore();
+        TestPeer successor = ReplaceOffice(deputy);
+        List<int> sales = Serve(successor, "sales.*");
+        till.Start();
+        Pass(180);
+        Assert.Equal([-1], sales);
+        Assert.Contains("3 durable messages", WarningAt(successor), StringComparison.Ordinal);
+
+        Assert.Equal(3, World.Run(() => successor.Mesh.Queue.DecryptAsync(Office.Key!)));
+        Pass(60);
+
+        Assert.Equal([-1, 0, 1, 2], sales);
+        Assert.All([successor, deputy, till], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
+    }
+
+    [Fact]
+    public void Copies_give_way_to_the_messages_that_a_slow_sender_sends_again()
+    {
+        TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");
+        Admit("shop");
+        SellAndDie(till, count: 200);
+        TestPeer successor = ReplaceOffice(deputy);
+        List<int> sales = Serve(successor, "sales.*");
+        World.Links.LimitBandwidth(till.Id, 500, 500);
+        till.Start();
+        World.WaitUntil(() => WarningAt(successor) is not null, TimeSpan.FromMinutes(10));
+        Pass(1200);
+
+        Assert.Equal(Enumerable.Range(0, 200), sales);
+        Assert.All([successor, deputy, till], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
+    }
+
     [Fact]
     public void Removing_a_name_that_awaits_its_successor_ends_the_invitation_and_the_name()
     {
@@ -346,6 +446,13 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
 
     private string Replace(string name, TestPeer? admin = null) =>
         World.Run(() => (admin ?? Office).Mesh.Roster.InviteAsync(name, [], replace: true));
+
+    private TestPeer ReplaceOffice(TestPeer admin)
+    {
+        TestPeer successor = Redeem(Replace("office", admin));
+        AwaitAdmission(successor);
+        return successor;
+    }
 
     private void SellAndDie(TestPeer till, int count, TimeSpan? lifetime = null)
     {

@@ -36,6 +36,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/queue/messages/{messageId}", "get", "200 400 404 409")]
     [InlineData("/api/queue/cancel", "post", "200 400 404 409 413 507")]
     [InlineData("/api/queue/retry", "post", "200 400 404 409 413 507")]
+    [InlineData("/api/queue/decrypt", "post", "200 400 409 413 507")]
     [InlineData("/api/queue/purge", "post", "200 400 404 409 413 507")]
     [InlineData("/api/wait-until-known", "post", "200 400 404 409 413 503")]
     [InlineData("/api/ask", "post", "200 400 404 409 413 502 503 504")]

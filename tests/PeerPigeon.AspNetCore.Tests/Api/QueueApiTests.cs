@@ -111,6 +111,8 @@ public sealed class QueueApiTests : IAsyncLifetime, IDisposable
         foreach (string body in (string[])["", """{"name":"edge"}""", """{"all":false}""", """{"all":true,"to":"edge"}""", """{"to":null}"""])
             await PostAsync("queue/purge", 400, body);
         await PostAsync("queue/purge?to=edge", 400, """{"all":true}""");
+        foreach (string body in new[] { "{}", """{"key":"?"}""", """{"key":"AAAA"}""" })
+            await PostAsync("queue/decrypt", 400, body);
         foreach (string query in (string[])["name=edge", "to=", "to=edge&anyWorker", "state=Dead", "limit=0"])
             await _peers.Host.SendAsync("GET", $"/api/queue/messages?{query}", 400);
         await _peers.Host.SendAsync("GET", "/api/queue/messages/nothing?wait=50", 404);

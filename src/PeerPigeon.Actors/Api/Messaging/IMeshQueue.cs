@@ -1,4 +1,5 @@
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
@@ -60,6 +61,13 @@ public interface IMeshQueue
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>How many were deleted.</returns>
     Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) => throw NotSupported();
+
+    /// <summary>Delivers the incoming messages that are encrypted for a machine that this member of a managed network has replaced.</summary>
+    /// <param name="oldKey">That machine's <see cref="PeerState.Key"/>. It is not stored.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>How many were decrypted.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Conflict"/>: this member has not replaced the owner of the key.</exception>
+    Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default) => throw NotSupported();
 
     private static NotSupportedException NotSupported() => new("this implementation of IMeshQueue does not keep failed messages");
 }

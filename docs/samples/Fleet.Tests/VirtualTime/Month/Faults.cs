@@ -45,8 +45,11 @@ internal sealed class Faults(Chain chain, Sales sales)
                 Sometime(() => MissetClock(AnyOffice, MaxOfficeClockError * Agenda.Random.NextDouble()));
                 break;
             case 4:
-                // Both instances are in one building.
-                Sometime(() => chain.Offices.ForEach(office => office.DisconnectFor(Agenda.Hours(1, 4))));
+                // Both instances are in one building. Shops that are open meet each other then, and store each other's tags once. The first
+                // outage is by day, so that this is part of the warm-up.
+                Agenda.After(
+                    day < 7 ? Agenda.Hours(10, 15) : Agenda.Hours(0, 24),
+                    () => chain.Offices.ForEach(office => office.DisconnectFor(Agenda.Hours(1, 4))));
                 break;
             case 5:
                 Sometime(() => chain.AtOffice(RemoveStolenMachine));

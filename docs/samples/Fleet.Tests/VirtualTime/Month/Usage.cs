@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace Fleet.VirtualTime.Month;
 
 /// <summary>Records each day what the fleet uses, and checks that it has stopped growing.</summary>
-/// <param name="chain">The fleet, which has stored nothing but its roster yet.</param>
+/// <param name="chain">The fleet, which has stored nothing but its members yet.</param>
 /// <param name="maxGrowth">The allowed factor.</param>
 internal sealed class Usage(Chain chain, double maxGrowth)
 {

@@ -103,12 +103,15 @@ public sealed class PeerState : IDisposable
         }
     }
 
+    /// <summary>Reads the key in a directory, which may be in use.</summary>
+    internal static EcdsaPeerKey ReadKey(string directory) => Load(Path.Combine(directory, KeyFileName));
+
     /// <summary>The id of the key in a directory; null if it has no readable key.</summary>
     internal static PeerId? FindKeyId(string directory)
     {
         try
         {
-            using EcdsaPeerKey key = Load(Path.Combine(directory, KeyFileName));
+            using EcdsaPeerKey key = ReadKey(directory);
             return key.Id;
         }
         catch (Exception error) when (error is IOException or InvalidDataException)

@@ -1,4 +1,5 @@
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
@@ -44,6 +45,15 @@ internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue
 
     public async Task<int> PurgeFailedAsync(FailedQuery? query = null, CancellationToken cancellationToken = default) =>
         (int)(await AskAsync<Total>(new PurgeMessages(MessageId: null, query ?? new()), cancellationToken)).Value;
+
+    public async Task<int> DecryptAsync(IPeerKey oldKey, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(oldKey);
+        var total = 0;
+        while ((await AskAsync<Total>(new DecryptMessages(oldKey), cancellationToken)).Value is > 0 and var count)
+            total += (int)count;
+        return total;
+    }
 
     private static string Required(string messageId) => messageId ?? throw new ArgumentNullException(nameof(messageId));
 

@@ -26,6 +26,7 @@ internal sealed class DurableQueues
     private readonly OutboxReports _reports;
     private readonly OutboxCommands _commands;
     private readonly InboxCommands _incoming;
+    private readonly PredecessorMessages _predecessor;
     private readonly OfferIntake _intake;
     private readonly WorkDispatcher _dispatcher;
     private readonly WorkRunner _runner;
@@ -55,7 +56,8 @@ internal sealed class DurableQueues
         _reports = new(context, _outbox, _forwarder, _v030Outbox.WasHandled);
         (_loader, _fanOuts, _commands) = (new(context, _outbox), new(context, _addresses, _outbox), new(context, _outbox, _reports));
         (_dispatcher, _runner) = (new(context, _outbox, _receivers, _held), new(context, _inbox, _receivers));
-        _intake = new(context, _held, _inbox, _outbox, _dispatcher, blocked.Blocks);
+        _predecessor = new(context, _inbox);
+        _intake = new(context, _held, _inbox, _predecessor, _outbox, _dispatcher, blocked.Blocks);
         _copies = new(context, _forwarder, _dispatcher, _v030Outbox.IsWriting);
         _incoming = new(context, _inbox, _held);
         _monitor = new(context, _outbox, _reports, _inbox, _incoming, _held, new(_inbox, _runner, _receivers));
@@ -158,6 +160,7 @@ internal sealed class DurableQueues
             return;
         _addresses.Forget(_context.IsRemoved);
         _held.DropObsolete();
+        _forwarder.OnRosterChanged();
         _inbox.OnRosterChanged();
         _outbox.Successions.Review();
         _dispatcher.OnWorkersChanged();
@@ -265,6 +268,7 @@ internal sealed class DurableQueues
         CancelMessage m => _commands.Cancel(m.MessageId),
         RetryMessages m => _incoming.Retry(m),
         PurgeMessages m => IsIncoming(m.MessageId, m.Query) ? _incoming.Purge(m) : _commands.Purge(m),
+        DecryptMessages m => new Total(_predecessor.Decrypt(m.OldKey)),
         CommitQueue => new Done(),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is not a queue command"),
     };

@@ -61,7 +61,8 @@ internal sealed class DurableInbox
     public QueueState OutcomeOf(ItemKey key) => _handled.Contains(key) ? QueueState.Handled : _context.Ledger.Get(key.From, key.Id);
 
     /// <summary>Whether a message is here, or has been here.</summary>
-    public bool Knows(ItemKey key) => Find(key) is not null || Kept.Find(key) is not null || OutcomeOf(key) != QueueState.Waiting;
+    public bool Knows(ItemKey key) =>
+        Find(key) is not null || Kept.Find(key) is { IsForPredecessor: false } || OutcomeOf(key) != QueueState.Waiting;
 
     public bool Load(long row, ref BinaryFieldReader fields)
     {
@@ -167,7 +168,7 @@ internal sealed class DurableInbox
     {
         var state when key.IsNotice => (OfferAnswer.Done, state),
         _ when Find(key) is { } message => (!message.IsDeferred ? OfferAnswer.Stored : mayDefer ? OfferAnswer.Deferred : OfferAnswer.Full, default),
-        QueueState.Waiting when Kept.Find(key) is not null => (OfferAnswer.Stored, default),
+        QueueState.Waiting when Knows(key) => (OfferAnswer.Stored, default),
         QueueState.Waiting => result == OfferAnswer.Done ? (result, QueueState.Rejected) : (OfferAnswer.Full, default),
 
         // The receipt, which has the details, is on its way.
@@ -180,22 +181,12 @@ internal sealed class DurableInbox
     /// <param name="body">The same, encrypted; null to defer it.</param>
     /// <param name="deadline">When it expires, in <see cref="QueueContext.Steady"/> time.</param>
     /// <param name="onRefused">Called if the disk refuses it.</param>
-    public IncomingMessage Add(ItemKey key, MessageContent content, byte[]? body, long deadline, Action? onRefused)
-    {
-        IncomingMessage message = new(_context.Journal.NewRow(), key, content.Payload.Topic, (body?.Length ?? 0) + QueueQuota.Overhead)
-        {
-            IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline, IsDeferred = body is null,
-            UsesReserve = MayUseReserve(body?.Length ?? 0),
-        };
-        _table.Add(message);
-        _context.Journal.Add(message, body, message.UsesReserve ? null : _ =>
-        {
-            Remove(message);
-            onRefused?.Invoke();
-        });
-        _context.Journal.AfterCommit(() => _table.SpillIfBeyondWindow(message));
-        return message;
-    }
+    public IncomingMessage Add(ItemKey key, MessageContent content, byte[]? body, long deadline, Action? onRefused) =>
+        Store(key, content, body, deadline, onRefused, mayBeRefused: true);
+
+    /// <summary>Replaces one of the <see cref="PredecessorMessages"/>. It may be the last copy, so a full disk only delays the change.</summary>
+    public void AddDecrypted(ItemKey key, MessageContent content, byte[] body) =>
+        Store(key, content, body, ExpiryOf(key) - _context.ClockStep, onRefused: null, mayBeRefused: false);
 
     public void OnCancellation(ItemKey cancellation)
     {
@@ -323,7 +314,8 @@ internal sealed class DurableInbox
     public void Purge(IncomingMessage kept)
     {
         Kept.Delete(kept);
-        Announce(kept.Key, kept.Failure!.State, kept.Deadline, kept.Custodians);
+        if (!kept.IsForPredecessor)      // its sender may still send it
+            Announce(kept.Key, kept.Failure!.State, kept.Deadline, kept.Custodians);
     }
 
     /// <summary>Remembers an outcome for as long as a copy could be accepted, by either clock.</summary>
@@ -390,6 +382,25 @@ internal sealed class DurableInbox
 
     private bool ShouldDefer(ItemKey key, string topic, int size) => Quota.Exceeds(BlockedDivisor, key.From, key.To, size)
         && (Senders.GetValueOrDefault(key.From)?.IsBlocked(topic) == true || _receivers.Find(topic, isWork: false) is null);
+
+    private IncomingMessage Store(ItemKey key, MessageContent content, byte[]? body, long deadline, Action? onRefused, bool mayBeRefused)
+    {
+        IncomingMessage message = new(_context.Journal.NewRow(), key, content.Payload.Topic, (body?.Length ?? 0) + QueueQuota.Overhead)
+        {
+            IsStrict = content.IsStrict, StoredAt = _context.Now, Deadline = deadline, IsDeferred = body is null,
+            UsesReserve = MayUseReserve(body?.Length ?? 0),
+        };
+        _table.Add(message);
+        _context.Journal.Add(message, body, message.UsesReserve || !mayBeRefused ? null : _ =>
+        {
+            Remove(message);
+            onRefused?.Invoke();
+        });
+        if (Kept.Find(key) is { IsForPredecessor: true } copy)
+            Kept.Delete(copy);
+        _context.Journal.AfterCommit(() => _table.SpillIfBeyondWindow(message));
+        return message;
+    }
 
     private void AddContent(IncomingMessage message, byte[] body, Action? onRefused)
     {

@@ -10,6 +10,8 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     /// <summary>How long a sender may take to confirm a failed message, before health reports it here.</summary>
     public static readonly TimeSpan ConfirmationTime = TimeSpan.FromMinutes(1);
 
+    private const string DecryptRemedy = "run `pigeon queue decrypt DIR` with that machine's state directory, or with a restored backup of it";
+
     private KeptMessages Kept => inbox.Kept;
 
     private IEnumerable<PeerId> HeldSenders => inbox.Senders.Keys.Select(sender => sender.Id).Where(context.IsOnHold);
@@ -39,24 +41,40 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
         {
             To = context.Self, From = message.Key.From, Sender = NameOf(message.Key.From), Attempts = message.Attempts, Bytes = message.Size,
             Reason = message.Failure is not { } failure ? "its sender is no longer a member" : failure.Reason.Length > 0 ? failure.Reason : null,
-            HasContent = !message.IsDeferred, EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.StoredAt),
-            ExpiresAt = message.Key.Id.ExpiresAt,
+            HasContent = !message.IsDeferred && !message.IsForPredecessor,
+            EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.StoredAt), ExpiresAt = message.Key.Id.ExpiresAt,
         };
 
     /// <exception cref="MeshException">It is damaged, or the disk cannot be read at the moment.</exception>
     public TopicPayload GetContent(IncomingMessage message) => inbox.Read(message, out bool isDamaged)?.Content.Payload
-        ?? throw (isDamaged ? DurableOutbox.Damaged(message.Key.Id) : new(MeshErrors.Busy, "the disk cannot be read at the moment; try again"));
+        ?? throw (message.IsForPredecessor ? Encrypted(MeshErrors.BadContent, message)
+            : isDamaged ? DurableOutbox.Damaged(message.Key.Id)
+            : new(MeshErrors.Busy, "the disk cannot be read at the moment; try again"));
 
     /// <exception cref="MeshException">The id is not that of a failed message.</exception>
-    public Total Retry(RetryMessages command) => ForEach(command.MessageId, command.Query, message =>
+    public Total Retry(RetryMessages command)
     {
-        DurableId id = message.Key.Id;
-        long lifetime = command.Lifetime ?? Math.Max(id.Expires - id.Sequence, TimeSpan.MillisecondsPerHour);
-        Kept.Restore(message, context.Steady + Math.Min(lifetime, DurableId.MaxRetention));
-    });
+        IncomingMessage[] chosen = Choose(command.MessageId, command.Query);
+        if (command.MessageId is not null && chosen[0].IsForPredecessor)
+            throw Encrypted(MeshErrors.Conflict, chosen[0]);
+        chosen = Array.FindAll(chosen, message => !message.IsForPredecessor);
+        foreach (IncomingMessage message in chosen)
+        {
+            DurableId id = message.Key.Id;
+            long lifetime = command.Lifetime ?? Math.Max(id.Expires - id.Sequence, TimeSpan.MillisecondsPerHour);
+            Kept.Restore(message, context.Steady + Math.Min(lifetime, DurableId.MaxRetention));
+        }
+
+        return new(chosen.Length);
+    }
 
     /// <inheritdoc cref="Retry" />
-    public Total Purge(PurgeMessages command) => ForEach(command.MessageId, command.Query, inbox.Purge);
+    public Total Purge(PurgeMessages command)
+    {
+        IncomingMessage[] chosen = Choose(command.MessageId, command.Query);
+        Array.ForEach(chosen, inbox.Purge);
+        return new(chosen.Length);
+    }
 
     public IEnumerable<QueueDepth> Depths()
     {
@@ -72,15 +90,21 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     /// <summary>Describes the first sender of <see cref="Depths"/> that needs an operator; null if there is none.</summary>
     public string? WarningOf(IReadOnlyList<QueueDepth> depths) =>
         custody.FindUnreadable() is { } key
-            ? $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' cannot be delivered, because both machines have been removed and "
-                + $"only they can read them; export them at the sender if it still works, and then run `pigeon queue discard {key.From}` at an admin"
+            ? $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' are kept here, because both machines have been removed; they go "
+                + $"to the addressee's successor when it is online and has room, or `pigeon queue discard {key.From}` at an admin erases them"
         : depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed
             ? $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
                 + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`"
+        : Kept.All.Where(message => message.IsForPredecessor && IsOverdue(message.Key.From)).ToArray() is [var first, ..] encrypted
+            ? $"{encrypted.Length} durable messages, among them some from '{NameOf(first.Key.From)}', are encrypted for the machine that this one "
+                + $"has replaced, and their sender has not sent them again; {DecryptRemedy}, or purge them if its key is lost"
         : depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone
             ? $"{gone.Failed} durable messages from '{gone.Member}' have failed here, and their sender has not confirmed that it still has them; "
                 + "if it has lost them, see `pigeon queue list --incoming`, and retry or purge them"
         : null;
+
+    private static MeshException Encrypted(string code, IncomingMessage message) =>
+        new(code, $"message {message.Key.Id} is encrypted for the machine that this one has replaced; {DecryptRemedy}");
 
     private bool IsOverdue(PeerId sender) => context.Clock.Monotonic - Kept.SinceOf(sender) >= ConfirmationTime;
 
@@ -90,14 +114,9 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
         (state is null || state == (message.Failure?.State ?? QueueState.Waiting))
         && (!from.IsSingle || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
 
-    private Total ForEach(string? messageId, FailedQuery query, Action<IncomingMessage> change)
-    {
-        IncomingMessage[] chosen = messageId is null
-            ? [.. Kept.All.Where(message => Matches(message, query.From!.Value, query.State)
-                && (query.Topic is null || Topics.Matches(query.Topic, message.Topic))).Order(IncomingMessage.InOrder)]
-            : Find(messageId) is { Failure: not null } one ? [one]
-            : throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
-        Array.ForEach(chosen, change);
-        return new(chosen.Length);
-    }
+    private IncomingMessage[] Choose(string? messageId, FailedQuery query) => messageId is null
+        ? [.. Kept.All.Where(message => Matches(message, query.From!.Value, query.State)
+            && (query.Topic is null || (!message.IsForPredecessor && Topics.Matches(query.Topic, message.Topic)))).Order(IncomingMessage.InOrder)]
+        : Find(messageId) is { Failure: not null } one ? [one]
+        : throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
 }

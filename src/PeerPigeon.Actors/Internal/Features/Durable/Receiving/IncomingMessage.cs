@@ -56,6 +56,9 @@ internal sealed class IncomingMessage(long row, ItemKey key, string topic, int s
     /// <summary>Set while it is one of the <see cref="KeptMessages"/>.</summary>
     public Outcome? Failure { get; set; }
 
+    /// <summary>Whether it is one of the <see cref="PredecessorMessages"/>, whose topic cannot be read here.</summary>
+    public bool IsForPredecessor => Failure is not null && topic.Length == 0;
+
     /// <summary>Its content, during an attempt.</summary>
     public DeliveryItem? Item { get; set; }
 

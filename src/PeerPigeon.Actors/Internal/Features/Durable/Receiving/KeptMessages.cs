@@ -90,7 +90,7 @@ internal sealed class KeptMessages
         if (!_offered.TryPromote(key.From, out Dictionary<ulong, long>? streams) || streams.Count > MaxStreams)
             _offered.Set(key.From, streams = []);
         streams[key.Id.Origin.Replica] = Math.Max(streams.GetValueOrDefault(key.Id.Origin.Replica), key.Id.Origin.Number);
-        if (Find(key) is { } message && !HasOutcome(message) && deadline > _context.Steady)
+        if (Find(key) is { IsForPredecessor: false } message && !HasOutcome(message) && deadline > _context.Steady)
             Restore(message, deadline);
     }
 

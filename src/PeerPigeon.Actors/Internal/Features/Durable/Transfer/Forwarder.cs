@@ -100,6 +100,12 @@ internal sealed class Forwarder
             flow.OfferDeferred();
     }
 
+    public void OnRosterChanged() => ForEachFlow(flow =>
+    {
+        if (_context.IsRemoved(flow.Key.To))
+            flow.Review();
+    });
+
     public void OnSessionLost(PeerId member) =>
         Array.ForEach([.. _rounds.Values.Where(transfer => transfer.Target == member)], transfer => transfer.OnSessionLost());
 

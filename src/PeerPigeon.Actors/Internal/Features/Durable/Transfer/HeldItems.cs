@@ -25,11 +25,6 @@ internal sealed class HeldItems
         forwarder.Done += (item, _) => Remove(item as Held);
         forwarder.HandedOver += item => Remove(item as Held);
         forwarder.Damaged += item => Remove(item as Held);
-        context.Members.PresenceChanged += member =>
-        {
-            if (_bySender.ContainsKey(member) && context.Managed?.Roster.HasRevocations == true)
-                context.Clock.Next(DropObsolete);
-        };
     }
 
     public QueueQuota Quota { get; }
@@ -101,15 +96,12 @@ internal sealed class HeldItems
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
 
-    /// <summary>Drops discarded messages, and copies for a replaced machine once their sender is present and can send them again.</summary>
-    public void DropObsolete() => RemoveAll(key => _context.IsDiscarded(key.From)
-        || (_context.FindFormer(key.To) is { } former && (key.IsNotice || (former.IsReplaced && IsSenderBack(key.From)))));
+    /// <summary>Drops discarded messages, and notices for removed members.</summary>
+    public void DropObsolete() => RemoveAll(key => _context.IsDiscarded(key.From) || (key.IsNotice && _context.IsRemoved(key.To)));
 
     /// <summary>A message whose sender and addressee have both been removed, so that no member can read it; null if there is none.</summary>
     public ItemKey? FindUnreadable() => !_bySender.Keys.Any(sender => _context.IsRemoved(sender.Id)) ? null
         : _items.Values.FirstOrDefault(item => !item.Key.IsNotice && _context.IsRemoved(item.Key.From) && _context.IsRemoved(item.Key.To))?.Key;
-
-    private bool IsSenderBack(PeerId sender) => !_context.IsRemoved(sender) && _context.Members.IsPresent(sender);
 
     // Each removal may move a spilled item into memory.
     private void RemoveAll(Func<ItemKey, bool> matches)
@@ -234,10 +226,10 @@ internal sealed class HeldItems
             Expire(item);
     });
 
-    // This may be the last copy of a removed member's message, so it still goes to its addressee, which keeps it for an operator.
+    // This may be the last copy of a removed member's message, so it still goes to its addressee or a successor, which keeps it for an operator.
     private void Expire(Held item)
     {
-        if (item.Key.IsNotice || !_context.IsRemoved(item.Key.From) || _context.IsRemoved(item.Key.To))
+        if (item.Key.IsNotice || !_context.IsRemoved(item.Key.From))
         {
             Remove(item);
             return;

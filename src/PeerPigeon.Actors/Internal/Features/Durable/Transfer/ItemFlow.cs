@@ -20,6 +20,9 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     // The head start of an author that is present, so that the addressee gets each item once.
     private static readonly TimeSpan HandOverDelay = TimeSpan.FromSeconds(5);
 
+    // The same, for the successor of a replaced addressee. The author has to learn of the replacement first.
+    private static readonly TimeSpan ResendTime = TimeSpan.FromSeconds(30);
+
     private readonly SortedSet<QueueItem> _items = new(QueueItem.InOrder);
 
     // Own items that custodians have not been given: those that the addressee has not taken yet, and those that it has.
@@ -328,11 +331,9 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         if (IsEmpty || !HasDeposits)
             return;
 
-        // No custodian takes items for a removed member, and the former ones may have dropped theirs.
         if (context.IsRemoved(key.To))
         {
-            SetTransfers([]);
-            (_chosen, _isReplicating) = (null, false);
+            HandToSuccessor();
             return;
         }
 
@@ -360,6 +361,18 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             SetTransfers([.. _chosen!.Where(member => member != context.Self && context.Members.IsPresent(member))]);
     }
 
+    // No custodian takes items for a removed member. A sender sends its messages again when it returns, and is given a head start for that. The
+    // successor then needs only the copies of those that the sender has lost.
+    private void HandToSuccessor()
+    {
+        bool isSenderRemoved = context.IsRemoved(key.From);
+        PeerId? successor = IsOwn ? null : context.SuccessorFor(_items.Min!.Key);
+        _chosen = successor is { } id && id != context.Self && context.Members.IsPresent(id)
+            && (isSenderRemoved || context.Members.IsPresent(key.From)) ? [id] : null;
+        _isReplicating = false;
+        SetTransfers(_chosen ?? [], isSenderRemoved ? TimeSpan.Zero : ResendTime);
+    }
+
     // A leaf knows only its uplinks, so they keep what it has given them.
     private bool MustReplicate(PeerId[] best, bool isChanged) => _isReplicating ? isChanged
         : Array.IndexOf(best, context.Self) < 0 ? !context.Members.IsOwnLeaf(key.From)
@@ -385,7 +398,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             forwarder.OnDocumentsNeeded(key.To);
     }
 
-    private void SetTransfers(PeerId[] targets)
+    private void SetTransfers(PeerId[] targets, TimeSpan delay = default)
     {
         foreach (Transfer former in _custodians.Where(custodian => !targets.Contains(custodian.Target)).ToArray())
         {
@@ -397,7 +410,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             context.Members.Follow(new() { Id = target });
             _custodians.Add(new(context, forwarder, this, target));
-            _custodians[^1].Start(Deposits);
+            _custodians[^1].Start(Deposits, delay);
         }
     }
 }

@@ -6,11 +6,13 @@ namespace PeerPigeon.Actors;
 /// <param name="context">The shared components.</param>
 /// <param name="held">Takes items for other members.</param>
 /// <param name="inbox">Takes messages and cancellations for this peer.</param>
+/// <param name="predecessor">Takes messages for a machine that this one has replaced.</param>
 /// <param name="outbox">Takes receipts for this peer.</param>
 /// <param name="dispatcher">Takes the receipts of work that another worker may be able to read.</param>
 /// <param name="isBlocked">Whether the operator has blocked a member.</param>
 internal sealed class OfferIntake(
-    QueueContext context, HeldItems held, DurableInbox inbox, DurableOutbox outbox, WorkDispatcher dispatcher, Func<PeerId, bool> isBlocked)
+    QueueContext context, HeldItems held, DurableInbox inbox, PredecessorMessages predecessor, DurableOutbox outbox, WorkDispatcher dispatcher,
+    Func<PeerId, bool> isBlocked)
 {
     private readonly TwoGenerationDictionary<(PeerIdentity Member, FlowKey Flow), Round> _rounds = new(16_384);
 
@@ -58,6 +60,8 @@ internal sealed class OfferIntake(
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
     {
         long deadline = context.Steady + Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
+        if (predecessor.AreAddressedBy(offer.Key))
+            return predecessor.OnOffer(offer, deadline);
         if (!context.MayCarry(offer.Key))
             return OfferAnswer.Skipped;
         if (offer.Key.To != context.Self)
@@ -76,7 +80,8 @@ internal sealed class OfferIntake(
     }
 
     private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) =>
-        key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
+        key.To != context.Self
+            ? ((predecessor.AreAddressedBy(key) ? predecessor.IsStored(key) : held.IsStored(key)) ? OfferAnswer.Stored : OfferAnswer.Full, default)
         : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
         : inbox.Confirm(member, key, result, mayDefer);
 

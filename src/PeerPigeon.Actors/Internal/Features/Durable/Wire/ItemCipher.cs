@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// A body is: signature (may be empty), the author's public key, salt, ciphertext and tag. The tag proves the author to the other end, so the direct
 /// path needs no signature. The signature proves it to a custodian that gets the item from another custodian.
 /// </remarks>
-internal sealed class ItemCipher(MeshContext mesh, NetworkName network)
+internal sealed class ItemCipher(MeshContext mesh, NetworkName network, IPeerKey? ownKey = null)
 {
     private const int KeyBytes = 32, SaltBytes = 16, NonceBytes = 12, TagBytes = 16, MaxPublicKeyBytes = 512;
 
@@ -20,7 +20,7 @@ internal sealed class ItemCipher(MeshContext mesh, NetworkName network)
 
     private Random Random => field ??= mesh.Ports.NewRandom();
 
-    private IPeerKey Own => mesh.Ports.Key!;
+    private IPeerKey Own => ownKey ?? mesh.Ports.Key!;
 
     public static string PublicKeyOf(ReadOnlyMemory<byte> body) => Split(body).PublicKey;
 
