@@ -304,15 +304,15 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
     {
         TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");
         Admit("shop");
-        SellAndDie(till, count: 200);
+        SellAndDie(till, count: 2000);
         TestPeer successor = ReplaceOffice(deputy);
         List<int> sales = Serve(successor, "sales.*");
-        World.Links.LimitBandwidth(till.Id, 500, 500);
+        World.Links.LimitBandwidth(till.Id, 4000, 4000);
         till.Start();
         World.WaitUntil(() => WarningAt(successor) is not null, TimeSpan.FromMinutes(10));
-        Pass(1200);
+        Pass(600);
 
-        Assert.Equal(Enumerable.Range(0, 200), sales);
+        Assert.Equal(Enumerable.Range(0, 2000), sales);
         Assert.All([successor, deputy, till], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
     }
 

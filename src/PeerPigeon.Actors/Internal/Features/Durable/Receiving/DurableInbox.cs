@@ -12,20 +12,15 @@ internal sealed class DurableInbox
     // Blocked topics may fill this part of a quota. Their further messages wait at their senders.
     private const int BlockedDivisor = 4;
 
-    private const int MinBytesPerSecond = 8000;
-
     // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
     private const int ReserveBytes = 64 * 1024;
-
-    private static readonly TimeSpan SourceTimeout = TimeSpan.FromSeconds(5), GapTimeout = TimeSpan.FromMinutes(10);
 
     private readonly QueueContext _context;
     private readonly HeldItems _held;
     private readonly Receivers _receivers;
     private readonly HandledMessages _handled;
     private readonly IncomingTable _table;
-    private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
-    private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
+    private readonly MessageSources _sources;
 
     // Only a write shows whether a full disk has room again. Keeping the content saves its transfer for each attempt.
     private readonly TwoGenerationDictionary<ItemKey, ReadOnlyMemory<byte>> _refused = new(2);
@@ -34,7 +29,7 @@ internal sealed class DurableInbox
     {
         (_context, _held, _receivers, _handled) = (context, held, receivers, new(context, FinishHandled));
         _table = new(context, describe, sender => new(context, this, receivers, sender), Expire);
-        Kept = new(context, _table);
+        (Kept, _sources) = (new(context, _table), new(context, Knows));
         receivers.Changed += Kept.RestoreUnreadable;
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
@@ -124,7 +119,7 @@ internal sealed class DurableInbox
 
         // Only the sender knows which of its messages belong to a blocked topic, and can keep them off the line.
         bool isLeftToSender = known is null && !isDirect && sender?.Requests.Deferred > 0 && _context.Members.IsPresent(key.From);
-        if (isLeftToSender || !TryBecomeSource(member, key.From, size))
+        if (isLeftToSender || !_sources.TryBecomeSource(member, key.From, size))
             return OfferAnswer.Later;
         if (known is not null)
             sender!.Requests.OnWanted(known);
@@ -147,7 +142,7 @@ internal sealed class DurableInbox
             Outcome outcome = new(QueueState.Rejected, Cause: RejectionCause.NoState);
             SendReceipt(key, content.MessageId, ItemCipher.PublicKeyOf(body), outcome, deadline);
         }
-        else if (known is not null || isDirect || !HasGap(key, content.After))
+        else if (known is not null || isDirect || !_sources.HasGap(key, content.After))
         {
             byte[] copy = body.ToArray();
             Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null;
@@ -157,7 +152,7 @@ internal sealed class DurableInbox
                 AddContent(known, copy, onRefused);
             else
                 Add(key, content, defers ? null : copy, deadline, defers ? null : onRefused).Custodians = isDirect ? [] : [member];
-            _sources.Set(key.From, new(member, _context.Clock.Monotonic, Bytes: 0));
+            _sources.OnSupplied(member, key.From);
         }
 
         return Knows(key) ? OfferAnswer.Stored : OfferAnswer.Later;
@@ -451,7 +446,7 @@ internal sealed class DurableInbox
         }
 
         // The sender's clock decides when the sender is there to report it. Smaller differences are transit time.
-        if (message.IsDocument || Math.Abs(message.Deadline - deadline) > SourceTimeout.TotalMilliseconds)
+        if (message.IsDocument || Math.Abs(message.Deadline - deadline) > MessageSources.SourceTimeout.TotalMilliseconds)
         {
             (message.IsDocument, message.Deadline) = (false, deadline);
             _table.OnChanged(message);
@@ -462,41 +457,5 @@ internal sealed class DurableInbox
             Senders[member].Report(message);
     }
 
-    // One member at a time sends a sender's messages, because its custodians all notice at once that this peer is back.
-    private bool TryBecomeSource(PeerId member, PeerId sender, int bytes)
-    {
-        TimeSpan now = _context.Clock.Monotonic;
-        if (!_sources.TryGetValue(sender, out Source? source) || source.Member != member)
-        {
-            if (source?.Until > now && member != sender && _context.Members.IsPresent(source.Member))
-                return false;
-            source = new(member, now, Bytes: 0);
-        }
-
-        _sources.Set(sender, source with { Bytes = Math.Max(source.Bytes, bytes) });
-        return true;
-    }
-
-    // A custodian may lack an earlier message. If no member supplies it, losing the order is better than losing the later messages too.
-    private bool HasGap(ItemKey key, DurableId? after)
-    {
-        if (after is null || after.Expires <= _context.Now || Knows(key with { Id = after }))
-            return false;
-        if (!_gaps.TryGetValue(key, out TimeSpan since))
-            _gaps.Set(key, since = _context.Clock.Monotonic);
-        if (_context.Clock.Monotonic - since < GapTimeout)
-            return true;
-        _context.Warn(after, $"no member has supplied it while its sender {key.From} is away, so later messages go ahead");
-        return false;
-    }
-
     private void ForEachSender(Action<SenderInbox> then) => Array.ForEach([.. Senders.Values], then);
-
-    /// <summary>
-    /// The member that is transferring a sender's messages, when it began or last supplied one, and the largest that it has offered since.
-    /// </summary>
-    private sealed record Source(PeerId Member, TimeSpan Since, int Bytes)
-    {
-        public TimeSpan Until => Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
-    }
 }

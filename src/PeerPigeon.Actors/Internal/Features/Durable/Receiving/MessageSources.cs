@@ -1,0 +1,56 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Decides from which member the inbox takes a sender's messages: the sender itself, or one of its custodians.</summary>
+/// <param name="context">The shared components.</param>
+/// <param name="isKnown">Whether a message is in the inbox, or has been there.</param>
+internal sealed class MessageSources(QueueContext context, Func<ItemKey, bool> isKnown)
+{
+    public static readonly TimeSpan SourceTimeout = TimeSpan.FromSeconds(5);
+
+    private const int MinBytesPerSecond = 8000;
+
+    private static readonly TimeSpan GapTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly TwoGenerationDictionary<PeerIdentity, Source> _sources = new(4096);
+    private readonly TwoGenerationDictionary<ItemKey, TimeSpan> _gaps = new(4096);
+
+    /// <summary>One member at a time sends a sender's messages, because its custodians all notice at once that this peer is back.</summary>
+    public bool TryBecomeSource(PeerId member, PeerId sender, int bytes)
+    {
+        TimeSpan now = context.Clock.Monotonic;
+        if (!_sources.TryGetValue(sender, out Source? source) || source.Member != member)
+        {
+            if (source?.Until > now && member != sender && context.Members.IsPresent(source.Member))
+                return false;
+            source = new(member, now, Bytes: 0);
+        }
+
+        _sources.Set(sender, source with { Bytes = Math.Max(source.Bytes, bytes) });
+        return true;
+    }
+
+    public void OnSupplied(PeerId member, PeerId sender) => _sources.Set(sender, new(member, context.Clock.Monotonic, Bytes: 0));
+
+    /// <summary>Whether a custodian's message must wait for an earlier one. If no member supplies that, the later ones go ahead.</summary>
+    public bool HasGap(ItemKey key, DurableId? after)
+    {
+        if (after is null || after.Expires <= context.Now || isKnown(key with { Id = after }))
+            return false;
+        if (!_gaps.TryGetValue(key, out TimeSpan since))
+            _gaps.Set(key, since = context.Clock.Monotonic);
+        if (context.Clock.Monotonic - since < GapTimeout)
+            return true;
+        context.Warn(after, $"no member has supplied it while its sender {key.From} is away, so later messages go ahead");
+        return false;
+    }
+
+    /// <summary>
+    /// The member that is transferring a sender's messages, when it began or last supplied one, and the largest that it has offered since.
+    /// </summary>
+    private sealed record Source(PeerId Member, TimeSpan Since, int Bytes)
+    {
+        public TimeSpan Until => Since + SourceTimeout + TimeSpan.FromSeconds((double)Math.Min(Bytes, SessionMessage.MaxBytes) / MinBytesPerSecond);
+    }
+}
