@@ -100,7 +100,7 @@ def replace_both_ends(office: JsonPeer, shop: JsonPeer) -> None:
     until(lambda: "encrypted" in pigeon("queue", "list", "--incoming", "--json", at=desk), "the successor does not get the copy")
     expect("a mistyped directory", "has no peer.json" in pigeon("queue", "decrypt", f"{root}/deks", at=desk, status=2), True)
     expect("another key", "has not replaced" in pigeon("queue", "decrypt", f"{root}/shop", at=desk, status=1), True)
-    expect("the result", pigeon("queue", "decrypt", f"{root}/desk", at=desk), "1 message decrypted\n")
+    expect("the result", "1 message decrypted" in pigeon("queue", "decrypt", f"{root}/desk", at=desk), True)
     desk.expect_received("sales", ["orphaned"])
     desk.kill()
     pigeon("remove", "desk", at=office)

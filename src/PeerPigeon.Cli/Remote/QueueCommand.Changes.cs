@@ -214,6 +214,7 @@ internal static partial class QueueCommand
             env.WriteEvent("decrypted", ("count", count));
         else
             env.Out.WriteLine($"{Counted.Of(count, "message")} decrypted");
+        env.Error.WriteLine("pigeon queue decrypt: keep the directory, because members that are offline may have further messages for its key");
     }
 
     private static (string[] Ids, JObject Selection) ReadFailed(string verb, ParseResult parsed, Option<string?> stateOption, JObject? lifetime)

@@ -239,6 +239,7 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
         QueuedMessage first = World.Run(() => queue.ListAsync(new() { From = To.Name("till") }))[0];
         Fails(MeshErrors.Conflict, () => World.Run(() => queue.RetryAsync(first.MessageId)));
         Assert.Equal(0, World.Run(() => queue.RetryAllAsync(new() { From = To.All })));
+        Assert.Equal(0, World.Run(() => queue.PurgeFailedAsync(new() { From = To.All })));
         Fails(MeshErrors.Conflict, () => World.Run(() => queue.DecryptAsync(shop.Key!)));
 
         Assert.Equal(40, World.Run(() => queue.DecryptAsync(Office.Key!)));
@@ -246,6 +247,50 @@ public sealed class ReplacementTests() : ManagedSpec("peerpigeon.storage.queue-w
 
         Assert.Equal(Enumerable.Range(0, 40), sales.Select(sale => sale.Value));
         Assert.All(sales, sale => Assert.Equal("till", sale.FromName));
+        Assert.All([successor, deputy, shop], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Custodians_keep_their_copies_until_a_successor_has_handled_them(bool decryptsFirst)
+    {
+        TestPeer deputy = Admit("deputy", "admin"), shop = Admit("shop");
+        SellAndDie(Admit("till"), count: 3);
+        TestPeer first = ReplaceOffice(deputy);
+        Pass(120);
+        Assert.Contains("3 durable messages", WarningAt(first), StringComparison.Ordinal);
+        if (decryptsFirst)
+            World.Run(() => first.Mesh.Queue.DecryptAsync(Office.Key!));
+        Pass(60);
+        first.Crash();
+
+        TestPeer second = ReplaceOffice(deputy);
+        List<int> sales = Serve(second, "sales.*");
+        Pass(60);
+        World.Run(() => second.Mesh.Queue.DecryptAsync(Office.Key!));
+        Pass(60);
+
+        Assert.Equal([0, 1, 2], sales);
+        Assert.All([second, deputy, shop], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
+    }
+
+    [Fact]
+    public void Copies_whose_key_is_lost_can_be_purged_by_their_ids()
+    {
+        TestPeer deputy = Admit("deputy", "admin"), shop = Admit("shop");
+        SellAndDie(Admit("till"), count: 3);
+        Remove(Office, deputy);
+        TestPeer successor = Redeem(World.Run(() => deputy.Mesh.Roster.InviteAsync("office", ["admin"])));
+        AwaitAdmission(successor);
+        Pass(60);
+
+        IReadOnlyList<QueuedMessage> copies = World.Run(() => successor.Mesh.Queue.ListAsync(new() { From = To.All }));
+        Assert.Equal([QueueState.Waiting, QueueState.Waiting, QueueState.Waiting], copies.Select(copy => copy.State));
+        foreach (QueuedMessage copy in copies)
+            World.Run(() => successor.Mesh.Queue.PurgeAsync(copy.MessageId));
+        Pass(1200);
+
         Assert.All([successor, deputy, shop], peer => Assert.Equal((null, 0), (WarningAt(peer), peer.State!.Disk.QueueBodies)));
     }
 

@@ -116,13 +116,14 @@ internal sealed class QueueContext
     /// <summary>Null unless it is another member that has been removed.</summary>
     public FormerMember? FindFormer(PeerId member) => member == Self ? null : Managed?.Roster.Former.Find(member);
 
-    /// <summary>The member that has the name of a replaced machine; null if there is none.</summary>
-    public PeerId? SuccessorOf(PeerId machine) => FindFormer(machine) is { } former ? Managed!.Roster.Former.SuccessorOf(former)?.Id : null;
+    /// <summary>The member that has the name of a removed machine now; null if there is none, or more than one.</summary>
+    public PeerId? SuccessorOf(PeerId machine) =>
+        FindFormer(machine) is { } former && Managed!.Roster.Named(former.Name).ToArray() is [var only] ? only.Id : null;
 
-    /// <summary>The member that takes over the copies of a message for a replaced machine; null for any other item.</summary>
-    public PeerId? SuccessorFor(ItemKey key) => SuccessorOf(key.To) is { } successor && MayCarry(key with { To = successor }) && !key.IsNotice
-        ? successor
-        : null;
+    /// <summary>The removed machines that had a member's name.</summary>
+    public IEnumerable<PeerId> PredecessorsOf(PeerId member) => Managed?.Roster is { HasRevocations: true } roster && roster.Find(member) is { } entry
+        ? roster.Former.Named(entry.Name).Select(former => former.Id).Where(id => SuccessorOf(id) == member)
+        : [];
 
     /// <summary>Warns once if a member that has been given a message with a time limit is too old to enforce it.</summary>
     public void CheckTimeLimits(PeerId member)

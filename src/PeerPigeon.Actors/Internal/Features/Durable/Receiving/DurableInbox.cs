@@ -20,7 +20,6 @@ internal sealed class DurableInbox
     private readonly Receivers _receivers;
     private readonly HandledMessages _handled;
     private readonly IncomingTable _table;
-    private readonly MessageSources _sources;
 
     // Only a write shows whether a full disk has room again. Keeping the content saves its transfer for each attempt.
     private readonly TwoGenerationDictionary<ItemKey, ReadOnlyMemory<byte>> _refused = new(2);
@@ -29,7 +28,7 @@ internal sealed class DurableInbox
     {
         (_context, _held, _receivers, _handled) = (context, held, receivers, new(context, FinishHandled));
         _table = new(context, describe, sender => new(context, this, receivers, sender), Expire);
-        (Kept, _sources) = (new(context, _table), new(context, Knows));
+        (Kept, Sources) = (new(context, _table), new(context, Knows));
         receivers.Changed += Kept.RestoreUnreadable;
         receivers.Changed += () => ForEachSender(sender => sender.OnReceiversChanged());
         receivers.Slots.LongRunsChanged += () => ForEachSender(sender => sender.OnReceiversChanged());
@@ -48,6 +47,8 @@ internal sealed class DurableInbox
     public DepthCounter Depths => _table.Depths;
 
     public KeptMessages Kept { get; }
+
+    public MessageSources Sources { get; }
 
     public IReadOnlyDictionary<PeerIdentity, SenderInbox> Senders => _table.Senders;
 
@@ -119,7 +120,7 @@ internal sealed class DurableInbox
 
         // Only the sender knows which of its messages belong to a blocked topic, and can keep them off the line.
         bool isLeftToSender = known is null && !isDirect && sender?.Requests.Deferred > 0 && _context.Members.IsPresent(key.From);
-        if (isLeftToSender || !_sources.TryBecomeSource(member, key.From, size))
+        if (isLeftToSender || !Sources.TryBecomeSource(member, key.From, size))
             return OfferAnswer.Later;
         if (known is not null)
             sender!.Requests.OnWanted(known);
@@ -142,7 +143,7 @@ internal sealed class DurableInbox
             Outcome outcome = new(QueueState.Rejected, Cause: RejectionCause.NoState);
             SendReceipt(key, content.MessageId, ItemCipher.PublicKeyOf(body), outcome, deadline);
         }
-        else if (known is not null || isDirect || !_sources.HasGap(key, content.After))
+        else if (known is not null || isDirect || !Sources.HasGap(key, content.After))
         {
             byte[] copy = body.ToArray();
             Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null;
@@ -150,9 +151,9 @@ internal sealed class DurableInbox
                 && _table.DeferredQuota.Allows(key.From, key.To, QueueQuota.Overhead);
             if (known is not null)
                 AddContent(known, copy, onRefused);
-            else
-                Add(key, content, defers ? null : copy, deadline, defers ? null : onRefused).Custodians = isDirect ? [] : [member];
-            _sources.OnSupplied(member, key.From);
+            else if (Add(key, content, defers ? null : copy, deadline, defers ? null : onRefused) is var added && !isDirect)
+                AddCustodian(added, member);
+            Sources.OnSupplied(member, key.From);
         }
 
         return Knows(key) ? OfferAnswer.Stored : OfferAnswer.Later;
@@ -182,6 +183,16 @@ internal sealed class DurableInbox
     /// <summary>Replaces one of the <see cref="PredecessorMessages"/>. It may be the last copy, so a full disk only delays the change.</summary>
     public void AddDecrypted(ItemKey key, MessageContent content, byte[] body) =>
         Store(key, content, body, ExpiryOf(key) - _context.ClockStep, onRefused: null, mayBeRefused: false);
+
+    /// <summary>Remembers a custodian of a waiting or a kept message, to tell it the outcome.</summary>
+    public void AddCustodian(IncomingMessage message, PeerId custodian)
+    {
+        if (message.Custodians.Length >= IncomingMessage.MaxCustodians || message.Custodians.Contains(custodian))
+            return;
+        message.Custodians = message.Custodians.Add(custodian);
+        if (message.IsSpilled && !message.IsRemoved)
+            _table.OnChanged(message);
+    }
 
     public void OnCancellation(ItemKey cancellation)
     {
@@ -308,7 +319,7 @@ internal sealed class DurableInbox
     /// <summary>Erases a kept message for the operator. The outcome keeps custodians from delivering it again.</summary>
     public void Purge(IncomingMessage kept)
     {
-        Kept.Delete(kept);
+        Kept.End(kept);
         if (!kept.IsForPredecessor)      // its sender may still send it
             Announce(kept.Key, kept.Failure!.State, kept.Deadline, kept.Custodians);
     }
@@ -392,7 +403,11 @@ internal sealed class DurableInbox
             onRefused?.Invoke();
         });
         if (Kept.Find(key) is { IsForPredecessor: true } copy)
+        {
+            message.Custodians = copy.Custodians;
             Kept.Delete(copy);
+        }
+
         _context.Journal.AfterCommit(() => _table.SpillIfBeyondWindow(message));
         return message;
     }
@@ -436,12 +451,7 @@ internal sealed class DurableInbox
     {
         if (member != message.Key.From)
         {
-            if (message.Custodians.Length < IncomingMessage.MaxCustodians && !message.Custodians.Contains(member))
-            {
-                message.Custodians = message.Custodians.Add(member);
-                _table.OnChanged(message);
-            }
-
+            AddCustodian(message, member);
             return;
         }
 

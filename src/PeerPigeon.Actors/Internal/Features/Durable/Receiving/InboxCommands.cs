@@ -37,7 +37,7 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     }
 
     public QueuedMessage Describe(IncomingMessage message) =>
-        new(message.Key.Id.ToString(), NameOf(context.Self), message.Topic, message.Failure?.State ?? QueueState.Waiting)
+        new(message.Key.Id.ToString(), NameOf(context.Self), message.Topic, StateOf(message))
         {
             To = context.Self, From = message.Key.From, Sender = NameOf(message.Key.From), Attempts = message.Attempts, Bytes = message.Size,
             Reason = message.Failure is not { } failure ? "its sender is no longer a member" : failure.Reason.Length > 0 ? failure.Reason : null,
@@ -57,7 +57,6 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
         IncomingMessage[] chosen = Choose(command.MessageId, command.Query);
         if (command.MessageId is not null && chosen[0].IsForPredecessor)
             throw Encrypted(MeshErrors.Conflict, chosen[0]);
-        chosen = Array.FindAll(chosen, message => !message.IsForPredecessor);
         foreach (IncomingMessage message in chosen)
         {
             DurableId id = message.Key.Id;
@@ -91,17 +90,20 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     public string? WarningOf(IReadOnlyList<QueueDepth> depths) =>
         custody.FindUnreadable() is { } key
             ? $"durable messages from '{NameOf(key.From)}' to '{NameOf(key.To)}' are kept here, because both machines have been removed; they go "
-                + $"to the addressee's successor when it is online and has room, or `pigeon queue discard {key.From}` at an admin erases them"
+                + $"to the next member with the addressee's name, unless `pigeon queue discard {key.From}` at an admin erases them"
         : depths.FirstOrDefault(depth => depth.Waiting > 0 && context.Managed!.Roster.RemovalOf(depth.Id!.Value) is not null) is { } removed
             ? $"{removed.Waiting} durable messages of the removed member '{removed.Member}' are held here; at an admin, run "
                 + $"`pigeon queue release {removed.Id}` or `pigeon queue discard {removed.Id}`"
         : Kept.All.Where(message => message.IsForPredecessor && IsOverdue(message.Key.From)).ToArray() is [var first, ..] encrypted
             ? $"{encrypted.Length} durable messages, among them some from '{NameOf(first.Key.From)}', are encrypted for the machine that this one "
-                + $"has replaced, and their sender has not sent them again; {DecryptRemedy}, or purge them if its key is lost"
+                + $"has replaced, and their sender has not sent them again; if it cannot, {DecryptRemedy}"
         : depths.FirstOrDefault(depth => depth.Failed > 0 && IsOverdue(depth.Id!.Value)) is { } gone
             ? $"{gone.Failed} durable messages from '{gone.Member}' have failed here, and their sender has not confirmed that it still has them; "
                 + "if it has lost them, see `pigeon queue list --incoming`, and retry or purge them"
         : null;
+
+    private static QueueState StateOf(IncomingMessage message) =>
+        message is { Failure: { } failure, IsForPredecessor: false } ? failure.State : QueueState.Waiting;
 
     private static MeshException Encrypted(string code, IncomingMessage message) =>
         new(code, $"message {message.Key.Id} is encrypted for the machine that this one has replaced; {DecryptRemedy}");
@@ -111,12 +113,12 @@ internal sealed class InboxCommands(QueueContext context, DurableInbox inbox, He
     private string NameOf(PeerId member) => context.Members.NameOf(member) ?? member.ToString();
 
     private bool Matches(IncomingMessage message, To from, QueueState? state) =>
-        (state is null || state == (message.Failure?.State ?? QueueState.Waiting))
+        (state is null || state == StateOf(message))
         && (!from.IsSingle || from.Matches(message.Key.From, NameOf(message.Key.From), MemberProfile.NoTags));
 
     private IncomingMessage[] Choose(string? messageId, FailedQuery query) => messageId is null
-        ? [.. Kept.All.Where(message => Matches(message, query.From!.Value, query.State)
-            && (query.Topic is null || (!message.IsForPredecessor && Topics.Matches(query.Topic, message.Topic)))).Order(IncomingMessage.InOrder)]
+        ? [.. Kept.All.Where(message => !message.IsForPredecessor && Matches(message, query.From!.Value, query.State)
+            && (query.Topic is null || Topics.Matches(query.Topic, message.Topic))).Order(IncomingMessage.InOrder)]
         : Find(messageId) is { Failure: not null } one ? [one]
         : throw new MeshException(MeshErrors.Conflict, $"message {messageId} has not failed, but is held; an admin can release or discard it");
 }

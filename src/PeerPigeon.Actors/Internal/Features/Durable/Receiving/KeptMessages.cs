@@ -117,7 +117,7 @@ internal sealed class KeptMessages
         if (!_senders.TryGetValue(member, out Sender? sender))
             return;
         foreach (IncomingMessage message in ids.Select(sender.Messages.GetValueOrDefault).OfType<IncomingMessage>())
-            Delete(message);
+            End(message);
         if (sender is { Unasked.Count: > 0, Messages.Count: > 0 })
             Ask(sender);
     }
@@ -148,6 +148,14 @@ internal sealed class KeptMessages
     {
         Forget(message);
         _context.Journal.Delete(message.Row, hasBody: true);
+    }
+
+    /// <summary>Erases a message that nobody waits for any more. A predecessor's has no outcome here that would release its copies.</summary>
+    public void End(IncomingMessage message)
+    {
+        Delete(message);
+        foreach (PeerId custodian in message.Custodians.Where(custodian => message.IsForPredecessor && _context.Members.IsPresent(custodian)))
+            _context.Send(custodian, new QueuePacket.Release(message.Key));
     }
 
     public void DeleteAllOf(PeerId sender) => Array.ForEach([.. Of(sender)], Delete);

@@ -3,10 +3,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Takes over the copies that custodians hold for a machine that this one has replaced, and decrypts them with that machine's key.</summary>
+/// <summary>Stores the copies that custodians hold for a machine that this one has replaced, and decrypts them with that machine's key.</summary>
 /// <remarks>
 /// They wait among the <see cref="KeptMessages"/>. Usually their sender sends them again or confirms their outcome, which erases them. If it has
-/// been removed or has lost them, only the old key can read them.
+/// been removed or has lost them, only the old key can read them. The custodians keep theirs until the message has an outcome, as for any addressee.
 /// </remarks>
 internal sealed class PredecessorMessages(QueueContext context, DurableInbox inbox)
 {
@@ -17,14 +17,21 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
 
     private const int BytesPerCall = 4 << 20;
 
-    public bool AreAddressedBy(ItemKey key) => context.SuccessorFor(key) == context.Self;
+    public bool Includes(ItemKey key) =>
+        !key.IsNotice && context.SuccessorOf(key.To) == context.Self && context.MayCarry(key with { To = context.Self });
 
-    public OfferAnswer OnOffer(QueuePacket.Offer offer, long deadline)
+    public OfferAnswer OnOffer(PeerId custodian, QueuePacket.Offer offer, long deadline)
     {
-        if (IsStored(offer.Key))
-            return OfferAnswer.Stored;
         ItemKey key = offer.Key with { To = context.Self };
+        if (custodian == key.From)
+            return OfferAnswer.Skipped;
+        if ((inbox.Find(key) ?? inbox.Kept.Find(key)) is { } known)
+            inbox.AddCustodian(known, custodian);
+        if (Confirm(key).Answer != OfferAnswer.Full)
+            return OfferAnswer.Stored;
         int size = offer.Body.IsEmpty ? offer.Size : offer.Body.Length + QueueQuota.Overhead;
+        if (!inbox.Sources.TryBecomeSource(custodian, key.From, size))
+            return OfferAnswer.Later;
         if (!context.Mesh.HasState || !inbox.Quota.Allows(key.From, key.To, size)
             || (inbox.Kept.Senders.Any() && inbox.Quota.Exceeds(QuotaDivisor, key.From, key.To, size)))
             return OfferAnswer.Full;
@@ -34,7 +41,7 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
             return OfferAnswer.Full;
         IncomingMessage copy = new(context.Journal.NewRow(), key, topic: "", size)
         {
-            StoredAt = context.Now, Deadline = deadline, Failure = new(QueueState.Dead, Reason: Reason),
+            StoredAt = context.Now, Deadline = deadline, Custodians = [custodian], Failure = new(QueueState.Dead, Reason: Reason),
         };
         inbox.Kept.Load(copy);
         context.Journal.Add(copy, offer.Body.ToArray(), _ =>
@@ -42,11 +49,18 @@ internal sealed class PredecessorMessages(QueueContext context, DurableInbox inb
             if (inbox.Kept.Find(key) == copy)
                 inbox.Kept.Delete(copy);
         });
+        inbox.Sources.OnSupplied(custodian, key.From);
         return OfferAnswer.Stored;
     }
 
-    /// <summary>Whether a copy is here, or the message itself is or has been.</summary>
-    public bool IsStored(ItemKey key) => inbox.Kept.Find(key with { To = context.Self }) is not null || inbox.Knows(key with { To = context.Self });
+    /// <summary>The answer to an offer, once its commit has ended.</summary>
+    public (OfferAnswer Answer, QueueState State) Confirm(ItemKey offered)
+    {
+        ItemKey key = offered with { To = context.Self };
+        return inbox.OutcomeOf(key) is not QueueState.Waiting and var outcome ? (OfferAnswer.Done, outcome)
+            : (inbox.Find(key) ?? inbox.Kept.Find(key)) is null ? (OfferAnswer.Full, default)
+            : (OfferAnswer.Stored, default);
+    }
 
     /// <summary>Moves the first copies that a key can read into the inbox. Call it again until it returns 0.</summary>
     /// <exception cref="MeshException">The key is not that of a machine that this one has replaced.</exception>

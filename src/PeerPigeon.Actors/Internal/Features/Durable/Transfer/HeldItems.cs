@@ -90,8 +90,11 @@ internal sealed class HeldItems
 
     public void OnRelease(PeerId member, ItemKey key)
     {
-        if (key.From != _context.Self && (member == key.From || member == key.To))
-            Remove(Find(key));
+        if (key.From == _context.Self || (member != key.From && member != key.To))
+            return;
+        Remove(Find(key));
+        foreach (PeerId predecessor in _context.PredecessorsOf(key.To))
+            Remove(Find(key with { To = predecessor }));
     }
 
     public void DropFrom(PeerId sender) => RemoveAll(key => key.From == sender);
@@ -99,9 +102,10 @@ internal sealed class HeldItems
     /// <summary>Drops discarded messages, and notices for removed members.</summary>
     public void DropObsolete() => RemoveAll(key => _context.IsDiscarded(key.From) || (key.IsNotice && _context.IsRemoved(key.To)));
 
-    /// <summary>A message whose sender and addressee have both been removed, so that no member can read it; null if there is none.</summary>
+    /// <summary>A message whose sender and addressee have both been removed, and that no successor takes; null if there is none.</summary>
     public ItemKey? FindUnreadable() => !_bySender.Keys.Any(sender => _context.IsRemoved(sender.Id)) ? null
-        : _items.Values.FirstOrDefault(item => !item.Key.IsNotice && _context.IsRemoved(item.Key.From) && _context.IsRemoved(item.Key.To))?.Key;
+        : _items.Values.Select(item => item.Key).FirstOrDefault(
+            key => !key.IsNotice && _context.IsRemoved(key.From) && _context.IsRemoved(key.To) && _context.SuccessorOf(key.To) is null);
 
     // Each removal may move a spilled item into memory.
     private void RemoveAll(Func<ItemKey, bool> matches)

@@ -20,9 +20,6 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     // The head start of an author that is present, so that the addressee gets each item once.
     private static readonly TimeSpan HandOverDelay = TimeSpan.FromSeconds(5);
 
-    // The same, for the successor of a replaced addressee. The author has to learn of the replacement first.
-    private static readonly TimeSpan ResendTime = TimeSpan.FromSeconds(30);
-
     private readonly SortedSet<QueueItem> _items = new(QueueItem.InOrder);
 
     // Own items that custodians have not been given: those that the addressee has not taken yet, and those that it has.
@@ -63,6 +60,9 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         : _direct?.TakingUntil + TakeTimeout - Now ?? TimeSpan.Zero;
 
     private bool IsOwn => key.From == context.Self;
+
+    // The author encrypts its messages again for the successor of a removed machine. A custodian can only pass its copies on as they are.
+    private PeerId Addressee => !IsOwn && !key.IsNotices && context.SuccessorOf(key.To) is { } next && next != context.Self ? next : key.To;
 
     private bool SharesTail => !IsOwn || _depositsTail;
 
@@ -171,7 +171,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
 
     public void OnPresence(PeerId member)
     {
-        if (member == key.To)
+        if (member == key.To || member == _direct?.Target)
         {
             StopDirect();
         }
@@ -189,16 +189,18 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>Starts and stops transfers after a change of the members.</summary>
     public void Review()
     {
-        context.Members.Follow(new() { Id = key.To });
-        if (!context.Members.IsPresent(key.To))
+        PeerId addressee = Addressee;
+        context.Members.Follow(new() { Id = addressee });
+        if (!context.Members.IsPresent(addressee))
         {
             StopDirect();
         }
-        else if (_direct is null)
+        else if (_direct?.Target != addressee)
         {
+            StopDirect();
             _untaken.UnionWith(_taken);      // it may have lost them
             _taken.Clear();
-            _direct = new(context, forwarder, this, key.To);
+            _direct = new(context, forwarder, this, addressee) { IsDirect = true };
             _direct.Start(_items, IsOwn || key.IsNotices || !context.Members.IsPresent(key.From) ? TimeSpan.Zero : HandOverDelay);
         }
 
@@ -243,7 +245,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             _avoided.Add(transfer.Target);
             ReviewCustodians(isUrgent: true);
         }
-        else if (transfer.IsDirect && !context.Members.IsPresent(key.To))
+        else if (transfer.IsDirect && !context.Members.IsPresent(transfer.Target))
         {
             Review();
         }
@@ -331,9 +333,11 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         if (IsEmpty || !HasDeposits)
             return;
 
+        // No custodian takes items for a removed member.
         if (context.IsRemoved(key.To))
         {
-            HandToSuccessor();
+            SetTransfers([]);
+            (_chosen, _isReplicating) = (null, false);
             return;
         }
 
@@ -361,18 +365,6 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             SetTransfers([.. _chosen!.Where(member => member != context.Self && context.Members.IsPresent(member))]);
     }
 
-    // No custodian takes items for a removed member. A sender sends its messages again when it returns, and is given a head start for that. The
-    // successor then needs only the copies of those that the sender has lost.
-    private void HandToSuccessor()
-    {
-        bool isSenderRemoved = context.IsRemoved(key.From);
-        PeerId? successor = IsOwn ? null : context.SuccessorFor(_items.Min!.Key);
-        _chosen = successor is { } id && id != context.Self && context.Members.IsPresent(id)
-            && (isSenderRemoved || context.Members.IsPresent(key.From)) ? [id] : null;
-        _isReplicating = false;
-        SetTransfers(_chosen ?? [], isSenderRemoved ? TimeSpan.Zero : ResendTime);
-    }
-
     // A leaf knows only its uplinks, so they keep what it has given them.
     private bool MustReplicate(PeerId[] best, bool isChanged) => _isReplicating ? isChanged
         : Array.IndexOf(best, context.Self) < 0 ? !context.Members.IsOwnLeaf(key.From)
@@ -398,7 +390,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
             forwarder.OnDocumentsNeeded(key.To);
     }
 
-    private void SetTransfers(PeerId[] targets, TimeSpan delay = default)
+    private void SetTransfers(PeerId[] targets)
     {
         foreach (Transfer former in _custodians.Where(custodian => !targets.Contains(custodian.Target)).ToArray())
         {
@@ -410,7 +402,7 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
         {
             context.Members.Follow(new() { Id = target });
             _custodians.Add(new(context, forwarder, this, target));
-            _custodians[^1].Start(Deposits, delay);
+            _custodians[^1].Start(Deposits);
         }
     }
 }

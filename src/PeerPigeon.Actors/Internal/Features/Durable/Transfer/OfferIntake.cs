@@ -60,8 +60,8 @@ internal sealed class OfferIntake(
     private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, TimeSpan age)
     {
         long deadline = context.Steady + Math.Min((long)(offer.TimeLeft - age).TotalMilliseconds, DurableId.MaxRetention);
-        if (predecessor.AreAddressedBy(offer.Key))
-            return predecessor.OnOffer(offer, deadline);
+        if (predecessor.Includes(offer.Key))
+            return predecessor.OnOffer(member, offer, deadline);
         if (!context.MayCarry(offer.Key))
             return OfferAnswer.Skipped;
         if (offer.Key.To != context.Self)
@@ -80,8 +80,8 @@ internal sealed class OfferIntake(
     }
 
     private (OfferAnswer, QueueState) Confirm(PeerId member, ItemKey key, OfferAnswer result, bool mayDefer) =>
-        key.To != context.Self
-            ? ((predecessor.AreAddressedBy(key) ? predecessor.IsStored(key) : held.IsStored(key)) ? OfferAnswer.Stored : OfferAnswer.Full, default)
+        predecessor.Includes(key) ? predecessor.Confirm(key)
+        : key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
         : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
         : inbox.Confirm(member, key, result, mayDefer);
 

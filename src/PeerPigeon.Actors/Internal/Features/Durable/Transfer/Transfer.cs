@@ -32,7 +32,8 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     public PeerId Target => target;
 
-    public bool IsDirect => target == flow.Key.To;
+    /// <summary>Whether the member is the addressee or its successor, and not a custodian.</summary>
+    public bool IsDirect { get; init; }
 
     public bool IsComplete => _missing.Count == 0;
 
