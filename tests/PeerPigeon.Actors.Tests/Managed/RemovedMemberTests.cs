@@ -119,6 +119,23 @@ public sealed class RemovedMemberTests : ManagedSpec
     }
 
     [Fact]
+    public void Leaf_is_listed_whenever_a_short_partition_begins_during_its_handshake()
+    {
+        (TestPeer server, _) = AddServerWithLeaves();
+        foreach (int milliseconds in Enumerable.Range(0, 20).Select(step => 5 * step))
+        {
+            TestPeer leaf = Redeem(Invite($"late-{milliseconds}"), mesh => mesh.NodeType = NodeType.Leaf);
+            AwaitAdmission(leaf);
+            Pass(milliseconds / 1000.0);
+            using (World.Partition(leaf))
+                Pass(10);
+            Pass(120);
+
+            Assert.Contains(server.Mesh.GetMembers().Members, member => member.PeerId == leaf.Id);
+        }
+    }
+
+    [Fact]
     public void Admin_sees_a_cloned_machine_but_not_one_that_only_restarts()
     {
         TestPeer shop = Admit("shop");

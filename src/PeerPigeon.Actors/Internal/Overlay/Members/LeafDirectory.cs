@@ -5,7 +5,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The member list of a leaf. It registers the members that it needs with one of its uplinks, which keeps them current.</summary>
 internal sealed class LeafDirectory(
-    MembersSettings settings, MemberList members, MemberLinks links, OwnPresence own, DirectoryProgress progress, IActorClock clock)
+    MeshContext mesh, MemberList members, MemberLinks links, OwnPresence own, DirectoryProgress progress, IActorClock clock)
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(15), MaxRetry = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan FailoverAfter = TimeSpan.FromSeconds(2);
@@ -28,7 +28,7 @@ internal sealed class LeafDirectory(
     public void OnLinkUp(MemberLink link)
     {
         // A restarted server has not seen this peer's announcement.
-        clock.Once(link, settings.Gather, () => Announce(link));
+        clock.Once(link, mesh.Settings.Members.Gather, () => Announce(link));
         if (_source is null)
             Switch(link);
     }
@@ -121,7 +121,14 @@ internal sealed class LeafDirectory(
             if (_source.ReceivedAt < sentAt && links.With(LinkRole.Uplink).FirstOrDefault(link => !link.HasInterest) is { } spare)
                 Switch(spare);
             else
-                clock.Once(this, retry - FailoverAfter, () => Send(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
+                clock.Once(this, retry - FailoverAfter, () => Repeat(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
         });
+    }
+
+    // An uplink that has missed the hello ignores everything about members.
+    private void Repeat(TimeSpan retry)
+    {
+        _source!.Transfer.Send(new LinkControl.Hello(MeshContext.Agent, mesh.Capabilities, Links: 0, mesh.Settings.Topology.MaxPeers));
+        Send(retry);
     }
 }

@@ -71,7 +71,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _digests = new(mesh, _members, _own, _rollCalls, _queues, random, router, _clock);
         _sync = new(settings, _members, _neighbours, _own, _digests, _progress, _queues, random, _clock);
         _leaves = new(_members, _neighbours, _own, _clock);
-        _uplinks = new(settings, _members, _neighbours, _own, _progress, _clock);
+        _uplinks = new(mesh, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
         _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, managed, _queues, router, Context.Parent, _clock);
         _watch = RosterWatch.Start(managed, Self);
