@@ -153,7 +153,7 @@ internal static class StorageProtocol
     /// <summary>Deletes one failed message or, without an id, those of a query. Answered with <see cref="Total"/>.</summary>
     public sealed record PurgeMessages(string? MessageId, FailedQuery Query) : IQueueCommand;
 
-    /// <summary>Decrypts some of the messages for a replaced machine. The answer is a <see cref="Total"/>.</summary>
+    /// <summary>Decrypts some of the messages for a replaced machine. Answered with <see cref="Total"/>.</summary>
     internal sealed record DecryptMessages(Transport.IPeerKey OldKey) : IQueueCommand;
 
     /// <summary>Answered with <see cref="Done"/> when all changes are on the disk.</summary>
