@@ -93,6 +93,7 @@ public static class HubClusterServer
     private static void StartActors(ActorSystem system, HubClusterOptions cluster, ClusterTls? tls)
     {
         tls?.StartReloading(system, cluster.ReloadEvery);
+        system.ActorOf(SlowMemberActor.Props(), SlowMemberActor.Name);
         if (LostMemberActor.PropsFor(system, cluster.DownLostAfter) is { } lostMembers)
             system.ActorOf(lostMembers, LostMemberActor.Name);
         if (cluster.Discovery is { } discovery)

@@ -14,8 +14,8 @@ namespace PeerPigeon.Hub.Cluster;
 internal sealed class LostMemberActor(TimeSpan downAfter) : UntypedActor, IWithTimers
 {
     public const string Name = "peerpigeon-hub-lost-members";
+    public const string Dispatcher = "akka.cluster.heartbeat-dispatcher";
 
-    private const string Dispatcher = "akka.cluster.heartbeat-dispatcher";
     private const double ShareOfStableAfter = 0.6;
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);

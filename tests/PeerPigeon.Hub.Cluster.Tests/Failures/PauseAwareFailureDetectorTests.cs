@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
 using PeerPigeon.Hocon;
@@ -15,7 +18,7 @@ public sealed class PauseAwareFailureDetectorTests
 
     public PauseAwareFailureDetectorTests()
     {
-        _detector = new(Settings, () => _now);
+        _detector = new(Settings, () => _now, _ => Assert.Fail("there is no grace period"));
         _standard = new(8, 1000, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(1), () => _now);
         for (var i = 0; i < 30; i++)
         {
@@ -48,6 +51,40 @@ public sealed class PauseAwareFailureDetectorTests
             Assert.True(_detector.IsAvailable);
             _detector.HeartBeat();
         }
+    }
+
+    [Theory]
+    [InlineData(1, 7)]
+    [InlineData(3, 27)]
+    [InlineData(null, 61)]
+    public void Silent_process_is_available_until_a_probe_fails_or_its_grace_period_ends(int? failingProbe, int seconds)
+    {
+        var probes = 0;
+        PauseAwareFailureDetector detector = new(
+            HoconConfig.Parse("slow-process-grace = 60s").WithFallback(Settings), () => _now,
+            suspicion => suspicion.IsConfirmed = ++probes == failingProbe);
+        detector.HeartBeat();
+        long start = _now;
+
+        while (detector.IsAvailable && _now - start < 100_000)
+            _now += 1_000;
+
+        Assert.Equal(seconds, (_now - start) / 1_000);
+        detector.HeartBeat();
+        Assert.True(detector.IsAvailable);
+    }
+
+    [Fact]
+    public void Probe_succeeds_only_while_the_port_is_open_even_if_its_process_accepts_nothing()
+    {
+        using TcpListener stalled = new(IPAddress.Loopback, 0);
+        stalled.Start();
+        var process = Address.Parse($"akka.tcp://pigeon-hub@{stalled.LocalEndpoint}");
+        using Socket closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+
+        Assert.True(SlowMemberActor.IsListening(process));
+        Assert.False(SlowMemberActor.IsListening(process.WithPort(((IPEndPoint)closed.LocalEndPoint!).Port)));
     }
 
     [Fact]
