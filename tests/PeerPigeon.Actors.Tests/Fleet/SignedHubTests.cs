@@ -163,6 +163,14 @@ public sealed class SignedHubTests : ChainSpec
         Assert.Empty(Office.Mesh.Roster.GetSnapshot().Hubs);
     }
 
+    [Theory]
+    [InlineData("wss", "wss", "?access_token=secret")]
+    [InlineData("ws", "ws", "?access_token=secret")]
+    [InlineData("wss", "ws", "")]
+    [InlineData("https", "http", "")]
+    public void Signed_hub_inherits_a_token_unless_it_lacks_the_TLS_of_the_former_hub(string former, string next, string query) =>
+        Assert.Equal(query, ManagedHubs.InheritToken(new($"{next}://b.example"), [new($"{former}://a.example/?access_token=secret")]).Query);
+
     [Fact]
     public void Token_is_not_shown()
     {

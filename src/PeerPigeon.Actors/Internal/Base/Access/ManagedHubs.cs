@@ -28,10 +28,17 @@ internal sealed class ManagedHubs(ManagedNetwork network, IRosterStore store)
         ? _own.Concat(Additional).DistinctBy(HubAddress.WithoutToken)
         : Signed.Concat(Reserve).Concat(_own).DistinctBy(HubAddress.WithoutToken).Take(network.Roster.Hubs.Length + MaxReserve);
 
-    // A token that only this peer's own URLs have also serves the hubs that replace them.
     private IEnumerable<Uri> Signed => network.Roster.Hubs.Select(hub => LanSettings.HasToken(hub) ? hub
-        : _own.Concat(Additional).FirstOrDefault(own => HubAddress.WithoutToken(own) == hub)
-            ?? (_own.Select(HubAddress.TokenOf).FirstOrDefault(token => token is not null) is { } token ? HubAddress.WithToken(hub, token) : hub));
+        : _own.Concat(Additional).FirstOrDefault(own => HubAddress.WithoutToken(own) == hub) ?? InheritToken(hub, _own));
+
+    /// <summary>Gives a signed hub the token of the hubs that it replaces, unless that would take the token out of TLS.</summary>
+    public static Uri InheritToken(Uri hub, IEnumerable<Uri> own)
+    {
+        string? token = own.Where(one => IsSecure(hub) || !IsSecure(one)).Select(HubAddress.TokenOf).FirstOrDefault(found => found is not null);
+        return token is null ? hub : HubAddress.WithToken(hub, token);
+
+        static bool IsSecure(Uri url) => url.Scheme is "wss" or "https";
+    }
 
     /// <summary>Remembers a hub that has accepted this peer. One that the application has chosen comes first at the next start.</summary>
     /// <exception cref="IOException">The disk refuses it. The hub is used for the rest of this run all the same.</exception>
