@@ -7,7 +7,8 @@ namespace PeerPigeon.Storage;
 /// <summary>The SQL access layer for the SQLite document file. Used by one thread at a time.</summary>
 internal sealed class DocumentFile : IDisposable
 {
-    private const string SelectEntries = "SELECT number, pending, written, proof, signer, checksum, entry FROM entries WHERE network = $network";
+    private const string SelectAll = "SELECT number, pending, written, proof, signer, checksum, entry FROM entries";
+    private const string SelectEntries = $"{SelectAll} WHERE network = $network";
     private const int RowsPerCheck = 256, SparePages = 4096;
 
     private readonly SqliteConnection _connection;
@@ -49,6 +50,17 @@ internal sealed class DocumentFile : IDisposable
         }
     }
 
+    /// <inheritdoc cref="SqliteFileOpener.FindDamage" />
+    public static string? FindDamage(string file) => SqliteFileOpener.FindDamage(file, DocumentLayout.Current, static connection =>
+    {
+        using SqliteCommand command = connection.Command(SelectAll);
+        using SqliteDataReader rows = command.ExecuteReader();
+        var damaged = 0;
+        while (rows.Read())
+            damaged += ContentOf(rows) is null ? 1 : 0;
+        return damaged == 0 ? null : $"the checksum is wrong in {damaged} of its rows";
+    });
+
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes) =>
         Write(() => Commit(network, changes), mayUseReserve: changes.All(change => change.IsDeletion));
@@ -80,6 +92,13 @@ internal sealed class DocumentFile : IDisposable
             entries.Add(EntryOf(rows));
         damaged = entries.Count(entry => entry is null);
         return [.. entries.OfType<StoredEntry>()];
+    }
+
+    public long Count(NetworkName network)
+    {
+        using SqliteCommand command = _connection.Command("SELECT count(*) FROM entries WHERE network = $network", "$network");
+        command.Parameters[0].Value = network.WireName;
+        return (long)command.ExecuteScalar()!;
     }
 
     /// <inheritdoc cref="IIndexedDocumentStorage.LoadIndexAsync" />

@@ -46,6 +46,9 @@ internal sealed class RecordFile : IDisposable
     public static RecordFile Open(string file, SqliteRecordOptions options, LossReport losses) =>
         new(SqliteFileOpener.Open(file, Layout, options, losses));
 
+    /// <inheritdoc cref="SqliteFileOpener.FindDamage" />
+    public static string? FindDamage(string file) => SqliteFileOpener.FindDamage(file, Layout, static _ => null);
+
     /// <summary>Writes all changes in one transaction. Deletions run first, to make room for the inserts.</summary>
     public void Write(IReadOnlyList<RecordChange> changes) => Database.Write(() =>
     {

@@ -24,7 +24,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     private DocumentFile? _file;
     private bool _isClosed;
     private int _commits;
-    private volatile string? _fault, _shortage;
+    private volatile string? _fault, _loadFault, _shortage;
 
     private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn)
     {
@@ -33,13 +33,16 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     }
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
-    public string? Fault => _fault;
+    public string? Fault => _loadFault ?? _fault;
 
     /// <summary>A warning that the file or its disk is nearly full; otherwise null.</summary>
     internal string? Shortage => _shortage;
 
     /// <inheritdoc cref="LossReport" />
     internal LossReport Losses { get; }
+
+    /// <summary>Returns why an index with this many entries cannot be loaded, or null if it can.</summary>
+    internal Func<long, string?>? RefuseIndex { get; set; }
 
     /// <summary>Creates the storage. The file is opened on first use.</summary>
     /// <param name="file">The path of the file. Its directory must exist.</param>
@@ -62,11 +65,26 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         return found;
     }));
 
-    async ValueTask<IReadOnlyList<IndexedRow>> IIndexedDocumentStorage.LoadIndexAsync(NetworkName network) => await UseAsync(file => Reading(() =>
+    async ValueTask<IReadOnlyList<IndexedRow>> IIndexedDocumentStorage.LoadIndexAsync(NetworkName network)
     {
-        _shortage = FindShortage(file);
-        return file.LoadIndex(network);
-    }));
+        try
+        {
+            IReadOnlyList<IndexedRow> rows = await UseAsync(file => Reading(() =>
+            {
+                _shortage = FindShortage(file);
+                return RefuseIndex?.Invoke(file.Count(network)) is { } reason
+                    ? throw new RecordStorageException($"'{_path}' is not loaded, because {reason}")
+                    : file.LoadIndex(network);
+            }));
+            _loadFault = null;
+            return rows;
+        }
+        catch (RecordStorageException error)
+        {
+            _loadFault = error.Message;
+            throw;
+        }
+    }
 
     async ValueTask<IReadOnlyList<NetworkName>> IDocumentStorage.ListNetworksAsync() => await UseAsync(file => Reading(file.ListNetworks));
 

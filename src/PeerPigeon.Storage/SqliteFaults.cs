@@ -38,6 +38,8 @@ internal static class SqliteFaults
         _ when IsInUse(error) => $"another process has it open, such as a backup or a virus scanner ({error.Message}); wait for it, or stop it",
         Corrupt or NotADatabase => $"it is damaged ({error.Message}); restart the peer, which salvages the valid rows",
         InputOutput => $"the disk is failing, or the current user cannot write the file ({error.Message}); check its permissions, then the system log",
+        _ when error is IOException failed && DiskReads.IsBadBlock(failed) =>
+            $"the disk is failing ({error.Message}); check its connection and the system log",
         _ => error.Message,
     };
 }

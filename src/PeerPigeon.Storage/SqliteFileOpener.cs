@@ -11,6 +11,7 @@ internal static class SqliteFileOpener
     public const int PageBytes = 4096;
     public const int LogBytes = 4 << 20;
 
+    private const string ForeignLog = "its log belongs to another state of it";
     private const int BusySeconds = 1, MaxFaultLength = 160, WriteVersionAt = 18, MaxWriteVersion = 2;
     private const int NoCheckpointOnClose = 1006;      // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
 
@@ -28,10 +29,17 @@ internal static class SqliteFileOpener
             CheckSharing(file);
             CheckPresence(file, layout, losses);
             AwaitDisk(LogFile.PathOf(file));
-            (bool? isOwnLog, bool hasCommits, string? damage) = Inspect(file, layout, losses);
+            (bool? isOwnLog, bool hasCommits, bool lacksCommits, string? damage) = Inspect(file);
+            if (lacksCommits && damage is null)
+            {
+                losses.Add(
+                    $"the log of '{file}' is missing or ends early; the newest {layout.Content} that only this peer had may be lost",
+                    mustPersist: true);
+            }
+
             if (isOwnLog == false && IsIntactWithoutLog(file))
                 return OpenWithoutForeignLog();
-            damage ??= isOwnLog == false ? "its log belongs to another state of it" : null;
+            damage ??= isOwnLog == false ? ForeignLog : null;
             try
             {
                 return ConnectOrConfirmDamage(file, layout, options, damage);
@@ -59,6 +67,34 @@ internal static class SqliteFileOpener
                 mustPersist: true);
             Salvage.SetLogAside(file, aside);
             return Connect(file, layout, options);
+        }
+    }
+
+    /// <summary>Checks a file as a start does, without changing it or its log.</summary>
+    /// <returns>What is damaged; null if the file is intact, or has never existed.</returns>
+    /// <exception cref="IOException">The disk returns nothing.</exception>
+    /// <exception cref="RecordStorageException">The file is in use, or cannot be used; the message says why.</exception>
+    public static string? FindDamage(string file, SqliteLayout layout, Func<SqliteConnection, string?> checkRows)
+    {
+        if (!HasContent(file))
+            return HasVanished(file) ? "it is missing or empty" : null;
+        try
+        {
+            CheckSharing(file);
+            string? ofRows;
+            using (SqliteConnection connection = Configure(file, SqliteOpenMode.ReadWrite, open => LockAndCheck(open, layout, file, damage: null)))
+                ofRows = connection.Pragma("user_version") == layout.Version ? checkRows(connection) : null;
+            (bool? isOwnLog, _, bool lacksCommits, string? damage) = Inspect(file);
+            return damage ?? (isOwnLog == false ? ForeignLog : lacksCommits ? "its log is missing or ends early" : ofRows);
+        }
+        catch (SqliteException error) when (SqliteFaults.IsDamageAtStart(error) && !SqliteFaults.IsFailedRead(error))
+        {
+            // SQLite also reports some failed reads as damage.
+            return DiskReads.HasBadBlock(file) ? "the disk cannot read a part of it" : error.Message;
+        }
+        catch (Exception error) when (error is SqliteException or IOException or UnauthorizedAccessException)
+        {
+            throw SqliteFaults.Unusable(file, error);
         }
     }
 
@@ -129,11 +165,16 @@ internal static class SqliteFileOpener
             Thread.Sleep(TimeSpan.FromSeconds(1));
     }
 
-    // SQLite takes an empty file for a new database, and deletes its log. A log or a reserve proves that there was data.
+    private static bool HasContent(string file) => new FileInfo(file) is { Exists: true, Length: > 0 };
+
+    // A log or a reserve proves that there was data.
+    private static bool HasVanished(string file) =>
+        !HasContent(file) && (HasContent(LogFile.PathOf(file)) || File.Exists(DiskReserve.PathOf(file)));
+
+    // SQLite takes an empty file for a new database, and deletes its log.
     private static void CheckPresence(string file, SqliteLayout layout, LossReport losses)
     {
-        bool hasLog = new FileInfo(LogFile.PathOf(file)) is { Exists: true, Length: > 0 };
-        if (new FileInfo(file) is { Exists: true, Length: > 0 } || !(hasLog || File.Exists(DiskReserve.PathOf(file))))
+        if (!HasVanished(file))
             return;
         if (File.Exists(file))
         {
@@ -147,7 +188,7 @@ internal static class SqliteFileOpener
     }
 
     // Finds what SQLite accepts without an error. An interrupted checkpoint can leave a partial page too, but the log then has it.
-    private static (bool? IsOwnLog, bool HasCommits, string? Damage) Inspect(string file, SqliteLayout layout, LossReport losses)
+    private static (bool? IsOwnLog, bool HasCommits, bool LacksCommits, string? Damage) Inspect(string file)
     {
         using var log = LogFile.Open(file);
         long length = File.Exists(file) ? new FileInfo(file).Length : 0;
@@ -158,13 +199,7 @@ internal static class SqliteFileOpener
             : length % PageBytes > 0 && log.Frames.All(frame => frame.Page != (length / PageBytes) + 1) ? "it ends in the middle of a page"
             : length > 0 && ReadWriteVersion(file) > MaxWriteVersion ? "its header forbids writing"
             : null;
-        if (lacksCommits && damage is null)
-        {
-            losses.Add(
-                $"the log of '{file}' is missing or ends early; the newest {layout.Content} that only this peer had may be lost", mustPersist: true);
-        }
-
-        return (isOwnLog, log.Frames.Count > 0, damage);
+        return (isOwnLog, log.Frames.Count > 0, lacksCommits, damage);
     }
 
     private static int ReadWriteVersion(string file)
@@ -186,7 +221,7 @@ internal static class SqliteFileOpener
     private static SqliteDatabase Connect(string file, SqliteLayout layout, SqliteRecordOptions options, string? damage = null)
     {
         CreateIfMissing(file);
-        bool hasLog = new FileInfo(LogFile.PathOf(file)) is { Exists: true, Length: > 0 };
+        bool hasLog = HasContent(LogFile.PathOf(file));
         SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file);
         CommitCount.Delete(file);
         if (hasLog)
@@ -195,13 +230,7 @@ internal static class SqliteFileOpener
 
         void Prepare(SqliteConnection connection)
         {
-            KeepLogOnClose(connection, hasLog);      // a file that is refused or salvaged must stay as it was found
-            connection.Execute("PRAGMA locking_mode = EXCLUSIVE");      // one process: the index of the log needs no shared memory
-            CheckOwner(connection, layout, file);
-            if (damage is not null)
-                throw new SqliteException(damage, SqliteFaults.Corrupt);
-            CheckIntegrity(connection);
-            CheckTables(connection, layout);
+            LockAndCheck(connection, layout, file, damage);
             PrepareShrinking(connection, layout);
             connection.Execute("PRAGMA journal_mode = WAL");
             connection.Execute($"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
@@ -214,6 +243,17 @@ internal static class SqliteFileOpener
             connection.Pragma("max_page_count", options.MaxFileBytes / PageBytes);
             KeepLogOnClose(connection, keep: false);
         }
+    }
+
+    private static void LockAndCheck(SqliteConnection connection, SqliteLayout layout, string file, string? damage)
+    {
+        KeepLogOnClose(connection, HasContent(LogFile.PathOf(file)));      // a file that is refused or salvaged must stay as it was found
+        connection.Execute("PRAGMA locking_mode = EXCLUSIVE");      // one process: the index of the log needs no shared memory
+        CheckOwner(connection, layout, file);
+        if (damage is not null)
+            throw new SqliteException(damage, SqliteFaults.Corrupt);
+        CheckIntegrity(connection);
+        CheckTables(connection, layout);
     }
 
     private static SqliteConnection Configure(string source, SqliteOpenMode mode, Action<SqliteConnection> prepare)

@@ -52,6 +52,22 @@ public sealed class SystemFailureTests : IDisposable
         Assert.Throws<IOException>(() => pages.ReadOrZeros(1));
     }
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(int.MaxValue, false)]
+    public void Block_is_bad_only_if_its_read_keeps_failing(int failures, bool isRead)
+    {
+        const int InputOutputError = 5;
+        byte[] block = [0];
+
+        Exception? error = Xunit.Record.Exception(() => DiskReads.ReadWithRetries(
+            into => into[0] = failures-- > 0 ? throw new IOException("I/O error", InputOutputError) : (byte)1, block));
+
+        Assert.Equal((isRead, isRead), (error is null, block[0] == 1));
+        if (error is not null)
+            Assert.Contains("the disk is failing", SqliteFaults.Unusable(_directory.File, error).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Probe_leaves_no_file_behind()
     {

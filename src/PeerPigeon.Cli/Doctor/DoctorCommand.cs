@@ -53,6 +53,7 @@ internal static class DoctorCommand
                 "lan            whether peers in the LAN can be found and reached, with --lan",
                 "http           the port of the HTTP API, with --http",
                 "state, disk    the state directory, with --state",
+                "database       damage to its databases, unless a peer has them open",
                 "files          the open file limit",
                 $"node           a running peer's privacy, unreachable peers and faulty paths, with --node or {NodeUrl.Variable}",
                 "hub, session   whether a hub answers, and how fast, with HUB-URL",
@@ -110,7 +111,7 @@ internal static class DoctorCommand
             yield return MachineChecks.Http(http);
         if (parsed.GetValue(State) is { } state)
         {
-            foreach (Finding finding in MachineChecks.State(state))
+            foreach (Finding finding in StateChecks.Run(state))
                 yield return finding;
         }
 

@@ -17,14 +17,18 @@ internal static class DiskReads
         is InputOutput or BadMessage or NeedsCleaning
         or Crc or SectorNotFound or ReadFault or DataChecksum or DeviceHardware or DeviceIo or FileCorrupt;
 
-    /// <summary>Fills a buffer from a file, with zeros beyond its end. A block counts as bad only if it keeps failing.</summary>
-    public static void ReadPadded(this SafeFileHandle file, Span<byte> buffer, long offset)
+    /// <summary>Fills a buffer from a file, with zeros beyond its end.</summary>
+    public static void ReadPadded(this SafeFileHandle file, Span<byte> buffer, long offset) =>
+        ReadWithRetries(into => ReadOnce(file, into, offset), buffer);
+
+    /// <summary>Repeats a failed read, because a block counts as bad only if it keeps failing.</summary>
+    public static void ReadWithRetries(Action<Span<byte>> read, Span<byte> buffer)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                ReadOnce(file, buffer, offset);
+                read(buffer);
                 return;
             }
             catch (IOException error) when (IsBadBlock(error) && attempt < Attempts)

@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
@@ -21,5 +24,28 @@ public sealed class RawValueTests
         Assert.Equal(
             $"{{\"event\":\"e\",\"timestamp\":0,\"v\":{JsonText.Of(tree)},\"next\":true}}",
             EventLine.Of(DateTimeOffset.UnixEpoch, "e", peer: null, ("v", raw), ("next", true)));
+    }
+
+    [Fact]
+    public async Task Decorator_of_the_mesh_can_inspect_the_content()
+    {
+        IPeerPigeonMesh decorator = DispatchProxy.Create<IPeerPigeonMesh, RecordingMesh>();
+
+        await new MessagingCommands(decorator).PublishAsync(
+            CommandFields.Read("""{"topic":"sales","content":{"total":5}}"""u8.ToArray(), "line"), CancellationToken.None);
+
+        Assert.Equal(5, (int)Assert.IsType<JObject>(((RecordingMesh)decorator).Content)["total"]!);
+    }
+
+    [SuppressMessage("Performance", "CA1852", Justification = "The proxy derives from it.")]
+    private class RecordingMesh : DispatchProxy
+    {
+        public object? Content { get; private set; }
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            Content = args![1];
+            return Task.CompletedTask;
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using Microsoft.Data.Sqlite;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Tests.Fakes;
@@ -34,8 +35,7 @@ public sealed class SmallMachineTests : IAsyncLifetime
         PigeonProcess office = await JoinAsync("office", "server", []), shop = await JoinShopAsync();
         await office.EventAsync("member-joined", line => (string?)line["name"] == "shop", TestTimeouts.Mesh);
         await EnqueueAsync(office, 0, 1);
-        await shop.CommandAsync("quit");
-        await shop.ExitAsync(TestTimeouts.End);
+        await StopAsync(shop);
 
         for (var first = 1; first < Messages; first += Batch)
             await EnqueueAsync(office, first, Math.Min(Batch, Messages - first));
@@ -92,6 +92,34 @@ public sealed class SmallMachineTests : IAsyncLifetime
         Assert.Contains("give the process more memory", await read.Content.ReadAsStringAsync(CancellationToken.None), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Index_that_exceeds_the_heap_is_reported_and_kept()
+    {
+        PigeonProcess shop = await JoinShopAsync();
+        await ResultAsync(shop, "storePut", ("name", "prices"), ("value", 1));
+        await StopAsync(shop);
+
+        // Only the number of rows matters, and writing them through the peer would take minutes.
+        await ChangeRowsAsync(
+            """
+            WITH RECURSIVE numbers(n) AS (VALUES (1) UNION ALL SELECT n + 1 FROM numbers WHERE n < 200000)
+            INSERT INTO entries SELECT 'fleet', n, 0, x'', 0, 0, 0, NULL, 0, x'' FROM numbers
+            """);
+        shop = await JoinShopAsync();
+
+        Assert.Contains("more memory", $"{(await shop.CommandAsync("storeGet", ("name", "prices")))["error"]}", StringComparison.Ordinal);
+        Assert.Contains("memory", (await ResultAsync(shop, "status"))["problems"]!.Select(problem => (string?)problem["code"]), StringComparer.Ordinal);
+        await StopAsync(shop);
+        Assert.Equal(200_000, await ChangeRowsAsync("DELETE FROM entries WHERE length(entry) = 0"));
+        Assert.Equal(1, (int)(await ResultAsync(await JoinShopAsync(), "storeGet", ("name", "prices")))["value"]!);
+    }
+
+    private static async Task StopAsync(PigeonProcess peer)
+    {
+        await peer.CommandAsync("quit");
+        await peer.ExitAsync(TestTimeouts.End);
+    }
+
     private static IEnumerable<int> OrdersOf(PigeonProcess shop) =>
         shop.Events.Where(line => (string?)line["event"] == "message").Select(line => (int)line["content"]!["number"]!);
 
@@ -119,6 +147,14 @@ public sealed class SmallMachineTests : IAsyncLifetime
         JObject reply = await peer.CommandAsync(TransferTimeout, command, fields);
         Assert.True((bool)reply["ok"]!, $"{command}: {reply["error"]}");
         return reply["result"]!;
+    }
+
+    private async Task<int> ChangeRowsAsync(string statement)
+    {
+        await using SqliteConnection database = new($"Data Source={Path.Combine(_state.FullName, "shop", "documents.db")};Pooling=False");
+        await database.OpenAsync();
+        await using SqliteCommand command = new(statement, database);
+        return await command.ExecuteNonQueryAsync();
     }
 
     private Task<PigeonProcess> JoinShopAsync() => JoinAsync("shop", "leaf", [("DOTNET_GCHeapHardLimit", "6000000")]);

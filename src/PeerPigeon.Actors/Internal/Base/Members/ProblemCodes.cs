@@ -15,7 +15,7 @@ internal static class ProblemCodes
     {
         Problem.NoHub => new(code, "no hub can be reached", "check the hubs (`pigeon hubs`), and run `pigeon doctor` for each"),
         Problem.NoServer => new(code, "no server can be reached", "start a server, or see where `pigeon ping SERVER` fails"),
-        Problem.Disk => new(code, "the disk or the store is full, or fails", "free disk space, or see `pigeon store usage`"),
+        Problem.Disk => new(code, "the disk or the store is full, or fails", "check the disk and its free space, or see `pigeon store usage`"),
         Problem.Memory => new(code, "memory is short, so new data may be refused", MemoryBudget.Remedy),
         Problem.DamagedState => new(
             code, "a damaged file has lost data", "restore what is missing from a backup, and run `pigeon store clear-losses`"),

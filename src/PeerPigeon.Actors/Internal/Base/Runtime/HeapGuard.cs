@@ -12,7 +12,12 @@ namespace PeerPigeon.Actors;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore holds no handle unless its wait handle is requested.")]
 internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvider time)
 {
+    public const string Remedy = "give the process more memory";
+
     private const int SmallBytes = 16 << 10;
+
+    // While an index is loaded, each entry also has its stored row in memory.
+    private const int LoadingEntryBytes = 800;
 
     // A value is encoded, encrypted or printed on its way.
     private const int Copies = 4;
@@ -38,7 +43,7 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
             {
                 return _refusal is { } last && time.GetElapsedTime(last.At) < ReportLifetime
                     ? $"{last.Bytes} bytes were refused, because the process was using {last.Used >> 20} of its {limit >> 20} MiB of memory; "
-                        + "handle fewer large values at once, or give the process more memory"
+                        + $"handle fewer large values at once, or {Remedy}"
                     : null;
             }
         }
@@ -52,6 +57,14 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     {
         if (!Admits(bytes))
             throw new MeshException(MeshErrors.Busy, Shortage!);
+    }
+
+    /// <summary>Returns why a document index with this many entries does not fit into the heap, or null if it does.</summary>
+    public string? RefuseIndex(long entries)
+    {
+        long bytes = entries * LoadingEntryBytes, maxUsed = limit - ((limit - _usable) / 2) - bytes;
+        return bytes < SmallBytes || measure(false) <= maxUsed || (maxUsed > 0 && measure(true) <= maxUsed) ? null
+            : $"an index of {entries} entries needs {(bytes >> 20) + 1} MiB, which a heap of {limit >> 20} MiB does not have free; {Remedy}";
     }
 
     public bool Admits(long bytes)

@@ -15,6 +15,7 @@ namespace PeerPigeon.Actors;
 internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedStash
 {
     private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromHours(6), KeysTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LoadRetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly StorageContext _context;
     private readonly MeshView _view;
@@ -29,6 +30,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private (bool Disk, bool Messages) _problems;
     private bool _isSwitching;      // waits for the commits of the former home network
     private string? _fault;
+    private (HomeStorage? Home, string? Fault) _lastFailure;
     private IActorRef? _awaitingCommits;
     private HomeStorage _home;
 
@@ -164,6 +166,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void Load()
     {
         _fault = null;
+        _context.Clock.Cancel(nameof(Load));
         HomeStorage home = _home;
         IDocumentStorage storage = _context.Mesh.Ports.Documents;
         Loaded? step;
@@ -209,6 +212,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
                 return new(_home, Use: null, error);
             }
 
+            _lastFailure = default;
             Stash.UnstashAll();
             if (_watch is not null)
                 Self.Tell(RosterProtocol.Changed.Instance);
@@ -247,8 +251,14 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
         if (_fault is null)
             return true;
-        Documents.OnJoining();
-        MeshLog.DocumentsUnusable.To(_context.Log, _fault);
+        if (_lastFailure.Home != _home)
+            Documents.OnJoining();      // only once, so that a wait for the catch-up times out
+        if (_lastFailure.Fault != _fault)
+            MeshLog.DocumentsUnusable.To(_context.Log, _fault);
+        _lastFailure = (_home, _fault);
+
+        // A peer that only receives makes no call that would try again.
+        _context.Clock.Once(nameof(Load), LoadRetryDelay, Load);
         RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
         return false;
     }

@@ -194,6 +194,7 @@ internal sealed class MeshHost
                 _documents = SqliteDocumentStorage.Of(
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
+                _documents.RefuseIndex = _view.Heap is { } heap ? heap.RefuseIndex : null;
                 _view.Stores = new(directory, _records, _documents, TimeProvider.System);
                 foreach (string loss in _view.Stores.Losses)
                     MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");

@@ -41,7 +41,7 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IScheduler sc
     private IEnumerable<Problem> OfStorage()
     {
         if ((view.StorageFault() ?? view.Managed?.Fault ?? view.StorageShortage) is { } disk)
-            yield return ProblemCodes.From(Problem.Disk, disk);
+            yield return ProblemCodes.From(disk.EndsWith(HeapGuard.Remedy, StringComparison.Ordinal) ? Problem.Memory : Problem.Disk, disk);
         if (view.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
             yield return ProblemCodes.Describe(Problem.DamagedState) with { Detail = loss };
         foreach (string warning in view.Queue.Warnings)

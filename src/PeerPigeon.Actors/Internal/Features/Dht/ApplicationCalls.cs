@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Protocol;
+using PeerPigeon.Storage;
 using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
@@ -19,7 +20,15 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     public Refused TimedOut => new(
         MeshErrors.Busy,
         $"some holders of the record in network '{network}' did not respond within {_settings.LookupTimeout.TotalSeconds:0.###} s "
-        + "(dht.lookup.timeout); read it again later");
+        + $"(dht.lookup.timeout){(DiskFault is { } fault ? $", and at this peer {fault}" : "; read it again later")}");
+
+    /// <summary>The error for a write that this peer could not store.</summary>
+    public Refused NotStored => new(
+        MeshErrors.StoreFull,
+        "the record store is full or cannot be written to disk"
+        + (DiskFault is { } fault ? $": {fault}" : "; check the disk and the memory, or raise dht.store.records and dht.store.bytes"));
+
+    private string? DiskFault => (mesh.Ports.Records as SqliteRecordStorage)?.Fault;
 
     /// <summary>Starts a call.</summary>
     /// <param name="replyTo">Receives the reply.</param>

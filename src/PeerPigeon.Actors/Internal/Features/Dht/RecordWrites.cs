@@ -117,11 +117,9 @@ internal sealed class RecordWrites(
             $"key '{key.Name}' has a timestamp ahead of this peer's clock, so members keep that value; synchronize the clocks, then write again")
         : new PutDone(key, spread.Held) { Shortfall = spread.Held == 0 ? spread.Shortfall.Describe() : null };
 
-    private static Refused RefusedAs(RecordVerdict verdict, DhtKey key) => verdict switch
+    private Refused RefusedAs(RecordVerdict verdict, DhtKey key) => verdict switch
     {
-        RecordVerdict.Full => new(
-            MeshErrors.StoreFull,
-            "the record store is full or cannot be written to disk; check the disk and the memory, or raise dht.store.records and dht.store.bytes"),
+        RecordVerdict.Full => calls.NotStored,
         RecordVerdict.NotOwner => new(MeshErrors.NotOwner, $"key '{key.Name}' belongs to peer {key.Owner}, and only its owner can write it"),
         RecordVerdict.Frozen => new(MeshErrors.Frozen, $"key '{key.Name}' is frozen and already has a different value; choose another key"),
         RecordVerdict.Tombstoned when key.IsFrozen => new(
