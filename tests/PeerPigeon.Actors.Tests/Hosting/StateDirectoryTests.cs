@@ -146,6 +146,42 @@ public sealed class StateDirectoryTests : IDisposable
         Assert.Contains("NetworkSecret is empty", refused.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Damaged_preferences_never_lead_to_the_global_network()
+    {
+        await File.WriteAllBytesAsync(Path.Combine(_directory, "preferences.json"), new byte[200]);
+
+        for (var start = 0; start < 2; start++)
+        {
+            Exception refused = await Assert.ThrowsAnyAsync<Exception>(() => RunAsync(_ => { }, _ => Task.CompletedTask));
+            Assert.Contains("set NetworkName", refused.ToString(), StringComparison.Ordinal);
+        }
+
+        for (var start = 0; start < 2; start++)
+            await AssertStrictAsync();
+    }
+
+    [Fact]
+    public async Task Restore_of_an_earlier_backup_does_not_enable_fallback()
+    {
+        string backup = Path.Combine(_directory, "shop.backup");
+        await RunAsync(_ => { }, async mesh =>
+        {
+            await mesh.BackUpAsync(backup);
+            mesh.SetAllowGlobalFallback(allow: false);
+        });
+
+        await IPeerPigeonMesh.RestoreAsync(backup, _directory);
+
+        await AssertStrictAsync();
+    }
+
+    private Task AssertStrictAsync() => RunAsync(mesh => mesh.NetworkName = "gaming", mesh =>
+    {
+        Assert.False(mesh.GetStatus().AllowGlobalFallback);
+        return Task.CompletedTask;
+    });
+
     private async Task RunAsync(Action<MeshOptions> configure, Func<IPeerPigeonMesh, Task> act)
     {
         using IHost host = Build("", mesh =>

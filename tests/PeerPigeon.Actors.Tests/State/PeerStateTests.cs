@@ -101,7 +101,7 @@ public sealed class PeerStateTests : IDisposable
             using PeerState state = PeerState.Open(_directory);
 
             Assert.Equal(first, state.Key.Id);
-            Assert.Same(PeerPreferences.Empty, state.Preferences);
+            Assert.Equal(PeerPreferences.Empty.WithFallback(allow: false), state.Preferences);
             string aside = $"{PreferencesFile}.damaged-{length + 1}";
             Assert.Contains($"'{PreferencesFile}'", state.Warning, StringComparison.Ordinal);
             Assert.Contains($"'{aside}'", state.Warning, StringComparison.Ordinal);
@@ -111,10 +111,10 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void Corrupted_byte_never_loses_the_key_or_prevents_the_start()
+    public void Corrupted_byte_never_loses_the_key_or_enables_fallback()
     {
         PeerId first = Id();
-        byte[] whole = PeerPreferencesTests.Sample().Encode().ToArray();
+        byte[] whole = PeerPreferencesTests.Sample().WithFallback(allow: false).Encode().ToArray();
         for (var at = 0; at < whole.Length; at++)
         {
             byte[] changed = [.. whole];
@@ -125,7 +125,21 @@ public sealed class PeerStateTests : IDisposable
 
             Assert.Equal(first, state.Key.Id);
             Assert.Equal(state.Warning is null, File.Exists(PreferencesFile));
+            Assert.False(state.Preferences.AllowGlobalFallback);
         }
+    }
+
+    [Fact]
+    public void Missing_key_is_reported_with_the_former_id()
+    {
+        PeerId first = Id();
+        using (PeerState state = PeerState.Open(_directory))
+            state.Save(state.Preferences.WithId(first));
+        File.Delete(KeyFile);
+
+        using PeerState again = PeerState.Open(_directory);
+
+        Assert.Contains($"former id {first}", again.Warning, StringComparison.Ordinal);
     }
 
     [Fact]

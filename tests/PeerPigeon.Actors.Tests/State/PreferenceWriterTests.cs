@@ -87,6 +87,29 @@ public sealed class PreferenceWriterTests : IDisposable
         Assert.False(File.Exists(Path.Combine(_directory, "preferences.json")));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Fallback_is_disabled_without_a_new_file_and_other_changes_are_retried_at_shutdown(bool recovers)
+    {
+        using (PeerState state = PeerState.Open(_directory))
+        {
+            state.Save(state.Preferences.WithFallback(allow: true));
+            PreferenceWriter keeper = new(state, TimeProvider.System, []);
+            DirectoryInfo obstacle = Directory.CreateDirectory(Path.Combine(_directory, "preferences.json.new"));
+            keeper.OnStatus(Connected("gaming"));
+            keeper.OnFallbackChosen(allow: false);
+            await keeper.FlushAsync().WaitAsync(HangGuard);
+            if (recovers)
+                obstacle.Delete();
+            await keeper.CloseAsync().WaitAsync(HangGuard);
+        }
+
+        using PeerState again = PeerState.Open(_directory);
+        Assert.False(again.Preferences.AllowGlobalFallback);
+        Assert.Equal((recovers ? 1 : 0, null), (again.Preferences.Networks.Length, again.Warning));
+    }
+
     private static MeshStatusChanged Connected(string network) => new(MeshStatusChange.Connected, "", new()
     {
         PeerId = PeerId.Parse(new string('a', PeerId.TextLength)),

@@ -99,6 +99,9 @@ public sealed record PeerPreferences
             Hubs = List(file, "hubs", MostHubs, ReadHub),
             AllowGlobalFallback = file["allowGlobalFallback"] switch
             {
+                // A changed byte in the field's name leaves valid JSON, which must not enable fallback.
+                null when file.PropertyValues().Any(value => value is JValue { Value: false }) =>
+                    throw new FormatException("the name of the field allowGlobalFallback is misspelled"),
                 null => null,
                 JValue { Value: bool allow } => allow,
                 _ => throw new FormatException("allowGlobalFallback must be true or false"),

@@ -38,8 +38,11 @@ public sealed class PeerState : IDisposable
     /// <summary>The preferences, as read or last written.</summary>
     public PeerPreferences Preferences { get; private set; } = PeerPreferences.Empty;
 
-    /// <summary>A warning if a damaged file was set aside when the directory was opened; otherwise null.</summary>
+    /// <summary>A warning if a file was damaged or missing when the directory was opened; otherwise null.</summary>
     public string? Warning { get; private set; }
+
+    /// <summary>Whether the preferences were set aside as damaged, and no run has saved new ones. The last network is then unknown.</summary>
+    internal bool HasLostPreferences { get; private set; }
 
     private static string AccessRemedy => $"check its permissions: the account '{Environment.UserName}' must be able to change the state directory"
         + (OperatingSystem.IsWindows() ? @" (icacls DIR /grant ""ACCOUNT:(OI)(CI)M"", then icacls DIR\* /reset)" : " and its files");
@@ -56,9 +59,16 @@ public sealed class PeerState : IDisposable
         EcdsaPeerKey? key = null;
         try
         {
+            bool hadKey = File.Exists(Path.Combine(full, KeyFileName));
             key = LoadOrCreate(Path.Combine(full, KeyFileName));
             var state = new PeerState(lockFile, key, full);
             state.LoadPreferences();
+            if (!hadKey && state.Preferences.Ids is [var former, ..])
+            {
+                state.Warning = $"'{Path.Combine(full, KeyFileName)}' was missing, so this peer has a new key, and cannot read the private documents "
+                    + $"and durable messages of its former id {former}; to get that id back, restore a backup";
+            }
+
             return state;
         }
         catch
@@ -87,6 +97,21 @@ public sealed class PeerState : IDisposable
     {
         Key.Dispose();
         _lock.Dispose();
+    }
+
+    /// <summary>Disables fallback by overwriting the file in place, which a full disk usually allows.</summary>
+    /// <remarks>A crash can tear this write, but damaged preferences disable fallback too.</remarks>
+    internal void DisableFallbackInPlace()
+    {
+        PeerPreferences strict = Preferences.WithFallback(allow: false);
+        using (FileStream file = new(_preferencesFile, FileMode.Open, FileAccess.Write))
+        {
+            file.Write(strict.Encode().Span);
+            file.SetLength(file.Position);
+            file.Flush(flushToDisk: true);
+        }
+
+        Preferences = strict;
     }
 
     /// <summary>Creates and locks a directory, and completes a restore that was interrupted there.</summary>
@@ -148,18 +173,26 @@ public sealed class PeerState : IDisposable
 
     private void LoadPreferences()
     {
-        if (!File.Exists(_preferencesFile))
+        string damage = "was set aside as damaged";
+        if (File.Exists(_preferencesFile))
+        {
+            try
+            {
+                Preferences = PeerPreferences.Decode(StateFiles.Read(_preferencesFile));
+                return;
+            }
+            catch (FormatException error)
+            {
+                damage = $"cannot be read ({error.Message}), and was moved to '{StateFiles.SetAside(_preferencesFile)}'";
+            }
+        }
+
+        // An earlier start may have set the file aside, and then failed before it saved a new one.
+        if (Directory.GetFiles(Path.GetDirectoryName(_preferencesFile)!, $"{PreferencesFileName}.damaged-*") is [])
             return;
-        try
-        {
-            Preferences = PeerPreferences.Decode(StateFiles.Read(_preferencesFile));
-        }
-        catch (FormatException error)
-        {
-            string aside = StateFiles.SetAside(_preferencesFile);
-            Warning = $"'{_preferencesFile}' cannot be read ({error.Message}): it was moved to '{aside}', and preferences were reset; "
-                + "saved networks, hubs and the fallback choice are lost, but the key is kept";
-        }
+        (Preferences, HasLostPreferences) = (PeerPreferences.Empty.WithFallback(allow: false), true);
+        Warning = $"'{_preferencesFile}' {damage}: the saved networks, hubs and fallback choice are lost, but the key is kept; "
+            + "fallback is disabled until AllowGlobalFallback, SetAllowGlobalFallback or /fallback on enables it";
     }
 
     private static EcdsaPeerKey LoadOrCreate(string file)

@@ -32,7 +32,7 @@ internal sealed class PreferenceWriter
         _preferences = _tried = state.Preferences;
     }
 
-    /// <summary>The directory cannot be written. What was not written is tried again at the next change.</summary>
+    /// <summary>The directory cannot be written. What was not written is tried again at the next change, and at the end.</summary>
     public event Action<Exception>? WriteFailed;
 
     /// <summary>The current preferences, including unsaved changes.</summary>
@@ -62,6 +62,9 @@ internal sealed class PreferenceWriter
     {
         lock (_gate)
         {
+            // A copy counts as a change, so a write that has failed is repeated.
+            if (!_isWriting && !ReferenceEquals(_preferences, _state.Preferences))
+                Change(unsaved => unsaved with { });
             _isClosed = true;
             return _writing;
         }
@@ -91,8 +94,22 @@ internal sealed class PreferenceWriter
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
+                if (next.AllowGlobalFallback == false && _state.Preferences.AllowGlobalFallback != false)
+                    TryDisableFallback();
                 WriteFailed?.Invoke(error);
             }
+        }
+    }
+
+    private void TryDisableFallback()
+    {
+        try
+        {
+            _state.DisableFallbackInPlace();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The caller reports the failure of the first attempt.
         }
     }
 

@@ -8,8 +8,6 @@ internal static class StateFiles
     /// <summary>The maximum size of a state file; a larger file was not written by this library.</summary>
     public const int MaxBytes = 262_144;
 
-    private const int MaxSetAside = 1000;
-
     /// <summary>Writes a whole state file. Unless <paramref name="replace"/> is set, it must not exist.</summary>
     public static void Write(string file, ReadOnlySpan<byte> content, bool replace) => PrivateFiles.WriteAtomically(file, content, replace);
 
@@ -26,16 +24,9 @@ internal static class StateFiles
     /// <returns>The new name.</returns>
     public static string SetAside(string file)
     {
-        for (var n = 1; n <= MaxSetAside; n++)
-        {
-            string aside = $"{file}.damaged-{n}";
-            if (Path.Exists(aside))
-                continue;
-            PrivateFiles.Move(file, aside);
-            PrivateFiles.FlushDirectoryOf(file);
-            return aside;
-        }
-
-        throw new IOException($"'{file}' is damaged, and {MaxSetAside} damaged copies already exist; move them away");
+        string aside = FreeName($"{file}.damaged");
+        PrivateFiles.Move(file, aside);
+        PrivateFiles.FlushDirectoryOf(file);
+        return aside;
     }
 }

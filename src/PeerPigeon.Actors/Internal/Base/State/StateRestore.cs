@@ -91,8 +91,9 @@ internal static class StateRestore
             PrivateFiles.CreateSubdirectory(staging);
             await BackupArchive.ExtractAsync(source, staging, stop);
             CheckKey(staging);
+            KeepFallbackDisabled(directory, staging);
 
-            // This needs space too, and a restore that has failed must not take effect at the next start.
+            // Create this directory before the rename commits the restore, so that a full disk fails the restore instead of the next start.
             if (StateFileNames.Any(name => File.Exists(Path.Combine(directory, name))))
                 PrivateFiles.CreateSubdirectory(Path.Combine(directory, Former));
             Rename(staging, Path.Combine(directory, Complete));
@@ -107,6 +108,26 @@ internal static class StateRestore
         {
             if (Directory.Exists(staging))
                 Directory.Delete(staging, recursive: true);
+        }
+    }
+
+    // The backup may be older than the choice to disable fallback.
+    private static void KeepFallbackDisabled(string directory, string staging)
+    {
+        if (ReadPreferences(directory) is { AllowGlobalFallback: false } current && ReadPreferences(staging) is { } restored
+            && current.Ids.Intersect(restored.Ids).Any())
+            StateFiles.Write(Path.Combine(staging, PeerState.PreferencesFileName), restored.WithFallback(allow: false).Encode().Span, replace: true);
+    }
+
+    private static PeerPreferences? ReadPreferences(string directory)
+    {
+        try
+        {
+            return PeerPreferences.Decode(StateFiles.Read(Path.Combine(directory, PeerState.PreferencesFileName)));
+        }
+        catch (Exception error) when (error is FormatException or IOException)
+        {
+            return null;
         }
     }
 

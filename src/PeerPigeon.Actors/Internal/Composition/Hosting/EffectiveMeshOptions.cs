@@ -29,6 +29,18 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         return new(KeyOf(options).NameOf(network), options.GivenAllowGlobalFallback ?? false, hub);
     }
 
+    /// <summary>Keeps a peer that has lost its saved network from making the public network "global" its home.</summary>
+    /// <exception cref="InvalidDataException">The preferences are lost, and the options name no network.</exception>
+    public static void RequireKnownNetwork(MeshOptions options, PeerState? state)
+    {
+        if (state is { HasLostPreferences: true } && options.GivenNetworkName is null)
+        {
+            throw new InvalidDataException(
+                $"{PeerState.PreferencesFileName} in '{options.StatePath}' was damaged, so this peer's network is unknown; set NetworkName, "
+                + $"restore a backup, or delete {PeerState.PreferencesFileName}.damaged-* to start in the public network 'global'");
+        }
+    }
+
     /// <summary>The options with the saved hub ahead of the failover hubs, if <see cref="MeshOptions.AddsToSavedHubs"/> asks for that.</summary>
     public static MeshOptions WithSavedHub(MeshOptions options, PeerPreferences saved)
     {

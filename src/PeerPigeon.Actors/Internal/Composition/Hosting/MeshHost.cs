@@ -107,6 +107,7 @@ internal sealed class MeshHost
                 : ManagedSetup.Open(options, files, state!.Key, new EcdsaSignatureVerifier(), new SecureRandom());
             if (managed is null && state is not null)
                 options = EffectiveMeshOptions.WithSavedHub(options, state.Preferences);
+            EffectiveMeshOptions.RequireKnownNetwork(options, state);
             EffectiveMeshOptions choices = EffectiveMeshOptions.Of(options, state?.Preferences ?? PeerPreferences.Empty);
             // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
