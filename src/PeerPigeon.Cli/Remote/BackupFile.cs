@@ -39,7 +39,7 @@ internal static class BackupFile
     /// <exception cref="CliException">It cannot be written.</exception>
     public static async Task<int> WriteAsync(string path, JObject header, IAsyncEnumerable<JObject> items, Func<int, Task<string?>> choosePath)
     {
-        string partial = $"{path}.{Environment.ProcessId}.partial";
+        string partial = $"{path}.{Path.GetFileNameWithoutExtension(Path.GetRandomFileName())}.partial";
         var count = 0;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         try
@@ -61,6 +61,7 @@ internal static class BackupFile
 
             if (await choosePath(count) is { } target)
                 PrivateFiles.Move(partial, target, overwrite: true);
+            PrivateFiles.FlushDirectoryOf(Path.GetFullPath(path));
             return count;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

@@ -12,7 +12,6 @@ internal sealed class PreviousBackup
     // The items that the new export has not repeated, by a hash of their identity. Hashes keep the memory small.
     private readonly Dictionary<UInt128, (UInt128 Value, string Bucket, bool IsOwned, bool IsMissing)> _lost = [];
     private int _count;
-    private bool _isDamaged;
 
     /// <summary>Null if the file does not say.</summary>
     public BackupSource? Source { get; private set; }
@@ -20,9 +19,12 @@ internal sealed class PreviousBackup
     /// <summary>Whether its peer had compared with nobody.</summary>
     public bool WasAlone { get; private set; }
 
+    /// <summary>Whether the file is damaged, from a later version, or no export at all.</summary>
+    public bool IsUnreadable { get; private set; }
+
     public bool IsEmpty => _count == 0;
 
-    public bool LosesAnything => _isDamaged || _lost.Count > 0;
+    public bool LosesAnything => IsUnreadable || _lost.Count > 0;
 
     public bool LosesMostItems => _lost.Values.Count(item => item.IsMissing) * 2 > _count;
 
@@ -31,7 +33,7 @@ internal sealed class PreviousBackup
 
     /// <summary>The buckets in which the new export lacks an item, or has another value.</summary>
     public IEnumerable<string> ChangedBuckets =>
-        _lost.Values.Select(item => item.Bucket).Concat(_isDamaged ? ["default"] : []).Distinct(StringComparer.Ordinal);
+        _lost.Values.Select(item => item.Bucket).Concat(IsUnreadable ? ["default"] : []).Distinct(StringComparer.Ordinal);
 
     public static async Task<PreviousBackup> ReadAsync(string path, CancellationToken stop)
     {
@@ -48,7 +50,7 @@ internal sealed class PreviousBackup
         }
         catch (Exception error) when (error is CliException or IOException)
         {
-            previous._isDamaged = true;      // it may still be repairable
+            previous.IsUnreadable = true;
         }
 
         previous._count = previous._lost.Count;

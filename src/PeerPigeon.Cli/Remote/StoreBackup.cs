@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Storage;
@@ -18,6 +19,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     private const int Concurrency = 16;
 
     private readonly ConcurrentQueue<string> _mayDouble = [];
+    private bool _reportsLoss;
 
     /// <summary>The number of skipped items.</summary>
     public int Skipped { get; private set; }
@@ -55,22 +57,14 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <returns>The number of items, the file that has them, if any, and the reason why that is not the requested file.</returns>
     public async Task<(int Count, string? File, string? Doubt)> ExportAsync(string path, string? only)
     {
+        if (File.Exists(path) && BackupTarget.FindFault(Path.GetFullPath(path)) is { } fault)
+            throw new CliException(ExitCodes.UsageError, $"pigeon store export: '{CliOptions.Shown(path)}' {fault}; choose another file");
         JObject store = await AwaitCatchUpAsync(node, only);
         BackupSource source = await SourceAsync();
         // A peer that keeps all buckets accepts any name, and an empty export would replace the last backup.
         if (only is not (null or "default") && !NodeJson.Objects(store["shares"]).Any())
             throw new CliException(ExitCodes.Failed, $"pigeon store export: bucket '{CliOptions.Shown(only)}' is empty on this peer; check its name");
-        List<(string? Name, JToken? Shares)> buckets = only is not null || store["buckets"] is null ? [(only, store["shares"])] : [];
-        foreach (JObject bucket in buckets.Count > 0 ? [] : NodeJson.Objects(store["buckets"]))
-        {
-            string? name = NodeJson.Raw(bucket["name"]);
-            if (NodeJson.Flag(bucket["kept"]) && name is not null)
-                buckets.Add((name, bucket["shares"]));
-            else if (NodeJson.Number(bucket["entries"]) > 0 && (name != "default" || NodeJson.Number(bucket["pending"]) > 0))
-                CheckSucceeded($"bucket {name ?? NodeJson.Raw(bucket["id"])}", "the peer no longer keeps it, or does not know its name");
-        }
-
-        buckets = [.. buckets.Select(bucket => bucket.Name == "default" ? bucket with { Name = null } : bucket)];
+        List<(string? Name, JToken? Shares)> buckets = BucketsOf(store, only);
         PreviousBackup previous = await PreviousBackup.ReadAsync(path, node.Stopping);
         string[] names = [.. buckets.Select(bucket => bucket.Name ?? "default")];
         string? uncompared = Array.Find(names, bucket => !HasCompared(store, bucket));
@@ -89,34 +83,15 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
                 return target = count > 0 ? $"{path}.unverified" : null;
             if (names.Select(GapIn).FirstOrDefault(gap => gap is not null) is { } gap)
                 warn($"the export may lack data, because {gap}");
-            if (uncompared is not null)
-            {
-                // The last compared export has a name of its own, so that it outlasts any number of nights alone.
-                string kept = KeepPrevious(previous.WasAlone || previous.IsEmpty ? ".previous" : ".compared");
-                warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{kept}");
-            }
-            else if (previous.LosesMostItems)
-            {
-                // They may have been deleted, or this peer has lost its database and has met only members that know as little.
-                warn($"the export lacks most of the previous items{KeepPrevious(".larger")}");
-            }
-
+            KeepPrevious(path, previous, uncompared);
             return path;
-        }
-
-        string KeepPrevious(string suffix)
-        {
-            if (!File.Exists(path))
-                return "";
-            string kept = path + suffix;
-            PrivateFiles.Move(path, kept, overwrite: true);
-            return $"; the previous file is kept as '{Printable.Of(kept)}'";
         }
 
         string? DoubtOf(int count) => count == 0 ? "the export is empty; import the file to restore its data, or move it away"
             : Failed > 0 ? "the export is incomplete; fix the skipped items, or move the file away"
             : !ChangedBuckets().Any() ? null
-            // A peer with a new disk may have compared only with members that know as little.
+            : _reportsLoss ? "the peer reports a loss, and the file may have what was lost; check pigeon status, then run pigeon store clear-losses"
+            // A peer with a new disk may have compared only with members that lack the data too.
             : previous.Source is { } other && other != source && (uncompared is not null || previous.LosesMostItems || previous.LosesOwned)
                 ? "it comes from another peer or network, and has data that the export lacks; import the file, or move it away"
             : uncompared is not null && previous.LosesMostItems
@@ -129,6 +104,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         string? GapIn(string bucket) => (Find(store, bucket), CliOptions.Shown(bucket)) switch
         {
             (null, var shown) when store["buckets"] is not null => $"the peer has no bucket '{shown}'; wait until it arrives, or move the file away",
+            ({ } found, var shown) when !NodeJson.Flag(found["kept"]) => $"the peer does not keep bucket '{shown}'; add it, or move the file away",
             ({ } found, var shown) when NodeJson.Flag(found["incomplete"]) || NodeJson.Number(found["unreadable"]) > 0 =>
                 $"the peer has not stored, or cannot decrypt, all of bucket '{shown}'; check pigeon store usage, or export from another peer",
             _ => null,
@@ -203,9 +179,53 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
     }
 
+    // The buckets to export. The default bucket has no name in the file.
+    private List<(string? Name, JToken? Shares)> BucketsOf(JObject store, string? only)
+    {
+        List<(string? Name, JToken? Shares)> buckets = only is not null || store["buckets"] is null ? [(only, store["shares"])] : [];
+        foreach (JObject bucket in buckets.Count > 0 ? [] : NodeJson.Objects(store["buckets"]))
+        {
+            string? name = NodeJson.Raw(bucket["name"]);
+            if (NodeJson.Flag(bucket["kept"]) && name is not null)
+                buckets.Add((name, bucket["shares"]));
+            else if (NodeJson.Number(bucket["entries"]) > 0 && (name != "default" || NodeJson.Number(bucket["pending"]) > 0))
+                CheckSucceeded($"bucket {name ?? NodeJson.Raw(bucket["id"])}", "the peer no longer keeps it, or does not know its name");
+        }
+
+        return [.. buckets.Select(bucket => bucket.Name == "default" ? bucket with { Name = null } : bucket)];
+    }
+
+    // Renames the existing file, with a warning, if the new export may not supersede it.
+    private void KeepPrevious(string path, PreviousBackup previous, string? uncompared)
+    {
+        if (previous.IsUnreadable)
+            warn($"the existing file is not an intact export{MoveTo(StateFiles.FreeName($"{path}.previous"))}");
+        if (uncompared is not null)
+        {
+            // The last compared export has a name of its own, so that later uncompared exports never replace it.
+            string kept = MoveTo(path + (previous.WasAlone || previous.IsEmpty ? ".previous" : ".compared"));
+            warn($"the peer has compared bucket '{CliOptions.Shown(uncompared)}' with no other member, so the export may lack data{kept}");
+        }
+        else if (previous.LosesMostItems && File.Exists(path))
+        {
+            // The items may have been deleted by mistake, or lost. If the store shrinks again, the largest export must survive that too.
+            bool isLargest = new FileInfo($"{path}.larger") is not { Exists: true } larger || larger.Length <= new FileInfo(path).Length;
+            warn($"the export lacks most of the previous items{MoveTo(path + (isLargest ? ".larger" : ".previous"))}");
+        }
+
+        string MoveTo(string target)
+        {
+            if (!File.Exists(path))
+                return "";
+            PrivateFiles.Move(path, target, overwrite: true);
+            return $"; the previous file is kept as '{Printable.Of(target)}'";
+        }
+    }
+
     private async Task<BackupSource> SourceAsync()
     {
         JObject status = await node.GetAsync("api/status", ("peerId", JTokenType.String));
+        _reportsLoss |= status["storageLosses"] is JArray { Count: > 0 };
         return new((string)status["peerId"]!, NodeJson.Raw(status["originalNetworkName"]));
     }
 

@@ -131,6 +131,59 @@ public sealed partial class StoreVerbTests
         Assert.Equal(2, await _peers.First.Storage.GetAsync<int>("price"));
     }
 
+    [Fact]
+    public async Task Export_keeps_a_file_that_is_no_export()
+    {
+        await CompareAsync();
+        await OneAsync("store", "put", "pear", "1");
+        string key = Path.Combine(Path.GetDirectoryName(Backup)!, "peer.json");
+        await File.WriteAllTextAsync(Backup, "accounts");
+        await File.WriteAllTextAsync(key, "key");
+
+        await OneAsync("store", "export", Backup);
+
+        Assert.Equal("accounts", await File.ReadAllTextAsync($"{Backup}.previous-1"));
+        Assert.Equal(2, await RunAsync("store", "export", key));
+        Assert.Equal("key", await File.ReadAllTextAsync(key));
+    }
+
+    [Fact]
+    public async Task Largest_export_survives_when_the_store_shrinks_twice()
+    {
+        await CompareAsync();
+        foreach (int count in (int[])[7, 3, 1])
+        {
+            await _peers.First.Storage.Set("fruit").ClearAsync();
+            for (var i = 0; i < count; i++)
+                await _peers.First.Storage.Set("fruit").AddAsync(i);
+            await OneAsync("store", "export", Backup);
+        }
+
+        Assert.Contains("\"end\":7", await File.ReadAllTextAsync($"{Backup}.larger"), StringComparison.Ordinal);
+        Assert.Contains("\"end\":3", await File.ReadAllTextAsync($"{Backup}.previous"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("prices", "does not keep bucket 'default'")]
+    [InlineData("default, prices", "reports a loss")]
+    public async Task Export_after_a_loss_or_without_the_default_bucket_keeps_the_backup(string buckets, string reason)
+    {
+        string state = Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(Backup)!, "state")).FullName;
+        if (buckets != "prices")
+            await File.WriteAllTextAsync(Path.Combine(state, "documents.db.losses"), "a page was destroyed");
+        await File.WriteAllTextAsync(Backup, """
+            {"format":"peerpigeon-store","version":2}
+            {"kind":"document","name":"pear","space":"private","value":1}
+            {"kind":"document","name":"apple","space":"private","value":1,"bucket":"prices"}
+            {"end":2}
+            """);
+        await _peers.DisposeAsync();
+        _peers = await TwoPeers.StartAsync(state, hocon: $"peerpigeon.storage {{ catch-up-timeout = 100 ms, buckets = [{buckets}] }}");
+        await _peers.First.Storage.Bucket("prices").StoreAsync("apple", 1);
+
+        await AssertKeptAsync(reason);
+    }
+
     private async Task AssertKeptAsync(string reason)
     {
         string before = await File.ReadAllTextAsync(Backup);
