@@ -61,7 +61,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
 
     private void Open()
     {
-        // The store would erase what has expired by the time that it is given, so that is left to the sweep clock.
+        // Opening erases the records that have expired by the given time. Pass 1970, so that only SweepClock decides what has expired.
         RecordRules rules = new(_network) { MaxValueBytes = (int)_settings.ValueBytes };
         ValueTask<IRecordStore> opening = _mesh.Settings.Memory.LimitsRecords && _mesh.Ports.Records is SqliteRecordStorage disk
             ? disk.OpenWithinBoundsAsync(rules, _settings.Store, _slice, _settings.Shards)
@@ -134,7 +134,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         Stash.UnstashAll();
     }
 
-    // It stays stored until it expires, because the policy may be corrected. An unknown publisher is spared, as the roster may be arriving.
+    // The record of a removed or forbidden publisher is hidden but not erased, because the policy may be corrected.
+    // An unknown publisher's record stays visible, because the roster may be incomplete.
     private bool IsHidden(ProvenRecord held) => _mesh.ManagedIn(_network)?.Roster is { } roster
         && (roster.RemovalOf(held.Record.Publisher) is not null
             || roster.Find(held.Record.Publisher)?.Allows(Permission.Use, Features.Records) == false);
@@ -229,7 +230,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         bool IsLive(ProvenRecord record) => record.Record.Expires > now.ToUnixTimeMilliseconds() && !IsHidden(record);
     }
 
-    // Tracking the holders of the other records would take the memory that leaving them on disk saves.
+    // Tracking the holders of records that are not loaded would take the memory that leaving them on disk saves.
     private bool IsLoaded(ProvenRecord held) => Store is not PartlyLoadedRecordStore partly || partly.IsLoaded(held.Record.Key);
 
     private void Replicate(IReadOnlyList<ProvenRecord> records, Holders holders, DateTimeOffset now)

@@ -48,7 +48,7 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     }
 
     /// <summary>Forgets the requests that a failed shard will not answer.</summary>
-    /// <remarks>This peer's own writes have no deadline, so they fail now. Other operations end by theirs.</remarks>
+    /// <remarks>This peer's own writes have no deadline, so they fail now. Other operations time out.</remarks>
     public void Abandon(IActorRef shard, long lastRequest)
     {
         foreach (long number in _pending.Where(pair => pair.Key <= lastRequest && pair.Value.Shard.Equals(shard)).Select(pair => pair.Key).ToArray())

@@ -14,7 +14,7 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
 
     public NetworkName Network { get; private set; } = network;
 
-    /// <summary>Reports the record of the former network as deleted. That of the next one then counts as a change.</summary>
+    /// <summary>Reports the record of the former network as deleted. The record of the next network then counts as a change.</summary>
     public void MoveTo(NetworkName next)
     {
         lock (_gate)
@@ -26,7 +26,7 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
         }
     }
 
-    /// <summary>Reports a record if it is a change. The result of the first lookup is not one.</summary>
+    /// <summary>Reports a record if it has changed. The result of the first lookup does not count as a change.</summary>
     public void Observe(ProvenRecord? record, bool isLookup)
     {
         lock (_gate)

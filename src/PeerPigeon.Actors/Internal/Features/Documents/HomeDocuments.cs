@@ -212,7 +212,7 @@ internal sealed class HomeDocuments
 
     private void Authorize(ICommand command, string bucket)
     {
-        // A removed member can export what its disk has anyway.
+        // A removed member may still read and export its documents, because they are on its own disk anyway.
         if (command is not AwaitCatchUp && _context.Mesh.Ports.Managed is { } managed
             && (command is IWrite || managed.Admission.State != MeshRoster.Admission.Removed))
             managed.Access.Require(command is IWrite ? Permission.Write : Permission.Read, bucket);

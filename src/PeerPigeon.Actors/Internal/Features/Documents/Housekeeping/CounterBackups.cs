@@ -57,7 +57,8 @@ internal sealed class CounterBackups(
     {
         (string name, DhtKey key) = (set.Name, names.CollectionKey(set.Name));
         long difference = set.Value - counters.Get(name).Value;
-        // A share that the export lacks may have been deleted since this peer last compared. A marker goes with it; a subtraction would remain.
+        // A share that the export lacks may have been deleted since this peer last compared. Clear it with a marker, which that deletion
+        // removes too. A negative amount would remain, and subtract the share a second time.
         CounterShare[] surplus = difference == 0 || set.Shares.IsEmpty ? [] :
         [
             .. CounterShare.AllOf(table, key.Name)

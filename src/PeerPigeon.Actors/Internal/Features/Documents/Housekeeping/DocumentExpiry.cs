@@ -182,7 +182,8 @@ internal sealed class DocumentExpiry
             DeleteIfAgreed(head);
     }
 
-    // A time has surely come if the clocks agree, or if this peer has held the version for as long as it was to live until then.
+    // The delay until a deadline is certain to have passed. Besides the local clock, either the other clocks must show it, or this peer must
+    // have held the version for the whole span from its write to the deadline, in monotonic time.
     private long TimeUntil(long time, EntryHead head)
     {
         long now = _writers.Run.Now, byAge = time - head.Time - (Monotonic - _progress[head].AddedAt);
@@ -221,7 +222,7 @@ internal sealed class DocumentExpiry
 
         public long Due { get; set; }
 
-        /// <summary>Whether more than this peer's clock says that it has expired.</summary>
+        /// <summary>Whether other clocks or the running time confirm its expiry.</summary>
         public bool IsConfirmed { get; set; }
     }
 }

@@ -62,7 +62,7 @@ internal sealed class RetiredShares(
             backups.Rewrite(name, key, end);
         else
         {
-            // Ranked as the marker is, so that of concurrent takeovers a matching pair survives.
+            // The replacement has the marker's rank, so that after concurrent takeovers the winning sum and marker cover the same amount.
             EntryHead marker = counters.MarkerOf(name, key, share);
             EntryHead[] replacement = exclusive.Make(name, key, ExclusiveSums.ReplicaOf(sum.Name, sum.Item), (marker.Time, RandomBits), amount);
             Write(name, [.. replacement, marker, MakeClaim(name, replacement[0], writers.Run.After([]))], end);

@@ -36,7 +36,7 @@ internal sealed class CatchUpSources(
         Complete,
     }
 
-    /// <summary>Whether this peer has caught up, and not only with members that know as little as it did.</summary>
+    /// <summary>Whether this peer has caught up, and not only with members that were as empty as it was.</summary>
     /// <remarks>Entries that have just arrived prove nothing, because they may be the first of a returning member's many.</remarks>
     public bool IsSettled => (catchUp.HasCompared || (catchUp.State == CatchUpState.Alone && Memory.Holders.Count <= 1))
         && (_isEstablished = _isEstablished

@@ -23,7 +23,7 @@ internal sealed class PackedEntries(NetworkCipher cipher, Func<string, string> c
             || cipher.TryRepack(bytes, context, Compress) is not { } packed || packed.Length >= bytes.Length)
             return entry;
 
-        // Another spelling of the same bytes would not be restored, and its signature would fail.
+        // The receiver restores only the canonical encoding, so any other would fail its signature check.
         return value.Utf8.Span.SequenceEqual(ValueOf(Sealed, bytes)) ? Replace(entry, value, ValueOf(Packed, packed)) : entry;
     }
 

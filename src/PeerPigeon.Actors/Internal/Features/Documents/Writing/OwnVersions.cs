@@ -78,7 +78,7 @@ internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRe
 
         // A rewrite changes no value, so it must not win over a concurrent edit for being later.
         long clock = request.Rewritten is not { } rewritten ? run.After(known, request.AsOf) : replaced.Max(head => head.Clock) + 1
-            // Its new time would decide a tie, so it gets ahead of the versions that it has beaten by one.
+            // A rewrite has a new timestamp, which would break ties differently. Add one for each tied version that it has beaten.
             + (request.IsProvisional ? 0 : visible.SkipWhile(head => head != rewritten).Skip(1).Count(head => head.Clock == rewritten.Clock));
         if (clock > Causality.MaxClock)
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version with the maximum timestamp; delete it first");

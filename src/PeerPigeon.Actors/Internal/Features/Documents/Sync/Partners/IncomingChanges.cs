@@ -16,7 +16,7 @@ internal sealed class IncomingChanges(Partner partner, SyncComponents sync, IPar
     // The slowest rate at which an answer is expected, in bytes per second.
     private const double SlowRate = 8000;
 
-    // More than the upkeep of a link brings within a timeout.
+    // More bytes than a link's upkeep traffic delivers within one timeout.
     private const int BusyLinkBytes = 2048;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2), PollInterval = TimeSpan.FromMilliseconds(100);

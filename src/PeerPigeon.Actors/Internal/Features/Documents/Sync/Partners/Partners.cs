@@ -163,7 +163,7 @@ internal sealed class Partners : IPartnerHost
             Remove(partner);
         }
 
-        // A comparison that was given up has no other end, even if the partner still sends requests.
+        // Nothing else ends an abandoned comparison, so it ends here even if the partner still sends requests.
         bool isSilent = partner.HeardAt + TimeSpan.FromSeconds(failures) < _sync.Clock.Now;
         if (failures >= FailuresUntilUnreachable && (isSilent || partner.Incoming is null))
             _host.OnUnreachable(partner.Id, isLasting: isSilent && failures == FailuresUntilSilent);
