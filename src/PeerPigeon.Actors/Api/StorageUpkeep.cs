@@ -128,7 +128,8 @@ public sealed record PruneOptions
 
     /// <summary>
     /// Instead deletes the entries that are encrypted with a network key which this peer lacks, on all members. Check its key file first.
-    /// A peer that has compared with no other member drops only its own copies.
+    /// A peer that has compared with no other member drops only its own copies. If an entry was written after this peer's newest key took effect,
+    /// the key file may be outdated, and the call fails with <c>conflict</c> unless <see cref="OlderThan"/> is zero.
     /// </summary>
     public bool Unreadable { get; init; }
 

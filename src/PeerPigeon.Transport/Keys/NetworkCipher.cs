@@ -67,6 +67,9 @@ public sealed class NetworkCipher : IDisposable
     /// <summary>In a managed network, the keys that encrypt and decrypt. Those of the network key then serve only for proofs.</summary>
     internal IMessageKeys? Ring { private get; init; }
 
+    /// <summary>The time at which the newest key of the key file takes effect.</summary>
+    internal DateTimeOffset NewestKeyFrom => _secrets[0].From;
+
     /// <summary>Encrypts a message.</summary>
     /// <param name="message">The plaintext.</param>
     /// <param name="bound">Associated data, authenticated but not encrypted: the sender, location and purpose of the message.</param>

@@ -172,6 +172,49 @@ public sealed class BucketTests : BucketBench
         Assert.Equal(0, Usage(leaver).Bytes);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Dropped_bucket_keeps_a_private_document_until_its_restored_owner_has_it_on_disk(bool isRewritten)
+    {
+        SimulatedPeer owner = Add("default"), custodian = Add("default");
+        Action restore = owner.Disk.BackUp();
+        Store(owner, "diary", "rain", DocumentSpace.Private);
+        World.Advance(Minute);
+
+        RestartOffline(owner, restore);
+        owner.Disk.IsFull = true;
+        Reconfigure(custodian, "defualt");
+        Restart(owner, custodian);
+        World.Advance(2 * Minute);
+        owner.Crash();
+        owner.Disk.IsFull = false;
+        custodian.Leave();
+        owner.StartOffline();
+        if (isRewritten)
+            Store(owner, "diary", "sun", DocumentSpace.Private);
+        Restart(owner, custodian);
+        World.Advance(5 * Minute);
+
+        Assert.Contains("rain", Values(owner, "diary"), StringComparer.Ordinal);
+        Assert.Equal(0, Usage(custodian).Bytes);
+    }
+
+    [Fact]
+    public void Dropped_bucket_is_erased_although_an_owner_has_replaced_its_private_document()
+    {
+        SimulatedPeer owner = Add("notes"), custodian = Add("notes");
+        Do(() => In(owner, "notes").StoreAsync("diary", "rain"));
+        World.Advance(Minute);
+        Reconfigure(custodian);
+        Do(() => In(owner, "notes").StoreAsync("diary", "sun"));
+
+        custodian.Join();
+        World.Advance(3 * Minute);
+
+        Assert.Equal(0, Usage(custodian).Bytes);
+    }
+
     [Fact]
     public void Operator_can_erase_a_dropped_bucket_that_nobody_takes_over()
     {

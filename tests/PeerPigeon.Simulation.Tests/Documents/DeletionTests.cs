@@ -141,6 +141,52 @@ public sealed class DeletionTests : DocumentBench
         Assert.Equal(MeshErrors.Frozen, Refused(() => Store(peer, "born", 1991, DocumentSpace.Frozen)));
     }
 
+    [Fact]
+    public void Deletion_that_arrives_after_later_ones_were_purged_still_applies()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Store(peers[1], "kept", new string('x', 600_000));
+        Store(peers[1], "first", 1);
+        Store(peers[1], "second", 1);
+        World.Advance(Minute);
+        RestartOffline(peers[0]);
+        Assert.True(Delete(peers[0], "first"));
+        World.Advance(Minute);
+        Assert.True(Delete(peers[1], "second"));
+
+        Array.ForEach(peers, peer => peer.ClockSkew = 400 * Day);
+        Store(peers[1], "later", 1);
+        World.Advance(Minute);
+        Restart(peers[1..]);
+        World.Advance(Minute);
+        Visit(peers[0]);
+
+        Assert.All(peers, peer => Assert.Equal(["kept", "later"], Names(peer)));
+    }
+
+    [Fact]
+    public void Deletion_by_a_member_with_a_dead_clock_is_remembered_for_absent_members()
+    {
+        SimulatedPeer[] peers = Members(4);
+        Store(peers[1], "kept", new string('x', 600_000));
+        Store(peers[1], "deleted", 1);
+        Array.ForEach(peers[1..], peer => peer.ClockSkew = 400 * Day);
+        Restart(peers);
+        Store(peers[1], "later", 1);
+        World.Advance(2 * Minute);
+        peers[3].Crash();
+
+        Assert.True(Delete(peers[0], "deleted"));
+        World.Advance(Minute);
+        peers[0].Crash();
+        Restart(peers[1..3]);
+        World.Advance(Minute);
+        Restart(peers[1..]);
+        World.Advance(Minute);
+
+        Assert.All(peers[1..], peer => Assert.Equal(["kept", "later"], Names(peer)));
+    }
+
     private void PlantTombstone(SimulatedPeer peer, DhtKey key, int days, long life)
     {
         peer.Crash();

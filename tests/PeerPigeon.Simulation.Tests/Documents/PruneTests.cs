@@ -191,6 +191,70 @@ public sealed class PruneTests() : BucketBench($"peerpigeon.storage.operators = 
         Assert.All(peers, peer => Assert.Equal("1", Read(peer, "price")));
     }
 
+    [Fact]
+    public void Peer_with_an_outdated_key_file_deletes_newer_entries_only_when_forced()
+    {
+        NetworkKey key = NetworkKey.Create(new Random(1));
+        SimulatedPeer[] peers = Members(2, key);
+        peers[1].SetNetworkKey(key.Rotate(World.Now, new Random(2)));
+        Restart(peers[1]);
+        Store(peers[1], "price", "1");
+        World.Advance(Minute);
+
+        Assert.Equal(MeshErrors.Conflict, Refused(() => Do(() => peers[0].Mesh.Storage.PruneAsync(new() { Unreadable = true }))));
+        World.Advance(Minute);
+        Assert.Equal("1", Read(peers[1], "price"));
+
+        Do(() => peers[0].Mesh.Storage.PruneAsync(new() { Unreadable = true, OlderThan = TimeSpan.Zero }));
+        World.Advance(Minute);
+        Assert.Empty(Names(peers[1]));
+    }
+
+    [Fact]
+    public void Entries_from_before_the_newest_key_are_deleted_on_all_members()
+    {
+        NetworkKey key = NetworkKey.Create(new Random(1));
+        SimulatedPeer[] peers = Members(2, key);
+        Store(peers[1], "price", "1");
+        World.Advance(Minute);
+        Array.ForEach(peers, peer => peer.SetNetworkKey(key.Rotate(World.Now, new Random(2)).WithoutOld(World.Now)));
+        Restart(peers);
+        World.Advance(Minute);
+
+        Assert.Single(Run(() => peers[0].Mesh.Storage.PruneAsync(new() { Unreadable = true })).Removed);
+        World.Advance(Minute);
+
+        Assert.Equal(0, UsageOf(peers[1], "default").Unreadable);
+    }
+
+    [Fact]
+    public void Owner_that_returns_with_a_dead_clock_restores_its_documents()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Store(peers[2], "status", "open", DocumentSpace.Public);
+        Depart(peers[2]);
+        Do(() => peers[0].Mesh.Storage.PruneAsync(Recent));
+
+        peers[2].ClockSkew = -3650 * Day;
+        Restart(peers[2]);
+        World.Advance(2 * Minute);
+
+        Assert.All(peers, peer => Assert.Single(Names(peer)));
+    }
+
+    [Fact]
+    public void Operator_in_fallback_does_not_take_the_others_for_departed()
+    {
+        SimulatedPeer[] peers = Members(2);
+        Add(options => options.NetworkName = "global");
+        Store(peers[1], "status", "open", DocumentSpace.Public);
+        peers[0].Mesh.SetAllowGlobalFallback(allow: true);
+        Depart(peers[1]);
+        Assert.True(peers[0].Mesh.GetStatus().IsInFallbackMode);
+
+        Assert.Equal(MeshErrors.NotConnected, Refused(() => Do(() => peers[0].Mesh.Storage.PruneAsync(Recent))));
+    }
+
     private void Depart(params SimulatedPeer[] peers)
     {
         World.Advance(Minute);

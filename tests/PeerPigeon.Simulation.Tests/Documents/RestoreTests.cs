@@ -41,6 +41,29 @@ public sealed class RestoreTests : DocumentBench
     }
 
     [Fact]
+    public void Additions_to_a_restored_sum_that_was_cleared_survive_a_full_disk_and_count_once()
+    {
+        SimulatedPeer[] peers = Members(2);
+        SimulatedPeer till = peers[0];
+        Do(() => till.Mesh.Storage.Counter("sales").AddAsync(5));
+        Action restore = till.Disk.BackUp();
+        Do(() => till.Mesh.Storage.Counter("sales").ClearAsync());
+        World.Advance(Minute);
+        RestartOffline(till, restore);
+        Do(() => till.Mesh.Storage.Counter("sales").AddAsync(3));
+
+        foreach (bool isFull in (bool[])[true, true, false, false])
+        {
+            till.Disk.IsFull = isFull;
+            Restart(till);
+            World.Advance(Minute);
+        }
+
+        Assert.All(peers, peer => Assert.Equal(3, Run(() => peer.Mesh.Storage.Counter("sales").GetAsync())));
+        Assert.Single(till.Disk.Entries, row => row.Slot.Kind == DocumentKind.Counter);
+    }
+
+    [Fact]
     public void A_revocation_holds_although_the_backup_lacks_the_grant()
     {
         SimulatedPeer[] peers = Members(2);

@@ -111,6 +111,21 @@ public sealed class WrongClockTests : DocumentBench
         Assert.Null(Read(peer, "offer"));
     }
 
+    [Fact]
+    public void Document_that_a_fast_clock_hides_still_needs_copies()
+    {
+        SimulatedPeer[] peers = Members(2);
+        peers[1].Disk.IsFull = true;
+        StoreOffer(peers[0]);
+
+        peers[0].ClockSkew = Day;
+        Assert.Equal(MeshErrors.NotAcknowledged, Refused(() => Do(() => peers[0].Mesh.Storage.WaitForCopiesAsync(1, 5 * Second))));
+
+        peers[1].Disk.IsFull = false;
+        Do(() => peers[0].Mesh.Storage.WaitForCopiesAsync(1, 30 * Second));
+        Assert.Single(peers[1].Disk.VersionsOf("family:offer"));
+    }
+
     private void StoreOffer(SimulatedPeer peer)
     {
         Run(() => peer.Mesh.Storage.StoreAsync("offer", "2 for 1", new() { Space = DocumentSpace.Shared, TimeToLive = Lifetime }));

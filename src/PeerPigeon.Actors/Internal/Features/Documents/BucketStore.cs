@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The documents of one bucket: wires up the store's components and executes the application's calls.</summary>
 internal sealed class BucketStore
 {
-    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3), HandOverTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
 
     private readonly StorageContext _context;
     private readonly DocumentTable _table;
@@ -45,23 +45,24 @@ internal sealed class BucketStore
         EntryIndex index = new(_table.Encryption);
         (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
 
-        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
-        OwnRemovals removals = new(mesh, _table, entries, run, HasV020Members);
-        Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
         AgreedTime agreed = new(run, clock);
         ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);
+        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
+        OwnRemovals removals = new(mesh, _table, entries, run, expiryClock, HasV020Members);
+        Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, expiryClock, catchUp, context.Log);
         (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasV020Members, _pending.Contains));
         (Blocked, _expiry) = (new(mesh, _table, writers, blocked), new(mesh, _table, writers, agreed, expiryClock, clock));
         _horizon = new(mesh, _table, _pending, writers, agreed);
-        Sync = new(context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
+        Sync = new(
+            context, _table, _pending, writers, _writes, catchUp, Blocked, _horizon, agreed, IsUnwanted, () => _commits.IsBehind, Write, DropQuietly);
 
         ExclusiveSums exclusive = new(mesh, _table, writers, _counters);
         _counterBackups = new(mesh, _table, _names, writers, _counters, exclusive);
         _retiredShares = new(mesh, _table, writers, _counters, exclusive, _counterBackups, _pending.Contains);
         _counterUpkeep = new(
-            _table, _counters, _retiredShares, new(mesh, _table, writers, clock), () => MayRemoveShares ? agreed.Now : null,
+            _table, _commits, _counters, _retiredShares, new(mesh, _table, writers, clock), () => MayRemoveShares ? agreed.Now : null,
             mesh.Settings.Documents.DeletionsKept, () => catchUp.HasCompared, HasV020Members, Write, clock);
         Sync.Compared += _ => _counterUpkeep.OnCompared();
         Sync.Compared += _ =>
@@ -73,8 +74,7 @@ internal sealed class BucketStore
         (_retired, _nameNote) = (new(context, _table, writers, agreed), new(context, _table, writers));
         _retired.Ended += Sync.Resync;
         Pruning = new(mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares, new(_table, _names, writers, _writes, _shared));
-        Dropped = Bucket.IsKept ? null
-            : new(context, _table, (others, then) => Sync.Confirmations.Begin(then, members: 1, HandOverTimeout, others));
+        Dropped = Bucket.IsKept ? null : new(context, _table, Sync);
         if (Dropped is { } dropped)
         {
             Sync.Compared += _ => dropped.OnCompared();

@@ -62,6 +62,9 @@ internal sealed class DocumentCommits(
             Change(head, isKept: false);
     }
 
+    /// <summary>Keeps the row of a version that has just been dropped, until <see cref="OnDropped"/> is called for it again.</summary>
+    public void KeepRow(EntryHead head) => _backlog.Remove(head);
+
     /// <summary>Queues the row of a version in the table to be written again.</summary>
     public void Rewrite(EntryHead head) => Change(head, isKept: true);
 

@@ -46,6 +46,9 @@ internal sealed class DocumentEncryption
     public bool UsesOldKey(DocumentEntry entry) =>
         _cipher is { NewestKeyDue: null } && !IsExempt(entry.Key) && !_cipher.UsesNewestKey(entry.Value);
 
+    /// <summary>Whether an unreadable version was written late enough to use a key that is newer than this peer's key file.</summary>
+    public bool MayUseNewerKey(EntryHead head) => !MayGetKeys && head.Time >= _cipher?.NewestKeyFrom.ToUnixTimeMilliseconds();
+
     /// <summary>Encrypts an entry's listing metadata for the index on disk.</summary>
     public byte[] SealIndex(byte[] description) => _cipher?.Seal(description, ContextOf("index")) ?? description;
 

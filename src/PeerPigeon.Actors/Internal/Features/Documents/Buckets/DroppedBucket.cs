@@ -7,10 +7,10 @@ namespace PeerPigeon.Actors;
 /// <remarks>No single keeper may hold all private documents of other owners, so those are handed over last, and delay nothing else.</remarks>
 /// <param name="context">The bucket.</param>
 /// <param name="table">Its documents.</param>
-/// <param name="confirm">Waits for a while until one member has the local writes and the selected entries, and calls back with the reply.</param>
-internal sealed class DroppedBucket(StorageContext context, DocumentTable table, Action<Func<EntryHead, bool>, Action<object>> confirm)
+/// <param name="sync">Asks other members for confirmations.</param>
+internal sealed class DroppedBucket(StorageContext context, DocumentTable table, DocumentSync sync)
 {
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5), MaxRetry = TimeSpan.FromHours(1);
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(5), MaxRetry = TimeSpan.FromHours(1), Timeout = TimeSpan.FromSeconds(30);
 
     private bool _isConfirming, _hasOnlyPrivate;
 
@@ -62,7 +62,6 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
     private bool IsOthersPrivate(EntryHead head) => head.Owner is { } owner && !owner.SameBytes(context.Mesh.Self)
         && (head.Kind == DocumentKind.Part ? table.Entries.At(head.DocumentPlaceIn(table.Network)).Any(one => one.IsPrivate) : head.IsPrivate);
 
-    // A keeper holds its own documents.
     private bool IsPresent(PeerId owner) => context.Memory.Keepers.GetValueOrDefault(owner) is { HasDisk: true } keeper
         && (keeper.KeepsDefault || !context.Bucket.IsDefault);
 
@@ -79,13 +78,27 @@ internal sealed class DroppedBucket(StorageContext context, DocumentTable table,
         if (!IsHandingOver || _isConfirming)
             return;
         _isConfirming = true;
-        confirm(head => !Stays(head) && (!IsOthersPrivate(head) || (_hasOnlyPrivate && !IsPresent(head.Owner!.Value))), answer =>
+        // Owners that are present confirm their own private documents. One that was restored from a backup may not have fetched them yet.
+        ILookup<PeerId, ulong> byOwner = Entries.Where(head => _hasOnlyPrivate && IsOthersPrivate(head) && IsPresent(head.Owner!.Value))
+            .ToLookup(head => head.Owner!.Value, head => head.Place);
+        Queue<IGrouping<PeerId, ulong>> owners = new(byOwner);
+        sync.Confirmations.Begin(
+            answer => Continue(answer is StorageProtocol.Done), members: 1, Timeout,
+            head => !Stays(head) && (!IsOthersPrivate(head) || (_hasOnlyPrivate && !byOwner.Contains(head.Owner!.Value))));
+
+        void Continue(bool isConfirmed)
         {
+            if (isConfirmed && owners.TryDequeue(out IGrouping<PeerId, ulong>? places))
+            {
+                sync.ConfirmAt(places.Key, [.. places.Distinct()], Continue);
+                return;
+            }
+
             _isConfirming = false;
-            if (answer is StorageProtocol.Done)
+            if (isConfirmed)
                 context.Clock.Next(_hasOnlyPrivate ? Erase : EraseConfirmed);
             else
                 context.Clock.Once(this, retry, () => Confirm(Handshakes.Backoff(retry, doublings: 1, MaxRetry)));
-        });
+        }
     }
 }

@@ -20,7 +20,10 @@ internal sealed class AgreedTime(RunClock run, IActorClock clock)
     public long? Now => OfOthers is { } others ? Math.Min(run.Now, others) : null;
 
     /// <summary>As <see cref="Now"/>, without this peer's clock.</summary>
-    public long? OfOthers => _witnesses.Count == 0 ? null : Monotonic + _witnesses.Min(witness => witness.Offset);
+    public long? OfOthers => _witnesses.Count == 0 ? null : OtherClocks.Min();
+
+    /// <summary>The current readings of the other members' clocks, in milliseconds since 1970.</summary>
+    public IEnumerable<long> OtherClocks => _witnesses.Select(witness => Monotonic + witness.Offset);
 
     /// <summary>The number of other members whose clocks count.</summary>
     public int Witnesses => _witnesses.Count;

@@ -4,8 +4,9 @@ using static PeerPigeon.Actors.StorageProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Releases the space of cleared and retired shares, and repeats additions of this peer that went to a sum which no longer counts.</summary>
-/// <remarks>The second happens after a disk was restored, or after another member has absorbed the sum.</remarks>
+/// <remarks>Additions are repeated after a disk was restored, or after another member has absorbed the sum.</remarks>
 /// <param name="table">The documents.</param>
+/// <param name="commits">Erases the rows of deleted sums.</param>
 /// <param name="counters">Writes the sums.</param>
 /// <param name="retired">Absorbs the shares of departed writers.</param>
 /// <param name="timers">Confirm that a grace period has really passed.</param>
@@ -16,8 +17,8 @@ namespace PeerPigeon.Actors;
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="clock">The timers.</param>
 internal sealed class CounterUpkeep(
-    DocumentTable table, CounterWrites counters, RetiredShares retired, GraceTimers timers, Func<long?> agreedNow, TimeSpan deletionsKept,
-    Func<bool> hasCompared, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
+    DocumentTable table, DocumentCommits commits, CounterWrites counters, RetiredShares retired, GraceTimers timers, Func<long?> agreedNow,
+    TimeSpan deletionsKept, Func<bool> hasCompared, Func<bool> hasV020Members, Action<IWrite, Action<object>> enqueue, IActorClock clock)
 {
     // How long the cleared sum of a single run waits for a concurrent addition. Its writer has usually ended, so any member releases it.
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(30);
@@ -40,8 +41,13 @@ internal sealed class CounterUpkeep(
             || !counters.IsOwn(sum))
             return;
         CounterRuns runs = new CounterShare(table.Encryption, before, []).Added.Runs;
-        if (LostRuns(runs, sum, after).Any())
-            clock.Next(() => Repeat(name, sum, () => [.. LostRuns(runs, sum, after)]));
+        if (!LostRuns(runs, sum, after).Any())
+            return;
+
+        // Until the additions are repeated, these rows are their only record. A full disk or a crash can delay that beyond this run.
+        EntryHead[] rows = [.. before.Where(head => !head.IsHeld)];
+        Array.ForEach(rows, commits.KeepRow);
+        clock.Next(() => Repeat(name, sum, rows, () => [.. LostRuns(runs, sum, after)]));
     }
 
     /// <summary>This peer has compared with a member, so it can do the work that had to wait for that.</summary>
@@ -110,14 +116,20 @@ internal sealed class CounterUpkeep(
     }
 
     // The runs are determined again, because the same message may have brought further removals.
-    private void Repeat(string name, EntryHead sum, Func<CounterRun[]> findLost)
+    private void Repeat(string name, EntryHead sum, EntryHead[] rows, Func<CounterRun[]> findLost)
     {
         if (_isStopped || findLost() is not [_, ..] lost)
+        {
+            Array.ForEach(rows, commits.OnDropped);
             return;
+        }
+
         enqueue(new DeferredWrite(name, end => counters.Repeat(name, sum, lost, end)), answer =>
         {
             if (answer is MeshProtocol.Refused { Code: MeshErrors.StoreFull })
-                clock.Once(new object(), RetryDelay, () => Repeat(name, sum, findLost));
+                clock.Once(new object(), RetryDelay, () => Repeat(name, sum, rows, findLost));
+            else if (answer is Done)
+                Array.ForEach(rows, commits.OnDropped);
         });
     }
 }

@@ -42,7 +42,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         Purge();
     }
 
-    /// <summary>This peer has caught up. Only now may it pass on another member's horizon, because others discard their copies on its word.</summary>
+    /// <summary>This peer has caught up. Only now may it forward another member's horizon, which makes receivers discard their copies.</summary>
     public void OnCaughtUp()
     {
         Advance(_reported);
@@ -52,8 +52,9 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     }
 
     /// <summary>Whether this peer has purged an entry, or would. Other members may still offer it.</summary>
-    public bool IsOutdated(EntryHead head) =>
-        IsPurgeable(head) && (head.IsDeleted ? table.Entries.At(head.Place).Count == 0 : TimeOf(head) <= Forgotten);
+    /// <remarks>An old deletion of a version that is still stored has never arrived here, for example because its writer was switched off.</remarks>
+    public bool IsOutdated(EntryHead head) => IsPurgeable(head)
+        && (head.IsDeleted ? table.Entries.At(head.Place).Count == 0 : TimeOf(head) <= Forgotten && !table.Replica.WouldEnd(head));
 
     public void Purge()
     {

@@ -19,7 +19,8 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentTable table, Entr
     {
         Row[] read = [.. rows.Select(Read).OfType<Row>()];
         // Load parts before their documents, whose metadata depends on them. Entries are not validated again, so lowered limits lose nothing.
-        foreach (Row row in read.OrderBy(row => row.Head.Kind != DocumentKind.Part))
+        // Load sums before removals, so that CounterUpkeep sees a deleted sum whose additions the last run could not repeat.
+        foreach (Row row in read.OrderBy(row => row.Head.Kind is not (DocumentKind.Part or DocumentKind.Counter)))
         {
             if (row is { IsIndexed: false, Head.Parts: > 0 })
                 table.Describe(row.Head);

@@ -15,10 +15,20 @@ namespace PeerPigeon.Actors;
 internal sealed class Pruning(
     MeshContext mesh, DocumentTable table, Func<long> now, CatchUp catchUp, RetiredOwners retired, RetiredShares shares, UnreadableEntries unreadable)
 {
-    /// <summary>The versions that would go, and the writes that remove them.</summary>
-    public (IReadOnlyList<EntryHead> Entries, ImmutableArray<IWrite> Writes) OfUnreadable()
+    /// <summary>The versions to remove, and the writes that remove them.</summary>
+    /// <exception cref="MeshException">This peer's key file may be outdated, so the entries may be the network's current data.</exception>
+    public (IReadOnlyList<EntryHead> Entries, ImmutableArray<IWrite> Writes) OfUnreadable(PruneOptions options)
     {
         (EntryHead Head, DeferredWrite Removal)[] found = [.. unreadable.Find(isLocal: !catchUp.HasCompared)];
+        if (catchUp.HasCompared && !options.DryRun && options.OlderThan > TimeSpan.Zero
+            && found.Select(one => one.Head).FirstOrDefault(table.Encryption.MayUseNewerKey) is { } recent)
+        {
+            throw new MeshException(
+                MeshErrors.Conflict,
+                $"peer {recent.Writer} wrote an unreadable entry after this peer's newest key took effect, so this peer may lack a newer key; "
+                + "update its key file or, if that is current, prune with --older-than 0 (OlderThan)");
+        }
+
         return ([.. found.Select(one => one.Head)], [.. found.Select(one => one.Removal)]);
     }
 
@@ -44,7 +54,7 @@ internal sealed class Pruning(
                 throw NotCompared($"it cannot tell whether {documents[0].Owner} has departed; start another member, or name the owners");
         }
 
-        // An owner that does not fit into the note raises its own objection.
+        // An active owner that does not fit into the list of exemptions ends its retirement itself, when it receives the note.
         int room = (int)(mesh.Settings.Documents.ValueBytes - 256) / 11;
         RetirementNote? others =
             named.Count > 0 || !catchUp.HasCompared ? null : new(active.Take(room).Select(owner => OwnerPrefix.Of(owner.Id)).ToHashSet(), before);

@@ -59,7 +59,7 @@ internal sealed class RetiredOwners
     }
 
     /// <summary>Writes the notes that retire owners, and replies with <see cref="StorageProtocol.Done"/>.</summary>
-    /// <param name="owners">The owners of which all documents go.</param>
+    /// <param name="owners">The owners whose documents are all removed.</param>
     /// <param name="others">The note about the private documents of other owners, if any.</param>
     /// <param name="end">Receives the reply.</param>
     /// <exception cref="MeshException">They cannot be written.</exception>
@@ -95,8 +95,9 @@ internal sealed class RetiredOwners
         Review();
     }
 
-    private bool IsOutdated(EntryHead note) =>
-        Math.Abs((double)_writers.Run.Now - note.Time) >= _context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
+    // All clocks have to agree. An owner with a dead clock would otherwise reject the note about itself, and never end its retirement.
+    private bool IsOutdated(EntryHead note) => _agreed.OtherClocks.Append(_writers.Run.Now)
+        .All(now => Math.Abs((double)now - note.Time) >= _context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
     // The agreed time is the earliest clock, so it proves only that a note is old, not that it is from the future.
     private bool IsSurelyOutdated(EntryHead note) => IsOutdated(note) && (note.Time > _writers.Run.Now

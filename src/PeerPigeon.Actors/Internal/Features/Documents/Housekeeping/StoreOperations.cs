@@ -56,7 +56,7 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
                 dropped.Erase();
                 end(new Done());
             })]),
-            ({ Unreadable: true }, null) => store.Pruning.OfUnreadable(),
+            ({ Unreadable: true }, null) => store.Pruning.OfUnreadable(options),
             ({ Unreadable: false, DroppedBuckets: false }, null) => store.Pruning.OfDeparted(options, FindPresent(store, options)),
             _ => ([], []),
         };
@@ -80,6 +80,8 @@ internal sealed class StoreOperations(StorageContext context, BucketTable bucket
             return present;
         if (context.Mesh.Settings.NodeType == NodeType.Leaf)
             throw new MeshException(MeshErrors.Conflict, "a leaf does not know all members; prune on a server or an ordinary member, or name the owners");
+        if (context.View.Status.IsInFallbackMode)
+            throw new MeshException(MeshErrors.NotConnected, "all members seem absent during a fallback; prune after the return, or name the owners");
         bool knowsMembers = context.Memory.IsAlone || context.Memory.Directory?.Directory == DirectoryState.Complete;
         return context.View.Status.IsActive && knowsMembers && store.Bucket.State.CatchUp != CatchUpState.Pending ? present : throw new MeshException(
             MeshErrors.NotConnected, "this peer cannot tell which members have departed until it is connected and has caught up; wait, or name the owners");

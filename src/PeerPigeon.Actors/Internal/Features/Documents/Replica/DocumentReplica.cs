@@ -53,12 +53,15 @@ internal sealed class DocumentReplica(Capacity capacity)
     public IReadOnlyList<EntryHead>? Replaces(EntryHead incoming)
     {
         IReadOnlyList<EntryHead> held = Table.At(incoming.Place);
-        // A collision of two names on one place is as unlikely as one of two versions on one id.
+        // Places and ids are hashes. If two names ever hash to the same place, the stored entry stays, as it does for a duplicate id.
         if (held.Any(version => version.Id == incoming.Id || version.Name != incoming.Name || version.Kind != incoming.Kind))
             return null;
         IReadOnlyList<EntryHead> kept = VersionRules.Keep([.. held, incoming], Origins);
         return kept.Contains(incoming) ? [.. held.Except(kept)] : null;
     }
+
+    /// <inheritdoc cref="Origins.WouldEnd" />
+    public bool WouldEnd(EntryHead removal) => Origins.WouldEnd(removal, ReplicaOf(removal)!.Value);
 
     /// <summary>Merges a version, whether there is room or not.</summary>
     /// <returns>Whether it is kept.</returns>

@@ -55,6 +55,11 @@ internal sealed class Origins
         }
     }
 
+    /// <summary>Whether a removal would end the origin of a stored version.</summary>
+    public bool WouldEnd(EntryHead removal, ulong replica) => _replicas.GetValueOrDefault(KeyOf(removal.Owner, replica)) is { } known
+        && removal.Ended!.Ranges.SelectMany(range => known.Live.GetViewBetween((range.From, 0), (range.To, ulong.MaxValue)))
+            .Any(live => !known.Ended.Contains(live.Number));
+
     /// <summary>Applies a removal.</summary>
     /// <returns>The places that have a version with one of its origins.</returns>
     public IReadOnlyList<ulong> End(EntryHead removal, ulong replica)

@@ -14,13 +14,14 @@ internal sealed class CopyQueries
     private readonly StorageContext _context;
     private readonly DocumentTable _table;
     private readonly PendingEntries _pending;
+    private readonly AgreedTime _agreed;
     private readonly ISyncHost _host;
     private readonly Dictionary<int, (PeerId Member, Action<DocumentMessage?> Then)> _requests = [];
     private int _lastId, _epoch;
 
-    public CopyQueries(StorageContext context, DocumentTable table, PendingEntries pending, ISyncHost host)
+    public CopyQueries(StorageContext context, DocumentTable table, PendingEntries pending, AgreedTime agreed, ISyncHost host)
     {
-        (_context, _table, _pending, _host) = (context, table, pending, host);
+        (_context, _table, _pending, _agreed, _host) = (context, table, pending, agreed, host);
         (_lastId, _epoch) = (context.Random.Next(1 << 20), context.Random.Next(1 << 30));
         table.Replica.Changed += (before, after) =>
         {
@@ -33,6 +34,9 @@ internal sealed class CopyQueries
     /// <summary>Invalidates this peer's confirmations, because it has dropped a version that nothing replaces.</summary>
     public void OnLost() => _epoch = (_epoch + 1) % (1 << 30);
 
+    /// <summary>Whether a version needs a copy. It does until a second clock shows its expiry, because the local one may be ahead.</summary>
+    public bool NeedsCopy(EntryHead head) => !head.IsExpired || _agreed.OtherClocks.All(now => now < head.Causality!.Expires);
+
     /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>
     /// <param name="member">The member.</param>
     /// <param name="places">The places.</param>
@@ -42,7 +46,7 @@ internal sealed class CopyQueries
     {
         var count = 0;
         (ulong Place, EntryHead[] Heads)[] asked = [.. places
-            .Select(place => (place, _table.Entries.At(place).Where(head => !head.IsExpired).ToArray()))
+            .Select(place => (place, _table.Entries.At(place).Where(NeedsCopy).ToArray()))
             .TakeWhile(one => (count += Math.Max(1, one.Item2.Length)) - one.Item2.Length <= NumbersPerRequest)];
         int id = _lastId = (_lastId + 1) % (1 << 20);
         _requests[id] = (member, answer => then(answer is null ? null : Report(asked, answer)));

@@ -36,7 +36,7 @@ internal sealed class DocumentSync : ISyncHost
 
     public DocumentSync(
         StorageContext context, DocumentTable table, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
-        BlockedOwners blocked, DeletionHorizon horizon, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind,
+        BlockedOwners blocked, DeletionHorizon horizon, AgreedTime agreed, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind,
         Action<IWrite, Action<object>> enqueue, Action<EntryHead> release)
     {
         (_context, _table, _pending, _writers, CatchUp, _blocked) = (context, table, pending, writers, catchUp, blocked);
@@ -44,7 +44,8 @@ internal sealed class DocumentSync : ISyncHost
         (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
         WithheldVersions withheld = new(table);
         (_clocks, _unreliable) = (new(mesh, context.Log, clock), new(context.Memory, ReviewSoon));
-        (_custody, _refused, _queries) = (new(context, table, _unreliable), new(table, isDiskBehind, clock), new(context, table, pending, this));
+        (_custody, _refused) = (new(context, table, _unreliable), new(table, isDiskBehind, clock));
+        _queries = new(context, table, pending, agreed, this);
         _intake = new(context, table, pending, _refused, _custody, isUnwanted, isDiskBehind, _clocks);
         OfferedEntries offered = new(table, withheld, _custody);
         _partners = new(new(context, table, offered, withheld, _intake, new(table.Entries), pending, Send), this);
@@ -153,6 +154,15 @@ internal sealed class DocumentSync : ISyncHost
 
         Confirmations.Begin(reply, members, within);
     }
+
+    /// <summary>Asks a member whether it has the versions in some places on its disk, and calls back with the answer.</summary>
+    public void ConfirmAt(PeerId member, ulong[] places, Action<bool> then) => _queries.AskAll(member, places, isDiskNeeded: true, (confirmed, _) =>
+    {
+        // The member may have replaced the unconfirmed versions. The next attempt then asks for their successors.
+        ulong[] missing = [.. places.Except(confirmed)];
+        _partners.Find(member)?.Incoming?.Fetch(missing);
+        then(missing.Length == 0);
+    });
 
     /// <summary>Fetches the missing entries from a member, after a delay that limits the rate of repeated calls.</summary>
     public void CompareLater(PeerId member)

@@ -71,7 +71,7 @@ internal sealed class WriteConfirmations(
             .Select(head => head.Place));
 
     // A member whose store is half full purges old deletions.
-    private bool IsKeptByOthers(EntryHead head) => head is { Kind: not DocumentKind.Note, IsExpired: false }
+    private bool IsKeptByOthers(EntryHead head) => head.Kind != DocumentKind.Note && queries.NeedsCopy(head)
         && !DeletionHorizon.IsOlderThan(head, context.Mesh.Stamp(Clock.Now) - (long)context.Mesh.Settings.Documents.DeletionsKept.TotalMilliseconds);
 
     private bool IsPresent(PeerIdentity member) =>

@@ -8,8 +8,10 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="run">Numbers the writes.</param>
+/// <param name="corrected">The time, corrected if the local clock is known to be behind.</param>
 /// <param name="hasV020Members">Whether members of version 0.2.0 may have a copy.</param>
-internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, Func<bool> hasV020Members)
+internal sealed class OwnRemovals(
+    MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, ExpiryClock corrected, Func<bool> hasV020Members)
 {
     private const long MaxTime = JsonNumber.MaxSafeInteger - 1;
 
@@ -75,7 +77,8 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntr
             foreach (NumberRange range in Absorbed(place, held, ended).SelectMany(head => head.Ended!.Ranges))
                 ranges.Add(ended.Widen(range));
             long time = Math.Min(held.Select(head => head.Time + 1).Concat(versions.Select(head => head.Time)).DefaultIfEmpty().Max(), MaxTime);
-            long clock = Math.Min(run.After(held.Concat(versions)), Causality.MaxClock);
+            // Members purge removals by their age, so one that is dated by a dead clock would be forgotten at once.
+            long clock = Math.Min(Math.Max(run.After(held.Concat(versions)), RunClock.ClockAt(corrected.Now)), Causality.MaxClock);
             removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
                 name, new(run.NextWrite(), clock),
                 () => DocumentEntry.Create(key, RangeSet.Encode(chunk), mesh.Self, time, kind: DocumentKind.Removal, item: item))));

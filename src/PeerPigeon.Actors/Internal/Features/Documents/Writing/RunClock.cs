@@ -26,6 +26,9 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
     /// <summary>The wall clock minus the monotonic one, in milliseconds. It changes when the machine is resumed or reverted to a snapshot.</summary>
     public long WallClockOffset => Now - (long)clock.Monotonic.TotalMilliseconds;
 
+    /// <summary>Converts milliseconds since 1970 to a reading of the hybrid logical clock.</summary>
+    public static long ClockAt(long time) => Math.Min(time, Causality.MaxClock >> 12) << Causality.LogicalBits;
+
     /// <summary>
     /// Advances the clock past a received version. A clock that is far ahead is not adopted, because it would decide the concurrent writes of all
     /// other entries.
@@ -38,8 +41,7 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
 
     /// <summary>The hybrid logical clock for a write that comes after some versions.</summary>
     public long After(IEnumerable<EntryHead> versions) =>
-        versions.Select(head => head.Clock + 1).Append(Math.Max(_logical + 1, Math.Min(Now, Causality.MaxClock >> 12) << Causality.LogicalBits))
-            .Max();
+        versions.Select(head => head.Clock + 1).Append(Math.Max(_logical + 1, ClockAt(Now))).Max();
 
     /// <summary>The clock for a write that comes after some versions, but is otherwise no later than a time, if one is given.</summary>
     public long After(IEnumerable<EntryHead> versions, long? asOf) => asOf < Math.Min(Now, Causality.MaxClock >> 12)
