@@ -87,7 +87,11 @@ public sealed class MeshStream
     /// <summary>Reads the chunks in order, until the sender has sent the whole stream.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: either side aborted the stream, or the link ended.</exception>
     /// <exception cref="InvalidOperationException">The stream was already read.</exception>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        ReadChunksAsync(destination: null, cancellationToken);
+
+    private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync(
+        Stream? destination, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (Interlocked.Exchange(ref _reading, 1) != 0)
             throw new InvalidOperationException($"stream {Id} is already being read; a stream can have only one reader");
@@ -115,6 +119,9 @@ public sealed class MeshStream
                 throw Aborted(failure = Corrupt);
             }
 
+            // A buffered destination reports a full disk only when it is flushed.
+            if (destination is not null)
+                await destination.FlushAsync(cancellationToken);
             _isRead = true;
             if (!ConfirmsManually)
                 Confirm();
@@ -171,12 +178,12 @@ public sealed class MeshStream
         _transfer?.Confirm();
     }
 
-    /// <summary>Copies the whole stream to a destination stream.</summary>
+    /// <summary>Copies the whole stream to a destination stream, and flushes that before receipt is confirmed.</summary>
     /// <inheritdoc cref="ReadAllAsync" />
     public async Task CopyToAsync(Stream destination, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
-        await foreach (ReadOnlyMemory<byte> chunk in ReadAllAsync(cancellationToken))
+        await foreach (ReadOnlyMemory<byte> chunk in ReadChunksAsync(destination, cancellationToken))
             await destination.WriteAsync(chunk, cancellationToken);
     }
 

@@ -181,7 +181,11 @@ internal sealed partial class FileReceiver : IDisposable
             await Task.Run(() => file.Flush(flushToDisk: true));
         }
 
-        return (reservation.KeptAs = Keep(part, incoming.Name), length);
+        string kept = reservation.KeptAs = Keep(part, incoming.Name);
+
+        // After a power cut, a file whose new name was lost would be swept as incomplete.
+        await Task.Run(() => PrivateFiles.FlushDirectoryOf(kept));
+        return (kept, length);
     }
 
     private void SweepHourly()

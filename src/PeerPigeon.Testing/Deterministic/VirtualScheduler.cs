@@ -36,7 +36,7 @@ internal sealed class VirtualScheduler : SchedulerBase
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
     /// <inheritdoc />
-    protected override DateTimeOffset TimeNow => Now;
+    protected override DateTimeOffset TimeNow => Now + WallClockStep;
 
     internal DeterministicRuntime Runtime { get; }
 
@@ -44,6 +44,9 @@ internal sealed class VirtualScheduler : SchedulerBase
     internal long MaxSteps { get; }
 
     internal DateTimeOffset Now => _start + MonotonicClock;
+
+    /// <summary>Shifts the wall clock that actors read from their scheduler, as setting the machine's clock does.</summary>
+    internal TimeSpan WallClockStep { get; set; }
 
     /// <summary>The virtual time since the start, in ticks, without the skipped time.</summary>
     internal long Ticks { get; private set; }

@@ -18,7 +18,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     /// <summary>The actor of the link that brings it; null while there is none.</summary>
     public IActorRef? Link { get; private set; }
 
-    /// <summary>When it last lost its link, arrived whole, or ended.</summary>
+    /// <summary>When it last lost its link, arrived whole, was read after that, or ended.</summary>
     public DateTimeOffset ChangedAt { get; private set; } = now;
 
     /// <summary>The start offset that the application requested; null until it has chosen one.</summary>
@@ -104,6 +104,8 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         long read = stream.BytesRead;
         if (read > 0 && reader.Start + read > _acknowledged)
             Send(new LinkControl.TransferAck(stream.Id, _acknowledged = reader.Start + read));
+        if (IsComplete && read + reader.Activity != _activity)
+            ChangedAt = at;
         bool isWaiting = Accept is null || stream.BytesReceived > read;
         if (!isWaiting || read + reader.Activity != _activity)
             (_activity, _activeAt) = (read + reader.Activity, at);

@@ -167,8 +167,9 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         DateTimeOffset now = clock.Now;
         foreach (((PeerIdentity, string) key, IncomingTransfer transfer) in _transfers.ToArray())
         {
+            bool isUnread = transfer.Result is null && transfer.Tick(now) >= _settings.Patience;
             bool isOld = now - transfer.ChangedAt >= _settings.ResumeTimeout;
-            if (transfer.Result is null && transfer.Tick(now) >= _settings.Patience)
+            if (isUnread)
                 Refuse(transfer, $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)");
             else if (isOld && transfer is { IsArriving: true, Link: null })
                 transfer.Fail($"the link ended, and the sender did not resume within {_settings.ResumeTimeout.TotalSeconds} s", now);

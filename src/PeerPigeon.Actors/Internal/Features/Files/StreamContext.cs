@@ -13,11 +13,13 @@ namespace PeerPigeon.Actors;
 internal sealed class StreamContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)
 {
     private readonly Lock _gate = new();
+    private readonly MonotonicTime _time = MonotonicTime.Of(scheduler);
     private Random? _random;
 
     public StreamSettings Settings => mesh.Settings.Stream;
 
-    public DateTimeOffset Now => scheduler.Now;
+    /// <summary>Monotonic time, so that setting the machine's clock neither stalls nor aborts a stream.</summary>
+    public DateTimeOffset Now => _time.Now;
 
     public ILoggingAdapter Log => log;
 

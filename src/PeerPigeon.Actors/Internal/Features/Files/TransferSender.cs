@@ -75,6 +75,8 @@ internal sealed class TransferSender(
         {
             if (_result.TrySetCanceled(cancellationToken.IsCancellationRequested ? cancellationToken : ending))
                 Abort(link, LegacyStreamSender.Cancelled);
+            else if (_status.Lost is not null)
+                MeshLog.StreamLost.To(context.Log, open.Id, to, "its link ended, and this peer stopped before it could resume");
         }
         catch (Exception error)
         {

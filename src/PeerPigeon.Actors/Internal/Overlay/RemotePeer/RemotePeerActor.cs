@@ -47,7 +47,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router, IActorRef streams)
     {
         IActorRef parent = Context.Parent, self = Self;
-        var clock = new ActorClock(this, Context.System.Scheduler);
+        ActorClock clock = new(this, MonotonicTime.Of(Context.System.Scheduler)), wallClock = new(this, Context.System.Scheduler);
         _mesh = mesh;
         _isOnDemand = router.Equals(parent) && streams.Equals(parent);      // such a link has no router, so its owner takes all frames
         _remote = new(peer, network);
@@ -57,12 +57,12 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _lag = new(_output.SendControl, clock, _output.OnBehind);
         _roundTrip = new(_output, clock);
         _output.Sent += OnSent;
-        _receipts = new(mesh, _remote, _output, router, clock);
+        _receipts = new(mesh, _remote, _output, router, wallClock);
         _gossip = new(mesh, peer, router, clock);
         _controls = new(mesh.Ports.Key is not null, _remote, _output, OnPong, router, parent, EndLink);
         _records = new(mesh, _remote, _receipts, parent, _log);
-        _media = new(mesh, _remote, _output, Self, clock, _log);
-        _outgoing = new(mesh, _remote, _output, Self, clock);
+        _media = new(mesh, _remote, _output, Self, wallClock, _log);
+        _outgoing = new(mesh, _remote, _output, Self, wallClock);
         _incoming = new(mesh, _remote, _output, Self, parent, clock);
         _transfers = new(mesh.Settings.Stream, _remote, _output, self, clock, () => streams.Tell(new TransferProtocol.Released(), self));
         _transferFrames = new(_remote, _transfers, streams, self);
