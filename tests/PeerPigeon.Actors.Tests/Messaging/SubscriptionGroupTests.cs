@@ -149,6 +149,34 @@ public sealed class SubscriptionGroupTests : MessagingSpec
         AssertEachOnce(1000, first);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void Member_that_stops_reads_the_messages_whose_publisher_has_left(bool publisherRestarts)
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 0.2);
+        Pass(5);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 100));
+        _publisher.Leave();
+        if (publisherRestarts)
+            _publisher.Start();
+        Pass(5);
+
+        _first.Leave();
+
+        AssertEachOnce(100, first);
+    }
+
+    [Fact]
+    public void Hung_reader_delays_the_stop_of_its_member_only_for_a_limited_time()
+    {
+        Subscribe<int>(_first, "jobs", Workers, secondsEach: 1000);
+        Pass(5);
+        Publish(_publisher, "jobs", 1, 2);
+        _publisher.Leave();
+        Pass(5);
+
+        Assert.InRange(SecondsOf(_first.Leave), 20, 25);
+    }
+
     [Fact]
     public void Messages_that_a_crashed_member_held_are_reported_to_the_group()
     {

@@ -36,6 +36,7 @@ internal sealed class NetworkMessaging
         network.Sessions.Register<SessionMessage.QueueData>(Queues.Accept);
         _directory.ProfileChanged += _publisher.Replay;
         _directory.Changed += Review;
+        _directory.Changed += _endpoints.ReviewPublishers;
         network.Tick += OnTick;
     }
 
@@ -89,11 +90,16 @@ internal sealed class NetworkMessaging
         if (links.Count > _network.Links.Count)
             _directory.OnLinkOpened();
         Sessions.OnLinks(links);
+        _endpoints.ReviewPublishers();
         if (_network.IsStranded)
             Review();
     }
 
-    public void OnLinks(OnDemandProtocol.LinksChanged links) => Sessions.OnLinks(links);
+    public void OnLinks(OnDemandProtocol.LinksChanged links)
+    {
+        Sessions.OnLinks(links);
+        _endpoints.ReviewPublishers();
+    }
 
     public void OnCall(INetworkCall call)
     {

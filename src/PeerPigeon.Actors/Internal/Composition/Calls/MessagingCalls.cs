@@ -253,7 +253,7 @@ internal sealed class MessagingCalls
         {
             if (_isUsed && _calls.Actor.IsCompletedSuccessfully)
                 await RunAsync(new Drain(), giveUp);
-            await Task.WhenAll(_view.Endpoints.Current.Endpoints.OfType<ServiceListener>().Select(listener => listener.DrainAsync()));
+            await Task.WhenAll(_view.Endpoints.Current.Endpoints.Select(endpoint => endpoint.DrainAsync()));
             await _view.Endpoints.Running.WhenIdle();
             done.TrySetResult();
         }

@@ -15,7 +15,7 @@ internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory dir
     /// <summary>Whether this peer has to link with a member in order to reach it.</summary>
     public bool MayWant => view.AwaitsServer && !network.IsFallback;
 
-    /// <summary>Whether members may be running of which this peer knows nothing, because only its servers did.</summary>
+    /// <summary>Whether members may be running that this peer cannot learn of while its servers are down.</summary>
     public bool HasUnknown => MayWant && Roster is null && !(directory.Expected.Counts?.Active <= directory.Estimate);
 
     /// <summary>Whether the hub counts members that the member list, or that of a leaf's server, lacks.</summary>
@@ -44,10 +44,10 @@ internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory dir
     }
 
     /// <summary>The absent members that match and, if a topic is given, may handle it.</summary>
-    /// <remarks>A member that was never seen may have any tag. A leaf that does not follow all counts only those of a role.</remarks>
+    /// <remarks>A member that was never seen may have any tag. A leaf that follows only some members includes it only by role.</remarks>
     public PeerId[] Find(To to, string? topic)
     {
-        // A member's handlers may have changed since it was seen, so they decide only where nothing else does.
+        // A member's handlers may have changed since it was seen, so the topic is used only if the call selects all members.
         MemberSelector selector = to.ToSelector(topic: null) is var named && named != MemberSelector.All ? named : to.ToSelector(topic);
         IEnumerable<PeerId> members = Match(selector);
         if (directory.IsLeaf && !MayWant && !directory.FollowsAll)

@@ -225,8 +225,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     /// <summary>
     /// Limits the messages that wait at one member while others could take them. It starts at one message and grows with each receipt, up to the
-    /// subscription's
-    /// capacity. A publisher that is leaving ignores it, and sends all it has.
+    /// subscription's capacity. A publisher that is leaving ignores it, and sends all it has.
     /// </summary>
     private sealed class Window
     {

@@ -19,6 +19,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private long? _awaitedVersion;      // of the profile without handlers, until the client has confirmed it
     private TimeSpan? _lastWorkAt;
     private int _unsettled;
+    private (bool IsReachable, long? Run) _presence;
+    private int _departures;        // how often the client has left or restarted; subscriptions read it from their own threads
 
     public bool IsIdle => _running.Count + _unsettled == 0 && (_awaitedVersion is null || (session.IsConfirmed && _journal is null));
 
@@ -55,6 +57,17 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         _awaitedVersion = profile.Version;
         SendProfile(profile);
         session.RequestAcknowledgement();
+    }
+
+    /// <summary>Notices a client that has left or restarted while subscription groups still have its messages.</summary>
+    public void ReviewPublisher()
+    {
+        if (_unsettled == 0)
+            return;
+        (bool wasReachable, long? run) = _presence;
+        _presence = FindPresence();
+        if ((wasReachable && !_presence.IsReachable) || (run is not null && run != _presence.Run))
+            Interlocked.Increment(ref _departures);
     }
 
     public void OnTimer()
@@ -95,7 +108,11 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         }
     }
 
-    public void OnClosed() => Array.ForEach([.. _running.Keys], Cancel);
+    public void OnClosed()
+    {
+        Interlocked.Increment(ref _departures);
+        Array.ForEach([.. _running.Keys], Cancel);
+    }
 
     private bool IsDenied(string topic) =>
         network.Access?.Deny(session.Peer, Permission.Publish, network.Self, Permission.Subscribe, topic) is not null;
@@ -155,9 +172,14 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private void OnGroupMessage(SessionMessage.GroupMessage message, TimeSpan sentAt)
     {
+        if (_unsettled == 0)
+            _presence = FindPresence();
         (_lastWorkAt, _unsettled) = (session.ActiveAt, _unsettled + 1);
-        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, Report);
+        int departures = _departures;
+        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, Report, () => Volatile.Read(ref _departures) != departures);
     }
+
+    private (bool, long?) FindPresence() => (directory.IsReachable(session.Peer), directory.Find(session.Peer)?.Profile.Run);
 
     private void OnList(SessionMessage.ListSubscriptions query)
     {

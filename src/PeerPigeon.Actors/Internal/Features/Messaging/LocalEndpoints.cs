@@ -52,6 +52,15 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     /// <summary>Notifies the clients that have been welcomed but have not sent anything yet.</summary>
     public void OnLeaving() => NotifyClients(network.Sessions.Servers.Where(session => !session.IsConfirmed));
 
+    /// <inheritdoc cref="IncomingMessages.ReviewPublisher" />
+    public void ReviewPublishers()
+    {
+        if (!Array.Exists(_reachable, endpoint => endpoint is Subscription { SharesWork: true }))
+            return;
+        foreach (IncomingMessages server in network.Sessions.Servers.Select(session => session.Server).OfType<IncomingMessages>())
+            server.ReviewPublisher();
+    }
+
     public RequestHandler? FindHandler(string topic) => topic == ServiceNames.Administration ? view.Administration
         : _handlers.Match(topic) is [var first, ..] ? first : null;
 

@@ -33,7 +33,7 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         bool isAmbiguous = directory.IsAmbiguous(call.To);
         DirectoryState state = directory.Learn(call.To, call.Topic);
 
-        // Without a link, a lookup of one member fails at once. One of all members waits, because it must not return a part of them.
+        // Without a link, a lookup of one member fails at once. A lookup of all members waits, because its result must be complete.
         // Without a server, the roster has to show which members are missing.
         bool isKnown = call.Topic is not null && directory.Absent.MayWant && !call.To.IsSingle
             ? !directory.Absent.HasUnknown && (network.IsDue(startedAt + call.Timeout) || !directory.Absent.Await(call.To.ToSelector(call.Topic)))
@@ -47,7 +47,7 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
             || (directory.IsLeaf && (call.IncludesAbsent || absent.Any(directory.Absent.MayBeRunning))
                 && directory.Learn(call.To, topic: null) == DirectoryState.Pending));
 
-        // Nor does it know which members that it has never seen are absent, unless it follows all.
+        // A leaf also has to follow all members to find out whether those that it has never seen are absent.
         awaitsAbsent |= directory is { IsLeaf: true, Absent: { HasRoster: true, MayWant: false } } && call is { Topic: not null, To.IsSingle: false }
             && call.To.ToSelector(topic: null).Role is null && (call.IncludesAbsent || directory.Absent.AreAtHub)
             && directory.Learn(MemberSelector.All) == DirectoryState.Pending;

@@ -32,6 +32,9 @@ internal abstract class Endpoint(string pattern, ReceiveOptions options)
 
     /// <summary>Hands back the shared work that has not started.</summary>
     public abstract void RefuseWaiting();
+
+    /// <summary>For a stopping host: waits, for a limited time, for work that no other member can take over.</summary>
+    public virtual Task DrainAsync() => Task.CompletedTask;
 }
 
 /// <summary>An incoming message on its way to an endpoint. It is deserialized there, outside the actors.</summary>
@@ -63,6 +66,9 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
 
     /// <summary>For a message of a subscription group: reports to the publisher whether it was taken from the queue, or is handed back.</summary>
     public Action<bool>? Settle { get; init; }
+
+    /// <summary>For a message of a subscription group: whether its publisher has left, so that handing it back would lose it.</summary>
+    public Func<bool>? IsOrphaned { get; init; }
 
     /// <summary>The sender, as logs name it.</summary>
     public string Sender => MemberLabel.Of(From, FromName);

@@ -64,11 +64,12 @@ internal sealed class PublicationPump
     private async Task DrainAsync()
     {
         EndpointRegistry registry = _view.Endpoints;
-        _stopBy = (registry.Context?.Now ?? TimeSpan.Zero) + CallLimits.StallTimeout;
-        _isStopping = true;
         registry.Running.Enter();
         try
         {
+            await _subscription.DrainAsync();
+            _stopBy = (registry.Context?.Now ?? TimeSpan.Zero) + CallLimits.StallTimeout;
+            _isStopping = true;
             registry.Remove(_subscription);
             _subscription.Close();
             await _loop;

@@ -5,6 +5,9 @@ namespace PeerPigeon.Actors;
 /// <summary>The bounded queue of one subscription, with a single reader. When it is full, the oldest message is dropped and counted.</summary>
 internal sealed class Subscription(string pattern, ReceiveOptions options) : Endpoint(pattern, options)
 {
+    // Leaves a third of the host's default shutdown timeout to the later steps.
+    private static readonly TimeSpan MaxDrainTime = TimeSpan.FromSeconds(20), DrainInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock _gate = new();
     private readonly Queue<(Delivery Delivery, long MissedBefore)> _queue = [];
     private readonly List<Delivery> _durable = [];      // never skipped
@@ -121,14 +124,44 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 : (_readable = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    public override void RefuseWaiting()
+    public override void RefuseWaiting() => HandBack(keepsOrphans: true);
+
+    /// <summary>Waits until the reader has taken the messages of its group whose publisher has left.</summary>
+    public override async Task DrainAsync()
+    {
+        if (!SharesWork || FindOrphan()?.Context is not { } context)
+            return;
+        for (TimeSpan deadline = context.Now + MaxDrainTime; context.Now < deadline && FindOrphan() is not null;)
+            await context.DelayAsync(DrainInterval, CancellationToken.None);
+        HandBack(keepsOrphans: false);
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            HandBack(keepsOrphans: false);
+            _durable.ForEach(delivery => delivery.Completion!.TrySetResult(new(0, ReplyStatus.NoHandler)));
+            _durable.Clear();
+            WakeReader();
+        }
+    }
+
+    private Delivery? FindOrphan()
+    {
+        lock (_gate)
+            return _queue.Select(entry => entry.Delivery).FirstOrDefault(delivery => delivery.IsOrphaned?.Invoke() == true);
+    }
+
+    private void HandBack(bool keepsOrphans)
     {
         lock (_gate)
         {
             for (int count = SharesWork ? _queue.Count : 0; count > 0; count--)
             {
                 (Delivery Delivery, long) entry = _queue.Dequeue();
-                if (entry.Delivery.Settle is not { } settle)
+                if (entry.Delivery.Settle is not { } settle || (keepsOrphans && entry.Delivery.IsOrphaned?.Invoke() == true))
                 {
                     _queue.Enqueue(entry);
                     continue;
@@ -137,18 +170,6 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 _bytes -= entry.Delivery.Payload.Cost;
                 settle(false);
             }
-        }
-    }
-
-    public void Close()
-    {
-        lock (_gate)
-        {
-            _isClosed = true;
-            RefuseWaiting();
-            _durable.ForEach(delivery => delivery.Completion!.TrySetResult(new(0, ReplyStatus.NoHandler)));
-            _durable.Clear();
-            WakeReader();
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class ServiceListener(MessagingView view, string service, Func<S
     }
 
     /// <summary>For a stopping host: waits, for a limited time, for the handlers whose streams are in use.</summary>
-    public async Task DrainAsync()
+    public override async Task DrainAsync()
     {
         if (IsDrainedByOwner || view.Endpoints.Context is not { } context)
             return;

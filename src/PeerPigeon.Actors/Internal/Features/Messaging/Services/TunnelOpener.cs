@@ -3,10 +3,10 @@ using static PeerPigeon.Actors.MessagingProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Opens this peer's tunnels in one network, each to the best of its candidates, by the health that requests use.</summary>
+/// <summary>Opens this peer's tunnels in one network, and chooses each member by the same health records as requests.</summary>
 internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory directory, TunnelBudget budget)
 {
-    // The shorter one applies while another candidate could be tried.
+    // The failover timeout applies while another candidate could be tried.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15), FailoverTimeout = TimeSpan.FromSeconds(4);
 
     // After an outage of this peer, the members return one by one.
