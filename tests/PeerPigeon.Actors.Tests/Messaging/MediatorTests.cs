@@ -142,6 +142,22 @@ public sealed class MediatorTests : MessagingSpec
         Assert.Equal([1, 2], _received);
     }
 
+    [Theory, InlineData("throws"), InlineData("stops"), InlineData("pool")]
+    public void Durable_message_outlasts_a_subscriber_that_fails(string kind)
+    {
+        Props props = Props.Create(() => new Failing(kind == "stops"));
+        IActorRef broken = World.System.ActorOf(kind == "pool" ? new RoundRobinPool(2).Props(props) : props);
+        Call<SubscribeAck>(_edge, new Subscribe<int>("print", broken));
+        EnqueuedMessage sent = Call<EnqueuedMessage>(_office, new Enqueue(To.Name("edge"), "print", 1, TimeSpan.FromHours(1)));
+        Pass(2);
+        World.System.Stop(broken);
+
+        Call<SubscribeAck>(_edge, new Subscribe<int>("print", _actor));
+        World.Run(() => _office.Mesh.WaitForReceiptAsync(sent.MessageId));
+
+        Assert.Single(_received);
+    }
+
     [Fact]
     public void Subscription_that_opts_out_leaves_a_durable_message_for_the_next_receiver()
     {
@@ -249,6 +265,16 @@ public sealed class MediatorTests : MessagingSpec
             received.Add(message);
             if (message is TopicMessage<int> { Value: var number })
                 Sender.Tell(number < 0 ? new Status.Failure(new InvalidOperationException("negative")) : 2 * number);
+        }
+    }
+
+    private sealed class Failing(bool stops) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (!stops)
+                throw new InvalidOperationException("a bad deployment");
+            Context.Stop(Self);
         }
     }
 

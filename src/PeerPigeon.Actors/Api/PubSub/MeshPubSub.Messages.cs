@@ -16,7 +16,7 @@ public sealed partial class MeshPubSub
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
             mailbox.ForwardAsync(
-                mesh.SubscribeAsync<T>(Topic, Options ?? ReceiveOptions.Default, stop), message => message.MessageId is not null, stop);
+                mesh.SubscribeAsync<T>(Topic, Options ?? ReceiveOptions.Default, stop), message => message.Handle.Delivery, stop);
     }
 
     /// <summary>
@@ -59,7 +59,7 @@ public sealed partial class MeshPubSub
         Registration IRegistration.Key => new(Subscriber, Topic: null, IsHandler: false);
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
-            mailbox.ForwardAsync(MeshEventFeed.ReadAsync(mesh, stop), _ => false, stop);
+            mailbox.ForwardAsync(MeshEventFeed.ReadAsync(mesh, stop), _ => null, stop);
     }
 
     /// <summary>

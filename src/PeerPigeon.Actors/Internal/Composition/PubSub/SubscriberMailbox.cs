@@ -1,5 +1,7 @@
+using System.Reflection;
 using Akka.Actor;
 using Akka.Routing;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -9,6 +11,9 @@ internal sealed class SubscriberMailbox
     public const int MaxMessages = 1000;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
+
+    // A restart replaces the actor's instance. Akka.NET reports it only to the supervisor, and has no public way to observe it.
+    private static readonly PropertyInfo? Instance = typeof(ActorCell).GetProperty("Actor", MemberSetters.Instance);
 
     private readonly ActorRefWithCell _actor;
     private readonly IScheduler _scheduler;
@@ -33,16 +38,17 @@ internal sealed class SubscriberMailbox
         : 0);
 
     /// <param name="messages">The messages for the actor.</param>
-    /// <param name="isDurable">Selects those that the actor must process first, because reading the next message settles them.</param>
+    /// <param name="durableOf">Returns the delivery of a durable message, whose receipt must wait for the actor; otherwise null.</param>
     /// <param name="stop">Ends the forwarding.</param>
-    public async Task ForwardAsync<T>(IAsyncEnumerable<T> messages, Func<T, bool> isDurable, CancellationToken stop) where T : class
+    public async Task ForwardAsync<T>(IAsyncEnumerable<T> messages, Func<T, Delivery?> durableOf, CancellationToken stop) where T : class
     {
         await foreach (T message in messages.WithCancellation(stop))
         {
             await WaitForRoomAsync(stop);
-            _actor.Tell(message, ActorRefs.NoSender);
-            if (isDurable(message))
-                await WaitUntilProcessedAsync();
+            if (durableOf(message) is not { } durable)
+                _actor.Tell(message, ActorRefs.NoSender);
+            else if (!await TryProcessAsync(message))
+                durable.Completion?.TrySetResult(new(0, ReplyStatus.Failed, Body: "the actor has stopped or restarted"u8.ToArray()));
         }
     }
 
@@ -72,17 +78,36 @@ internal sealed class SubscriberMailbox
         }
     }
 
-    // Every actor answers Identify in mailbox order, without the application's code seeing it.
-    private async Task WaitUntilProcessedAsync()
+    private static object? InstanceOf(IActorRef actor) => actor is ActorRefWithCell { Underlying: ActorCell cell } ? Instance?.GetValue(cell) : null;
+
+    /// <returns>False if the actor, or a routee of the pool, has stopped or restarted meanwhile.</returns>
+    private async Task<bool> TryProcessAsync(object message)
+    {
+        // The first wait keeps the actor's start, and the failures of earlier messages, from counting against this one.
+        IActorRef[] actors = _actor.Underlying.Props.RouterConfig is Pool ? [.. _actor.Children] : [_actor];
+        if (!await WaitForMailboxesAsync(actors))
+            return false;
+        object?[] before = Array.ConvertAll(actors, InstanceOf);
+        _actor.Tell(message, ActorRefs.NoSender);
+        return await WaitForMailboxesAsync(actors) && before.SequenceEqual(actors.Select(InstanceOf), ReferenceEqualityComparer.Instance);
+    }
+
+    // Every actor answers Identify in mailbox order, without the application's code seeing it. The result is false if one has stopped.
+    private async Task<bool> WaitForMailboxesAsync(IActorRef[] actors)
     {
         try
         {
-            foreach (IActorRef actor in _actor.Underlying.Props.RouterConfig is Pool ? _actor.Children.ToArray() : [_actor])
-                await actor.Ask<object>(new Identify(null), Timeout.InfiniteTimeSpan, _terminated);
+            foreach (IActorRef actor in actors)
+            {
+                if (await actor.Ask<object>(new Identify(null), Timeout.InfiniteTimeSpan, _terminated) is ActorIdentity { Subject: null })
+                    return false;
+            }
+
+            return true;
         }
         catch (OperationCanceledException)
         {
-            // The actor has stopped, perhaps because of this message.
+            return false;
         }
     }
 
