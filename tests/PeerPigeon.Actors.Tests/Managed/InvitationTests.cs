@@ -6,6 +6,19 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class InvitationTests : ManagedSpec
 {
     [Fact]
+    public void New_invitation_withdraws_one_that_only_a_wrong_clock_takes_for_expired()
+    {
+        string lost = Invite("shop-1");
+        Office.ClockOffset = TimeSpan.FromDays(2);
+        Invite("shop-1");
+        Office.ClockOffset = TimeSpan.Zero;
+
+        TestPeer finder = Redeem(lost);
+
+        AssertForbidden("withdrawn", () => finder.Mesh.Roster.WaitUntilAdmittedAsync());
+    }
+
+    [Fact]
     public void Invitation_gives_network_name_and_roles_and_works_once()
     {
         string invitation = Invite("shop-31");

@@ -40,6 +40,55 @@ public sealed class RosterFileTests : IDisposable
     }
 
     [Fact]
+    public void Damaged_end_that_cannot_be_copied_neither_stops_the_start_nor_is_overwritten()
+    {
+        new RosterFiles(_directory).Append([new byte[] { 1 }]);
+        File.AppendAllText(Log, "torn");
+        DirectoryInfo obstacle = Directory.CreateDirectory(Log + ".damaged");
+        RosterFiles files = new(_directory);
+
+        Assert.Single(files.ReadLog());
+        Assert.Throws<IOException>(() => files.Append([new byte[] { 2 }]));
+        obstacle.Delete();
+        files.Append([new byte[] { 2 }]);
+
+        Assert.Equal(("torn", 2), (File.ReadAllText(Log + ".damaged"), files.ReadLog().Count));
+    }
+
+    [Fact]
+    public void Second_damage_keeps_the_copy_of_the_first()
+    {
+        foreach (string content in (string[])["first", "second", "second"])
+        {
+            File.WriteAllText(Log, content);
+            new RosterFiles(_directory).ReadLog();
+        }
+
+        Assert.Equal(["first", "second"], Directory.GetFiles(_directory, "*.damaged").Select(File.ReadAllText).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void Failed_write_leaves_none_of_its_records()
+    {
+        File.WriteAllText(Log, "kept");
+
+        using (FullDisk stream = new(Log))
+            Assert.Throws<IOException>(() => RosterFiles.WriteAt(stream, 4, "refused"u8));
+
+        Assert.Equal("kept", File.ReadAllText(Log));
+    }
+
+    [Fact]
+    public void New_network_keeps_the_log_of_one_whose_profile_is_lost()
+    {
+        File.WriteAllText(Log, "keys");
+
+        MeshRoster.CreateNetwork(new() { StatePath = _directory, NetworkName = "chain", Name = "office", SignalingUrl = new("ws://hub.test") });
+
+        Assert.Equal("keys", File.ReadAllText(Assert.Single(Directory.GetFiles(_directory, "roster.log.before-*"))));
+    }
+
+    [Fact]
     public void Log_of_a_later_version_is_refused()
     {
         File.WriteAllText(Log, "peerpigeon-roster 2\n");
@@ -71,5 +120,14 @@ public sealed class RosterFileTests : IDisposable
         Assert.Throws<IOException>(() => MeshRoster.CreateNetwork(options));
         using EcdsaPeerKey key = ManagedSetup.ReadRecoveryKey(keyFile);
         Assert.True(ManagedSetup.UseStopped(_directory, network => network.Profile.Root == key.Id && network.Roster.IsAdmin(network.Self)));
+    }
+
+    private sealed class FullDisk(string path) : FileStream(path, FileMode.Open)
+    {
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            WriteByte(buffer[0]);
+            throw new IOException("the disk is full");
+        }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ManagedHubs(ManagedNetwork network, IRosterStore store)
     /// <summary>All of them, in order of preference. Their URLs may contain tokens.</summary>
     public ImmutableArray<Uri> All => [.. Signed.Concat(_own).Concat(Additional).Concat(Reserve).DistinctBy(HubAddress.WithoutToken)];
 
-    /// <summary>The hubs for an invitation. A newcomer needs one that works, and a new server those of members that have missed a move.</summary>
+    /// <summary>The hubs for an invitation. They include former hubs, where a new server meets the members that have missed a move.</summary>
     public IEnumerable<Uri> ForNewcomers => network.Roster.Hubs.IsEmpty
         ? _own.Concat(Additional).DistinctBy(HubAddress.WithoutToken)
         : Signed.Concat(Reserve).Concat(_own).DistinctBy(HubAddress.WithoutToken).Take(network.Roster.Hubs.Length + MaxReserve);

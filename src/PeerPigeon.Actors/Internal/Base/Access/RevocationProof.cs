@@ -59,7 +59,7 @@ internal sealed record RevocationProof(ImmutableArray<RosterStatement> Chain)
         return false;
     }
 
-    /// <summary>Whether it still counts: the roster, which would decide, lacks it, and knows nothing against its signers.</summary>
+    /// <summary>Whether the proof applies: the roster does not have this revocation yet, and has revoked none of its signers.</summary>
     public bool Stands(StatementGraph graph, Roster roster)
     {
         if (graph.Find(Revocation.Id) is not null)

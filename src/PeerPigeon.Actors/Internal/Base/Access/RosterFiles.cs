@@ -17,6 +17,7 @@ internal sealed class RosterFiles(string directory) : IRosterStore
     private readonly string _profile = Path.Combine(directory, ProfileName), _log = Path.Combine(directory, LogName);
     private readonly string _recovery = Path.Combine(directory, RecoveryName);
     private long _length;
+    private ReadOnlyMemory<byte> _uncopied;      // the damaged end of the log, until it has a copy
 
     /// <summary>Set if <see cref="ReadLog"/> has found damage.</summary>
     public string? Warning { get; private set; }
@@ -60,16 +61,22 @@ internal sealed class RosterFiles(string directory) : IRosterStore
         if (all.Span.StartsWith(Magic[..^2]) && all.Length >= Magic.Length && all.Span[Magic.Length - 2] is > (byte)'1' and <= (byte)'9')
             throw new InvalidDataException($"'{_log}' was written by a later version; upgrade this peer");
         List<ReadOnlyMemory<byte>> records = Split(all, out int position);
-        _length = position;
-        if (position < all.Length)
+        (_length, _uncopied) = (position, all[position..]);
+        if (_uncopied.IsEmpty)
+            return records;
+
+        // A crash or a full disk during a write leaves such an end too, but that cannot be told from damage.
+        string fate;
+        try
         {
-            // A crash during a write leaves such an end too, but the two cannot be told apart.
-            string copy = $"{_log}.damaged";
-            using (FileStream stream = PrivateFiles.Create(copy, FileMode.Create))
-                stream.Write(all.Span[position..]);
-            Warning = $"'{_log}' is damaged after {records.Count} records; the rest was copied to '{copy}', and is fetched from other members";
+            fate = $"was copied to '{CopyDamagedEnd()}'";
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            fate = $"cannot be copied yet ({error.Message})";
         }
 
+        Warning = $"'{_log}' is damaged after {records.Count} records; the rest {fate}, and is fetched from other members";
         return records;
     }
 
@@ -87,20 +94,49 @@ internal sealed class RosterFiles(string directory) : IRosterStore
 
         try
         {
+            if (!_uncopied.IsEmpty)
+                CopyDamagedEnd();
             if (_length == 0)
                 StateFiles.Write(_log, Magic, replace: true);
             _length = Math.Max(_length, Magic.Length);
             using FileStream stream = new(_log, FileMode.Open, FileAccess.Write, FileShare.Read, bufferSize: 0);
-            stream.SetLength(_length);      // drops the remains of a failed write
-            stream.Position = _length;
-            stream.Write(output.WrittenSpan);
-            stream.Flush(flushToDisk: true);
-            _length = stream.Position;
+            _length = WriteAt(stream, _length, output.WrittenSpan);
         }
         catch (UnauthorizedAccessException error)
         {
             throw new IOException(error.Message, error);
         }
+    }
+
+    /// <summary>Replaces the end of a file, and returns its new length.</summary>
+    internal static long WriteAt(FileStream stream, long position, ReadOnlySpan<byte> records)
+    {
+        stream.SetLength(position);
+        stream.Position = position;
+        try
+        {
+            stream.Write(records);
+            stream.Flush(flushToDisk: true);
+            return stream.Position;
+        }
+        catch (IOException)
+        {
+            // The caller reports that nothing was changed, so the records that did fit must not take effect at the next start.
+            stream.SetLength(position);
+            throw;
+        }
+    }
+
+    // The copy of an earlier damage is kept. An incomplete copy of this one is replaced.
+    private string CopyDamagedEnd()
+    {
+        string copy = $"{_log}.damaged";
+        for (var number = 2; File.Exists(copy) && !_uncopied.Span.StartsWith(File.ReadAllBytes(copy)); number++)
+            copy = $"{_log}.{number}.damaged";
+        using (FileStream stream = PrivateFiles.Create(copy, FileMode.Create))
+            WriteAt(stream, 0, _uncopied.Span);
+        _uncopied = default;
+        return copy;
     }
 
     private static List<ReadOnlyMemory<byte>> Split(ReadOnlyMemory<byte> log, out int end)

@@ -107,7 +107,11 @@ internal static class ManagedSetup
         using var recovery = EcdsaPeerKey.Create();
         PrivateFiles.WriteAtomically(
             keyFile, Encoding.ASCII.GetBytes(PemEncoding.WriteString(PemLabel, recovery.Export()) + "\n"), replace: false, inherits: false);
-        File.Delete(Path.Combine(directory, RosterFiles.LogName));
+
+        // A log without a profile is left by such a crash, but also by a lost network.json, and then it has that network's message keys.
+        string log = Path.Combine(directory, RosterFiles.LogName);
+        if (File.Exists(log))
+            PrivateFiles.Move(log, $"{log}.before-{recovery.Id}");
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
         Create(options, new RosterFiles(directory), (state.Key, recovery, new EcdsaSignatureVerifier()), new SecureRandom(), now);
         return keyFile;

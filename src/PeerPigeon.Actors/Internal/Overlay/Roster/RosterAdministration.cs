@@ -54,10 +54,11 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
         granted = granted.IsEmpty && holders.Length <= 1 ? former?.Roles ?? [] : granted;
         Array.ForEach(holders, RequireOther);
 
-        // Without the withdrawals, a lost invitation would stay usable. The removals come last, in case a power cut tears the write.
+        // Earlier invitations are withdrawn even if they have expired, because this clock may be ahead.
+        // The removals come last, in case a power cut tears the write.
         RosterStatement invite = SignTogether(
         [
-            .. Roster.OpenInvitations.Where(open => open.Statement.Name == name && open.Statement.Expires > now()).Select(Withdrawal),
+            .. Roster.OpenInvitations.Where(open => open.Statement.Name == name).Select(Withdrawal),
             new(StatementKind.Invite)
             {
                 Name = name, Roles = granted, Expires = now() + (long)lifetime.TotalMilliseconds, Subject = former?.Id ?? default,
@@ -223,7 +224,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             MeshErrors.BadName, $"there are {all.Length} roles, and the limit is {RosterNames.MaxRoles}; combine some in the policy");
     }
 
-    // A token would outlive the invitation.
+    // A hub token stays valid after the invitation is used, so it is included only on request.
     private ImmutableArray<Uri> HubsFor(bool includesToken)
     {
         ImmutableArray<Uri> hubs = [.. network.Hubs.ForNewcomers.Select(hub => !includesToken ? HubAddress.WithoutToken(hub)
@@ -233,7 +234,7 @@ internal sealed class RosterAdministration(ManagedNetwork network, Func<long> no
             MeshErrors.BadCommand, "this admin has no fixed hub token that an invitation could include; issue it without one");
     }
 
-    // To version 0.4.0, this withdraws something that is no invitation, and so has no effect.
+    // A list is encoded as a withdrawal of the first statement. That statement is not an invitation, so version 0.4.0 ignores it.
     private void SetList(string list, IEnumerable<string> entries) => SignTogether([new(StatementKind.Withdraw)
     {
         Reference = network.Read(journal => journal.Graph.Nodes[0].Statement.Id), Text = string.Join('\n', entries.Distinct().Prepend(list)),

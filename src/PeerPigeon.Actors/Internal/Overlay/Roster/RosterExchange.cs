@@ -121,7 +121,7 @@ internal sealed class RosterExchange(ManagedNetwork network, PeerId peer, Action
             return [RevocationProof.Of(removal).ToMessage()];
         }
 
-        // It waits for the other end's statements, which may void the removal.
+        // A removed peer closes the link only after the exchange, because the other end's statements may void its removal.
         if (network.Access.OwnRemoval is { } own && (_hasSentAll || _hasReceivedAll))
         {
             Failure = LinkReasons.Removed;

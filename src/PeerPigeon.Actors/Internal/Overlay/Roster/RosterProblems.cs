@@ -3,7 +3,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Words the problems of a managed network that need an admin, each with its remedy.</summary>
+/// <summary>Describes the problems of a managed network that need an admin, each with its remedy.</summary>
 internal static class RosterProblems
 {
     /// <returns>None at a member that could not solve them.</returns>
