@@ -150,7 +150,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Assert.Equal(100 - UsageOf(Office).Outgoing[0].Evicted, World.Run(() => Office.Mesh.Queue.PurgeFailedAsync()));
         Office.ClockOffset = TimeSpan.FromDays(7.1);
         Restart(Office);
-        Pass(5);
+        Pass(3605);      // until the clock is confirmed
         Assert.Equal(0, Office.State!.Disk.QueueRows);
     }
 
@@ -224,10 +224,9 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
     }
 
     [Theory]
-    [InlineData(-20, 0, false)]
-    [InlineData(-20, 0, true)]
-    [InlineData(0, 2, true)]
-    public void Clock_that_advances_by_years_leaves_dead_letters(int yearsBefore, int yearsAfter, bool restarts)
+    [InlineData(-20, 0)]
+    [InlineData(0, 2)]
+    public void Clock_that_advances_by_years_between_two_runs_leaves_dead_letters(int yearsBefore, int yearsAfter)
     {
         EnqueuedMessage[] sent;
         using (World.Disconnect(Office))
@@ -235,8 +234,7 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
             Office.ClockOffset = TimeSpan.FromDays(365 * yearsBefore);
             sent = [Enqueue(1), Enqueue(2, to: To.Any)];
             Office.ClockOffset = TimeSpan.FromDays(365 * yearsAfter);
-            if (restarts)
-                Restart(Office);
+            Restart(Office);
             Pass(300);
             Office.ClockOffset = TimeSpan.Zero;
         }
@@ -269,6 +267,56 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Edge.IsDiskFull = false;
         Pass(3600);
         Assert.Equal([value], received);
+    }
+
+    [Fact]
+    public void Message_that_a_full_disk_refuses_lets_other_topics_pass()
+    {
+        List<TopicMessage<string>> images = Subscribe<string>(Edge, "image");
+        List<int> commands = Serve(Edge);
+        Edge.IsDiskFull = true;
+        Enqueue(new string('x', 100_000), "image");
+        Enqueue("y", "image");
+        Enqueue(1);
+        Pass(180);
+        Enqueue(2);
+        Pass(10);
+        Assert.Equal([1, 2], commands);
+        Assert.Empty(images);
+
+        Edge.IsDiskFull = false;
+        Pass(720);
+
+        Assert.Equal([100_000, 1], images.Select(image => image.Value.Length));
+    }
+
+    [Fact]
+    public void Message_that_is_larger_than_the_room_of_an_inbox_that_cannot_drain_blocks_nothing()
+    {
+        for (var i = 0; i < 3; i++)
+            World.Run(() => Carrier.Mesh.EnqueueAsync(Edge.Id, "unserved", Large, TimeSpan.FromHours(1)));
+        List<TopicMessage<string>> received = Subscribe<string>(Edge, "work");
+        Pass(5);
+
+        Enqueue(new string('x', 220_000));
+        Pass(30);
+
+        Assert.Single(received);
+    }
+
+    [Fact]
+    public void Start_with_another_key_keeps_the_inbox()
+    {
+        Enqueue(1);
+        Pass(5);
+        Carrier.Crash();
+        NetworkName network = Edge.Mesh.OriginalNetworkName;
+        Carrier.State!.Disk.WriteQueue(network, [.. Edge.State!.Disk.ReadQueue(network)], true);
+
+        Carrier.Start();
+        Pass(5);
+
+        Assert.Equal(1, Carrier.State.Disk.QueueRows);
     }
 
     [Fact]

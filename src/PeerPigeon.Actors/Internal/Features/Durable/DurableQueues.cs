@@ -83,7 +83,7 @@ internal sealed class DurableQueues
             return;
         foreach (QueueRow row in _context.Journal.ReadAll(_rows).Where(row => !TryLoad(row)))
         {
-            MeshLog.DocumentsUnusable.To(_context.Log, "a durable message is damaged or belongs to another peer, and was dropped");
+            MeshLog.DocumentsUnusable.To(_context.Log, "a durable message is damaged, and was dropped");
             _context.Journal.Delete(row.Number, hasBody: true);
         }
 

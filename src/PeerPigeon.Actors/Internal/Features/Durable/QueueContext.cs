@@ -8,6 +8,9 @@ namespace PeerPigeon.Actors;
 /// <summary>The shared state of the durable messaging components. They all run on the storage actor.</summary>
 internal sealed class QueueContext
 {
+    /// <summary>A larger change of <see cref="ClockStep"/>, in milliseconds, means that the clock was set.</summary>
+    public const long MaxClockStep = 60_000;
+
     private const int MinQueueWindow = 64;
 
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
@@ -24,7 +27,9 @@ internal sealed class QueueContext
         Journal = new(Mesh.Ports.Documents as IQueueStorage ?? new EntryQueueStorage(Mesh.Ports.Documents), network, Clock, storage.Self);
         (Deadlines, Cipher, Members) = (new(Clock, () => Now), new(Mesh, network), new(this, storage.Transport.Network));
         _startOffset = Now - (long)Clock.Monotonic.TotalMilliseconds;
-        (SteadyDeadlines, Ledger) = (new(Clock, () => Steady), new(Journal, Deadlines));
+        Confirmed = new(Clock, () => Now);
+        (SteadyDeadlines, HistoryDeadlines) = (new(Clock, () => Steady), new(Clock, () => Confirmed.Now));
+        Ledger = new(Journal, HistoryDeadlines);
     }
 
     /// <summary>Raised for a packet that this peer has sent to itself.</summary>
@@ -57,6 +62,11 @@ internal sealed class QueueContext
 
     public Deadlines SteadyDeadlines { get; }
 
+    /// <summary>Erases outcomes and deduplication keys, in <see cref="Confirmed"/> time.</summary>
+    public Deadlines HistoryDeadlines { get; }
+
+    public ConfirmedTime Confirmed { get; }
+
     public ItemCipher Cipher { get; }
 
     public QueueMembers Members { get; }
@@ -75,7 +85,12 @@ internal sealed class QueueContext
     /// <summary>Whether other members may still deliver updates from the time when this peer was not running.</summary>
     public bool IsCatchingUp => _storage.Bucket.State.CatchUp == CatchUpState.Pending;
 
-    /// <summary>A deadline from an earlier run, whose clock may have been behind: then the author's own expiry is later.</summary>
+    /// <summary>When an own message expires on the wall clock.</summary>
+    /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>
+    public long ExpiryOf(DurableId id) =>
+        ClockStep is > DurableId.MaxRetention and var step && id.Expires <= Steady + DurableId.MaxRetention ? id.Expires + step : id.Expires;
+
+    /// <summary>Extends a stored deadline to the author's expiry, because the run that stored it may have had a clock that was behind.</summary>
     public long Reload(long deadline, long expires) => expires <= Now + DurableId.MaxRetention ? Math.Max(deadline, expires) : deadline;
 
     /// <summary>Whether a further waiting message stays in memory. Each queue has a few, however long the others are.</summary>

@@ -15,6 +15,9 @@ internal sealed class DurableInbox
     // A full disk still takes this much at a time from its reserve, so that the device can still receive a command to clean up.
     private const int ReserveBytes = 64 * 1024;
 
+    // A message that a full disk has refused for this long is deferred, so that the other topics of its sender can pass it.
+    private static readonly TimeSpan MaxRefusalTime = TimeSpan.FromMinutes(1);
+
     private readonly QueueContext _context;
     private readonly HeldItems _held;
     private readonly Receivers _receivers;
@@ -22,7 +25,7 @@ internal sealed class DurableInbox
     private readonly IncomingTable _table;
 
     // Only a write shows whether a full disk has room again. Keeping the content saves its transfer for each attempt.
-    private readonly TwoGenerationDictionary<ItemKey, ReadOnlyMemory<byte>> _refused = new(2);
+    private readonly TwoGenerationDictionary<ItemKey, (ReadOnlyMemory<byte> Body, TimeSpan Since)> _refused = new(2);
 
     public DurableInbox(QueueContext context, HeldItems held, Receivers receivers, Func<To, string> describe)
     {
@@ -63,8 +66,14 @@ internal sealed class DurableInbox
     public bool Load(long row, ref BinaryFieldReader fields)
     {
         IncomingMessage message = IncomingMessage.Read(row, ref fields);
-        if (fields.HasFailed || message.Key.To != _context.Self || (Find(message.Key) ?? Kept.Find(message.Key)) is not null)
+        if (fields.HasFailed || (Find(message.Key) ?? Kept.Find(message.Key)) is not null)
             return false;
+        if (message.Key.To != _context.Self)
+        {
+            _context.Warn(message.Key.Id, $"it is addressed to peer {message.Key.To}; start with the key of that peer to receive it");
+            return true;
+        }
+
         message.Deadline = _context.Reload(message.Deadline, message.Key.Id.Expires);
         if (message.IsHandled)
             return _handled.Load(message);
@@ -118,6 +127,10 @@ internal sealed class DurableInbox
             return OfferAnswer.Deferred;
         }
 
+        // Each failed write ends the sender's round, so the disk is tried again only when this peer has asked for the content.
+        if (known is { Requests: 0 } && offer.MayDefer && _refused.TryGetValue(key, out _) && _context.Members.IsPresent(key.From))
+            return OfferAnswer.Deferred;
+
         // Only the sender knows which of its messages belong to a blocked topic, and can keep them off the line.
         bool isLeftToSender = known is null && !isDirect && sender?.Requests.Deferred > 0 && _context.Members.IsPresent(key.From);
         if (isLeftToSender || !Sources.TryBecomeSource(member, key.From, size))
@@ -125,11 +138,19 @@ internal sealed class DurableInbox
         if (known is not null)
             sender!.Requests.OnWanted(known);
 
-        // The messages that fill the quota may be waiting for this one.
-        if (!Quota.Allows(key.From, key.To, size) && !(known is not null && offer.MayDefer && sender!.FirstOf(known.Topic) == known))
-            return OfferAnswer.Full;
-        ReadOnlyMemory<byte> body = offer.Body;
-        if (body.IsEmpty && !_refused.Remove(key, out body))
+        // One message may exceed a quota: one that those in the inbox wait for, or one so large that it may never fit and would block its sender.
+        bool hasRoom = Quota.Allows(key.From, key.To, size) || (offer.MayDefer
+            && ((known is not null && sender!.FirstOf(known.Topic) == known) || !Quota.Exceeds(divisor: 2, key.From, key.To, size: 0)));
+        return hasRoom ? Accept(member, offer, known, deadline) : OfferAnswer.Full;
+    }
+
+    /// <summary>Stores an offered message, or the content of a known one that was deferred.</summary>
+    private OfferAnswer Accept(PeerId member, QueuePacket.Offer offer, IncomingMessage? known, long deadline)
+    {
+        (ItemKey key, bool isDirect, TimeSpan now) = (offer.Key, member == offer.Key.From, _context.Clock.Monotonic);
+        (ReadOnlyMemory<byte> body, TimeSpan refusedSince) =
+            offer.Body.IsEmpty && _refused.Remove(key, out var refused) ? refused : (offer.Body, now);
+        if (body.IsEmpty)
             return OfferAnswer.Wanted;
         if (MessageContent.Read(_context.Cipher.Open(key, body)) is not { } content)
         {
@@ -146,9 +167,12 @@ internal sealed class DurableInbox
         else if (known is not null || isDirect || !Sources.HasGap(key, content.After))
         {
             byte[] copy = body.ToArray();
-            Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, copy) : null;
-            bool defers = offer.MayDefer && ShouldDefer(key, content.Payload.Topic, size)
+            Action? onRefused = copy.Length > ReserveBytes ? () => _refused.Set(key, (copy, refusedSince)) : null;
+            bool awaitsDisk = isDirect && known is null && now - refusedSince >= MaxRefusalTime && MayUseReserve(0);
+            bool defers = offer.MayDefer && (awaitsDisk || ShouldDefer(key, content.Payload.Topic, copy.Length + QueueQuota.Overhead))
                 && _table.DeferredQuota.Allows(key.From, key.To, QueueQuota.Overhead);
+            if (defers && awaitsDisk)
+                onRefused?.Invoke();
             if (known is not null)
                 AddContent(known, copy, onRefused);
             else if (Add(key, content, defers ? null : copy, deadline, defers ? null : onRefused) is var added && !isDirect)
@@ -382,7 +406,7 @@ internal sealed class DurableInbox
             _context.Send(sender, new QueuePacket.Resend());
     }
 
-    // It must not be kept while an earlier message could still be refused.
+    // A message in the reserve is never refused, so it would overtake an earlier one that the disk may still refuse.
     private bool MayUseReserve(int bytes) =>
         _context.Journal is { IsFull: true, HasNewMessages: false } && _table.ReserveBytes + bytes <= ReserveBytes;
 

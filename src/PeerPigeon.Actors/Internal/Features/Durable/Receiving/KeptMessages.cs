@@ -9,10 +9,9 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class KeptMessages
 {
-    private const long MaxClockStep = 60_000;
     private const int MaxStreams = 1024, PauseGrowth = 4;
 
-    // The receipt has to arrive first.
+    // The first query waits, so that the receipt reaches the sender before it.
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2), MaxPause = TimeSpan.FromHours(12);
     private static readonly TimeSpan MinClockCheck = TimeSpan.FromMinutes(1);
 
@@ -105,7 +104,7 @@ internal sealed class KeptMessages
         message.Attempts--;
         Add(message, failure);
 
-        // Its offers may have come before membership showed it.
+        // The record of the sender's offers is cleared when it appears in the member list, so it is asked to repeat them.
         if (_context.Members.IsPresent(key.From) && _askedToResend.Add(key.From))
             _context.Send(key.From, new QueuePacket.Resend());
         return true;
@@ -150,7 +149,7 @@ internal sealed class KeptMessages
         _context.Journal.Delete(message.Row, hasBody: true);
     }
 
-    /// <summary>Erases a message that nobody waits for any more. A predecessor's has no outcome here that would release its copies.</summary>
+    /// <summary>Erases a message. One for a predecessor has no outcome here, so its custodians are told to release their copies.</summary>
     public void End(IncomingMessage message)
     {
         Delete(message);
@@ -169,13 +168,13 @@ internal sealed class KeptMessages
     {
         _clockStep = _context.ClockStep;
         foreach (IncomingMessage message in All.Where(one => one.Failure!.State == QueueState.Expired && !HasOutcome(one)
-            && Math.Min(one.Deadline, one.Key.Id.Expires) > _context.Now + MaxClockStep).ToArray())
+            && Math.Min(one.Deadline, one.Key.Id.Expires) > _context.Now + QueueContext.MaxClockStep).ToArray())
             Restore(message, message.Deadline - _clockStep);
     }
 
     private void WatchClock(TimeSpan pause) => _context.Clock.Once(this, pause, () =>
     {
-        if (_context.ClockStep < _clockStep - MaxClockStep)
+        if (_context.ClockStep < _clockStep - QueueContext.MaxClockStep)
             RestoreUnexpired();
         _clockStep = _context.ClockStep;
         if (All.Any(message => message.Failure!.State == QueueState.Expired))
@@ -194,7 +193,7 @@ internal sealed class KeptMessages
         sender.Pause = sender.Pause * PauseGrowth < MaxPause ? sender.Pause * PauseGrowth : MaxPause;
         _context.Clock.Once(sender, sender.Pause, () => BeginRound(sender));
 
-        // An inbox that was just loaded would take the answer for its own.
+        // An inbox that was just loaded sends a query too, and would mistake the answer to this query for the answer to its own.
         if (_table.Senders.GetValueOrDefault(sender.Id) is { IsUnconfirmed: true })
             return;
         sender.Unasked = new(sender.Messages.Keys);

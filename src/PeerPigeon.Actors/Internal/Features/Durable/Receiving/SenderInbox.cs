@@ -8,7 +8,6 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 {
     private const int AttemptsAlwaysReported = 10;
 
-    private const long MaxClockStep = 60_000;
 
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5), ReadRetry = TimeSpan.FromSeconds(10);
 
@@ -171,7 +170,7 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 
     private void Advance()
     {
-        if (Math.Abs(context.ClockStep - _clockStep) > MaxClockStep)
+        if (Math.Abs(context.ClockStep - _clockStep) > QueueContext.MaxClockStep)
             OnClockStep();
         Endpoint? busy = null;
         while (busy is null && !IsUnconfirmed && _current is null && !context.HoldsBack(sender) && ChooseNext() is { } message)

@@ -354,7 +354,7 @@ internal sealed class DurableOutbox
 
     // No member keeps a copy for longer than the longest lifetime, unless this peer offers it again.
     private long CopiesEndAt(OutgoingMessage message) =>
-        message.Id.Expires == DurableId.Never ? _context.Now + DurableId.MaxRetention : message.Id.Expires;
+        message.Id.Expires == DurableId.Never ? _context.Now + DurableId.MaxRetention : _context.ExpiryOf(message.Id);
 
     private OutgoingMessage Adopted(PeerId to, DurableId id, string topic)
     {
@@ -374,7 +374,7 @@ internal sealed class DurableOutbox
             throw denied;
     }
 
-    // A key's hash names the machine that the message was first stored for.
+    // The hash of a key includes the id of the first addressee, so the ids of all machines that have had the name are tried.
     private OutgoingMessage? FindByKey(Enqueue call, To to, UInt128 keyHash)
     {
         To[] ids = to.MemberId is { } id ? [to, .. Successions.OtherIdsOf(call.To, id)] : [to];

@@ -5,7 +5,6 @@ namespace PeerPigeon.Actors;
 /// <summary>Creates the ids of this run's messages. A restored or cloned peer never repeats one, because each stream is random.</summary>
 internal sealed class MessageIds(QueueContext context)
 {
-    private const long MaxClockStep = 60_000;
     private const int MaxStreams = 16_384;
 
     private readonly Dictionary<To, Dot> _last = [];
@@ -20,7 +19,7 @@ internal sealed class MessageIds(QueueContext context)
     {
         // A machine that was reverted with its memory would repeat its numbers. It notices by its clock.
         long now = context.Now, offset = now - (long)context.Clock.Monotonic.TotalMilliseconds;
-        if (Math.Abs(offset - _wallClockOffset) > MaxClockStep || _last.Count > MaxStreams)
+        if (Math.Abs(offset - _wallClockOffset) > QueueContext.MaxClockStep || _last.Count > MaxStreams)
         {
             _last.Clear();
             _wallClockOffset = offset;

@@ -26,6 +26,7 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
             context.Journal.Save(message);
         if (kind == RowKind.FanOutPart || !TrySpill(message))
             _messages.Add(message);
+        context.Confirmed.Observe(message.FinishedAt);
         if (kind == RowKind.Kept && message.KeyHash != 0)
             _keptKeys.Add(message.KeyHash);
         _lastSequence = message.From == context.Self ? Math.Max(_lastSequence, message.MessageId.Sequence) : _lastSequence;
@@ -63,7 +64,8 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         _messages.TrimExcess();
     }
 
-    // The place of a retried or adopted message is known only when all rows have been read. So is a key that a downgrade has reused.
+    // Some messages stay in memory until all rows have been read: retried and adopted ones, whose order differs from that of their rows, and
+    // those that reuse the deduplication key of a kept message after a downgrade.
     private bool TrySpill(OutgoingMessage message)
     {
         if (message.State != QueueState.Waiting || message.From != context.Self || message.Id != message.MessageId

@@ -141,12 +141,31 @@ internal sealed class OutboxWindow(
     {
         (To, string) key = (message.To, message.IsWork ? message.Topic : "");
         if (!_lanes.TryGetValue(key, out Lane? lane))
-            _lanes[key] = lane = new(key, new(context.Deadlines, position => expire(Read(position))));
+            _lanes[key] = lane = new(key, new(context.Deadlines, position => OnDue(Read(position))));
         return lane;
     }
 
     private void SetExpiry(OutgoingMessage message, long earliest) =>
-        table.SetTimer(message, Math.Max(message.Id.Expires, earliest), () => expire(message));
+        message.SetTimer(context.Deadlines.Add(Math.Max(message.Id.Expires, earliest), () => OnDue(message)));
+
+    private void OnDue(OutgoingMessage message)
+    {
+        long expires = context.ExpiryOf(message.Id);
+        if (expires == message.Id.Expires || expires <= context.Now)
+        {
+            expire(message);
+        }
+        else if (message.IsSpilled && !IsPinned(message))
+        {
+            QueueTail tail = LaneOf(message).Tail;
+            tail.Remove(message.Position);
+            tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), message.KeyHash);
+        }
+        else
+        {
+            message.SetTimer(context.SteadyDeadlines.Add(message.Id.Expires, () => expire(message)));
+        }
+    }
 
     private void Enter(Lane lane, OutgoingMessage message, bool isOld, bool isFromTail)
     {
@@ -207,7 +226,7 @@ internal sealed class OutboxWindow(
         if (!IsPinned(message))
             SetExpiry(message, isOld ? _graceEnd : 0);
 
-        // Old work waits for receipts only at the start.
+        // Work from an earlier run waits for late receipts after the start. Once they are in, work that was never assigned need not wait.
         Enter(lane, message, isOld && !(_isSettled && message is { IsWork: true, Outcome.Attempts: 0 }), isFromTail: true);
     }
 

@@ -104,7 +104,8 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>Whether it waits behind that window.</summary>
     public bool IsSpilled { get; set; }
 
-    public Deadline? Timer { get; set; }
+    /// <summary>Its expiry while it waits, and afterwards the end of its history.</summary>
+    public Deadline? Timer { get; private set; }
 
     /// <summary>The key for which its body is sealed.</summary>
     public ItemKey Key => new(From, To.MemberId ?? From, Id);
@@ -130,6 +131,12 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>Reads the fields that precede those of <see cref="Read"/> in the row of a part.</summary>
     public static (long ParentRow, DurableId? After) ReadPart(ref BinaryFieldReader fields) =>
         (fields.ReadNumber(), fields.ReadFlag() ? DurableId.Read(ref fields) : null);
+
+    public void SetTimer(Deadline? timer)
+    {
+        Timer?.Cancel();
+        Timer = timer;
+    }
 
     public void Write(ArrayBufferWriter<byte> output)
     {

@@ -11,7 +11,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     private const int HistoryLength = 1000;
 
     private const int MaxIdleAddressees = 4096;
-    private const long KeyLifetime = TimeSpan.MillisecondsPerDay, MaxClockStep = 60_000;
+    private const long KeyLifetime = TimeSpan.MillisecondsPerDay;
 
     private readonly SortedSet<OutgoingMessage> _all = new(OutgoingMessage.ByMessageId), _failed = new(OutgoingMessage.ByMessageId);
     private readonly SortedSet<OutgoingMessage> _evictable = new(OutgoingMessage.ByMessageId);
@@ -65,7 +65,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         if (_byKey.GetValueOrDefault(message.KeyHash) == message)
             _byKey.Remove(message.KeyHash);
         QueueOf(message.To).Waiting.Remove(message);
-        context.Deadlines.Cancel(message.Timer);
+        message.Timer?.Cancel();
     }
 
     /// <summary>Reverses <see cref="Unindex"/>.</summary>
@@ -79,7 +79,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     public void Add(FanOut fanOut)
     {
         _fanOuts[fanOut.Id] = fanOut;
-        if (HasKey(fanOut) && FindFanOutByKey(fanOut.KeyHash) is not { Users.All: > 0 })
+        if (fanOut.KeyHash != 0 && FindFanOutByKey(fanOut.KeyHash) is not { Users.All: > 0 })
             _fanOutsByKey[fanOut.KeyHash] = fanOut;
         DeleteIfUnused(fanOut);
     }
@@ -144,7 +144,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
 
         // It has expired by a clock that was set forward in this run, or that has been set back since.
         bool MayBeFresh(OutgoingMessage old) =>
-            old.State == QueueState.Expired && old.Id.Expires > Math.Min(context.Now, context.Steady + MaxClockStep);
+            old.State == QueueState.Expired && old.Id.Expires > Math.Min(context.Now, context.Steady + QueueContext.MaxClockStep);
 
         MeshException NoRoom(QueueQuota quota) => new(
             MeshErrors.StoreFull,
@@ -191,21 +191,19 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         if (_fanOutsByKey.GetValueOrDefault(fanOut.KeyHash) == fanOut)
             _fanOutsByKey.Remove(fanOut.KeyHash);
         Array.ForEach([.. fanOut.Parts], Delete);
-        context.Deadlines.Cancel(fanOut.Timer);
+        fanOut.Timer?.Cancel();
         context.Journal.Delete(fanOut.Row, hasBody: true);
     }
 
-    public void SetTimer(OutgoingMessage message, long? at, Action then)
-    {
-        context.Deadlines.Cancel(message.Timer);
-        message.Timer = at is { } time ? context.Deadlines.Add(time, then) : null;
-    }
+    private void DeleteAt(OutgoingMessage message, long? at) =>
+        message.SetTimer(at is { } time ? context.HistoryDeadlines.Add(time, () => Delete(message)) : null);
 
+    // A key is indexed even if it has ended, because the clock may be ahead. Each lookup checks its age.
     private void AddIds(OutgoingMessage message)
     {
         _all.Add(message);
         _byId[message.MessageId] = message;
-        if (HasKey(message) && FindByKey(message.KeyHash) is not { HasBody: true })
+        if (message.KeyHash != 0 && FindByKey(message.KeyHash) is not { HasBody: true })
             _byKey[message.KeyHash] = message;
     }
 
@@ -217,8 +215,8 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
     {
         if (fanOut.Parts.Count > 0 || FindFanOut(fanOut.Id) != fanOut)
             return;
-        if (HasKey(fanOut))
-            fanOut.Timer = context.Deadlines.Add(fanOut.FinishedAt + KeyLifetime, () => Delete(fanOut));
+        if (fanOut.KeyHash != 0 && context.Confirmed.Now < fanOut.FinishedAt + KeyLifetime)
+            fanOut.Timer = context.HistoryDeadlines.Add(fanOut.FinishedAt + KeyLifetime, () => Delete(fanOut));
         else
             Delete(fanOut);
     }
@@ -259,7 +257,7 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
 
     private void OnEntered(OutgoingMessage message)
     {
-        SetTimer(message, message.HasBody ? null : message.FinishedAt + DurableId.Retention, () => Delete(message));
+        DeleteAt(message, message.HasBody ? null : message.FinishedAt + DurableId.Retention);
         if (!message.HasBody)
             Remember(message, message.State == QueueState.Handled ? _handledHistory : _otherHistory);
     }
@@ -274,6 +272,6 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         if (oldest.KeyHash == 0)
             Delete(oldest);
         else if (Find(oldest.MessageId) == oldest)
-            SetTimer(oldest, oldest.FinishedAt + KeyLifetime, () => Delete(oldest));
+            DeleteAt(oldest, oldest.FinishedAt + KeyLifetime);
     }
 }

@@ -104,8 +104,8 @@ internal sealed class WorkDispatcher
 
     private static bool HasReachedLimit(OutgoingMessage message) => RetryPolicy.IsExhausted(message.Outcome.Attempts, message.MaxAttempts);
 
-    // Strict work must not run at two workers at once. With a limit that its worker enforces, that gets the time to stop it. Otherwise it stays
-    // with its worker like a named message, and repeating the assignment makes up for a lost report.
+    // Strict work must not run at two workers at once. If the worker enforces a time limit, it gets extra time to stop the handler.
+    // Otherwise the work stays with that worker, and the assignment is repeated in case a report was lost.
     private void WatchRun(Assignment assignment)
     {
         OutgoingMessage message = assignment.Message;
@@ -169,7 +169,7 @@ internal sealed class WorkDispatcher
         });
     }
 
-    // The head of a message from version 0.4.0 lacks them.
+    // Version 0.4.0 stored the terms only in the body of a message.
     private DeliveryTerms ReadTerms(OutgoingMessage message)
     {
         try
@@ -239,7 +239,7 @@ internal sealed class WorkDispatcher
     {
         if ((_workers.GetValueOrDefault(worker)?.PublicKey ?? _context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
             return;
-        long timeLeft = Math.Min(message.Id.Expires - _context.Now, CancellationLifetime);
+        long timeLeft = Math.Min(_context.ExpiryOf(message.Id) - _context.Now, CancellationLifetime);
         _held.AddNotice(message.Key with { To = worker, Kind = ItemKind.Cancellation }, key, [], _context.Steady + timeLeft);
     }
 
@@ -322,7 +322,7 @@ internal sealed class WorkDispatcher
 
     private List<WorkerSlots> CandidatesOf(WorkQueue queue) => queue.Candidates ??= FindCandidates(queue);
 
-    // The least loaded worker, but the one that may still be running a message, and not the one that has just failed it.
+    // Chooses the least loaded worker. A suspended message returns to its worker, and a failed one goes to another worker if possible.
     private (OutgoingMessage, WorkerSlots)? Choose(WorkQueue queue)
     {
         if (!queue.HasReady || _uncommitted.ContainsKey(queue.To))
@@ -378,7 +378,7 @@ internal sealed class WorkDispatcher
     private void Assign(WorkQueue queue, OutgoingMessage message, WorkerSlots slots)
     {
         MessageContent? content = _outbox.Open(message);
-        (Worker worker, long timeLeft) = (slots.Worker, message.Id.Expires - _context.Now);
+        (Worker worker, long timeLeft) = (slots.Worker, _context.ExpiryOf(message.Id) - _context.Now);
         queue.RemoveReady(message);
         if (content is null || HasReachedLimit(message))
             _outbox.Finish(message, content is null ? DurableOutbox.DamagedOwnCopy : message.Outcome with { State = QueueState.Dead });

@@ -19,7 +19,7 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
 
     public Deadline Add(long at, Action then)
     {
-        Deadline deadline = new(at, _order++, then);
+        Deadline deadline = new(this, at, _order++, then);
         _pending.Add(deadline);
         Arm(at);
         return deadline;
@@ -57,4 +57,7 @@ internal sealed class Deadlines(IActorClock clock, Func<long> now)
 }
 
 /// <summary>An entry of <see cref="Deadlines"/>.</summary>
-internal sealed record Deadline(long At, long Order, Action Then);
+internal sealed record Deadline(Deadlines Owner, long At, long Order, Action Then)
+{
+    public void Cancel() => Owner.Cancel(this);
+}

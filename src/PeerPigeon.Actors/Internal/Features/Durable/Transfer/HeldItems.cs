@@ -42,6 +42,7 @@ internal sealed class HeldItems
         if (fields.HasFailed || Contains(item.Key))
             return false;
         item.Deadline = _context.Reload(item.Deadline, item.Key.Kind == ItemKind.Receipt ? item.Key.Id.RetainedUntil : item.Key.Id.Expires);
+        _context.Confirmed.Observe(item.StoredAt);
         Track(item);
         Forward(item);
         return true;
@@ -233,16 +234,24 @@ internal sealed class HeldItems
             Expire(item);
     });
 
-    // What may be the last copy still goes to its addressee or a successor, which keeps it for an operator.
     private void Expire(Held item)
     {
-        if (!_context.MayBeLastCopy(item.Key))
+        if (_context.MayBeLastCopy(item.Key))
+        {
+            // It still goes to its addressee or a successor, which keeps it for an operator.
+            Extend(item, _context.Steady + DurableId.Retention);
+        }
+        else if (item.IsOld && item.StoredDeadline > _context.Confirmed.Now + QueueContext.MaxClockStep)
+        {
+            // This run may have started with a clock that was ahead.
+            Extend(item, _context.Steady + Math.Max(ConfirmedTime.Delay, item.StoredDeadline - _context.Now));
+        }
+        else
         {
             Remove(item);
             return;
         }
 
-        Extend(item, _context.Steady + DurableId.Retention);
         if (!item.IsSpilled)
             Schedule(item);
     }
@@ -276,6 +285,9 @@ internal sealed class HeldItems
         public RowKind Kind => RowKind.Held;
 
         public long StoredAt { get; init; }
+
+        /// <summary>The deadline in its row, without later extensions.</summary>
+        public long StoredDeadline { get; } = deadline;
 
         public Deadline? Timer { get; set; }
 

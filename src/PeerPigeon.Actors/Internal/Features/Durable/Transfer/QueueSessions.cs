@@ -15,7 +15,7 @@ internal sealed class QueueSessions(NetworkContext network, ServiceDirectory dir
 
     private const int RetriesWithoutMember = 5, RetriesOnBusyLine = 3;
 
-    // A burst of more than the first size is bulk data. One of the second size can fill a slow line by itself.
+    // A burst above SmallBurstBytes is sent as bulk data. A burst of BurstBytes can fill a slow line by itself.
     private const int SmallBurstBytes = 4 * 1024, BurstBytes = 64 * 1024;
 
     // A client closes an idle session after five minutes, without telling the server.
