@@ -93,6 +93,24 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         Assert.DoesNotContain(warnings, warning => warning.Contains(nameof(Annotated), StringComparison.Ordinal));
     }
 
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Property_that_depends_on_a_field_which_is_not_sent_is_reported_once(string serializer)
+    {
+        Start(serializer);
+        List<string> warnings = [];
+        World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
+
+        foreach (object value in (object[])[new Till().Add(1), new Till().Add(2), new Price(2), Sample])
+            World.Run(() => Sender.Mesh.Storage.StoreAsync("value", value));
+
+        string warning = Assert.Single(warnings, one => one.Contains("private field", StringComparison.Ordinal));
+        Assert.Contains("computes Total from the private field _cents", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Value_that_would_be_written_without_its_data_is_refused() =>
+        Fails(MeshErrors.BadContent, () => Payloads.Serialize(new Opaque("text"), PayloadSerializer.NewtonsoftJson));
+
     private sealed record Account(string User, [property: Stj.JsonIgnore] string? Password, [property: JsonIgnore] string? Pin);
 
     private sealed record Annotated([property: Stj.JsonPropertyName("n"), JsonProperty("n")] int Number);
@@ -102,6 +120,38 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     private sealed record Line(string ItemName, int UnitCount);
 
     private sealed record Invoice(int InvoiceId, decimal Total, List<Line> Lines, DateTimeOffset IssuedAt);
+
+    private sealed class Till
+    {
+        private long _cents;
+
+        public string Name { get; set; } = "";
+
+        public decimal Total => _cents / 100m;
+
+        public Till Add(long cents)
+        {
+            _cents += cents;
+            return this;
+        }
+    }
+
+    private sealed class Price(decimal amount)
+    {
+        private readonly decimal _cents = amount * 100;
+
+        public decimal Amount => _cents / 100;
+
+        public bool IsFree => _cents == 0;
+
+        public string Label => field ??= IsFree ? "free" : "paid";
+    }
+
+    /// <summary>Has a constructor and no properties, like a trimmed tuple.</summary>
+    private sealed class Opaque(string text)
+    {
+        public override string ToString() => text;
+    }
 
     private sealed class Listener(List<string> warnings) : UntypedActor
     {

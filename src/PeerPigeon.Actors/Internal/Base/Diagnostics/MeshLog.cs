@@ -340,6 +340,12 @@ public static class MeshLog
         new(1741, nameof(SerializerNotJson)), LogLevel.WarningLevel,
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
+    /// <summary>A property is computed from a private field that is not sent; logged once for each type.</summary>
+    /// <remarks>The value is sent all the same. If the receiver does not need the property, mark it with JsonIgnore.</remarks>
+    public static readonly LogLine FieldNotSent = new(
+        new(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
+        "Type {Type} computes {Property} from the private field {Field}, which is not sent, so the receiver can get another value; add a setter");
+
     /// <summary>A statement was added to the roster of the managed network.</summary>
     /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>
     public static readonly LogLine RosterChanged = new(new(1801, nameof(RosterChanged)), LogLevel.InfoLevel, "Roster statement {Statement}: {Change}");

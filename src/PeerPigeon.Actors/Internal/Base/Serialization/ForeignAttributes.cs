@@ -1,5 +1,4 @@
 using System.Reflection;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -20,7 +19,7 @@ internal static class ForeignAttributes
     /// <summary>Describes the first such attribute of a type; null if it has none, or is annotated for both libraries.</summary>
     public static string? Find(Type type, JsonLibrary used)
     {
-        if (type.Assembly == typeof(ForeignAttributes).Assembly || type.Assembly == typeof(PeerId).Assembly)
+        if (TypeGraph.IsOwn(type))
             return null;
         foreach (MemberInfo member in TypeGraph.AttributeTargets(type))
         {

@@ -39,6 +39,11 @@ internal sealed class LossyValues(Func<Type, bool> losesDerivedTypes, string rem
     public static bool HasState(Type? type) =>
         type is not null && (type.GetFields(MemberSetters.Instance | BindingFlags.DeclaredOnly).Length > 0 || HasState(type.BaseType));
 
+    /// <summary>Whether trimming has removed the properties of some items of a <see cref="Tuple"/>.</summary>
+    public static bool IsTrimmedTuple(Type type, int properties) =>
+        type.IsClass && MemberSetters.IsFramework(type) && type.Name.StartsWith("Tuple`", StringComparison.Ordinal)
+        && properties < type.GenericTypeArguments.Length;
+
     public static string HiddenState(Type type) =>
         $"{type.Name} keeps its data in members that JSON cannot restore; give it public properties or a converter";
 

@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>A serializer in use by one mesh. It warns once about each type whose attributes the serializer ignores.</summary>
+/// <summary>A serializer in use by one mesh. It warns once about each type whose attributes or private data the serializer ignores.</summary>
 internal sealed class MeshSerializer : PayloadSerializer
 {
     [ThreadStatic]
@@ -59,7 +59,11 @@ internal sealed class MeshSerializer : PayloadSerializer
         JsonLibrary library = Chosen.Library!;
         foreach (Type type in TypeGraph.From(root))
         {
-            if (_inspected.TryAdd(type, true) && ForeignAttributes.Find(type, library) is { } attribute)
+            if (!_inspected.TryAdd(type, true))
+                continue;
+            if (HiddenFields.Find(type) is var (property, field))
+                _warnings.Add(MeshLog.FieldNotSent, type.ToString(), property, field);
+            if (ForeignAttributes.Find(type, library) is { } attribute)
                 _warnings.Add(MeshLog.AttributeIgnored, type.ToString(), attribute, library.Other.Name, library.Name);
         }
     }

@@ -87,6 +87,10 @@ internal sealed class PayloadContracts : DefaultContractResolver
                 LossyValues.HiddenState(type), refusesWriting: contract.Properties.Count == 0 || MemberSetters.IsFramework(type));
         }
 
+        // A constructor with parameters can read such a type, but it would be written without its data.
+        if (LossyValues.IsTrimmedTuple(type, contract.Properties.Count)
+            || (contract is { Properties.Count: 0, CreatorParameters.Count: > 0, ExtensionDataGetter: null } && LossyValues.HasState(type)))
+            contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(LossyValues.HiddenState(type)));
         if (ForeignAttributes.Find(type, JsonLibrary.Newtonsoft) is not null)
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
     }

@@ -67,8 +67,9 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
             }
         }
 
-        // These have setters, but not for their content.
-        bool isOpaque = type.IsAssignableTo(typeof(Exception)) || type == typeof(System.Text.StringBuilder);
+        // These can have setters, but not for all of their content.
+        bool isOpaque = type.IsAssignableTo(typeof(Exception)) || type == typeof(System.Text.StringBuilder)
+            || LossyValues.IsTrimmedTuple(type, contract.Properties.Count);
         if (isOpaque || (!type.IsAbstract && LossyValues.HasState(type) && contract.PolymorphismOptions is null
             && contract.Properties.All(property => property is { Get: not null, Set: null, AssociatedParameter: null })))
         {

@@ -1,4 +1,5 @@
 using System.Reflection;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -23,6 +24,9 @@ internal static class TypeGraph
 
         return found;
     }
+
+    /// <summary>Whether a type belongs to this library, so that an application could not act on a warning about it.</summary>
+    public static bool IsOwn(Type type) => type.Assembly == typeof(TypeGraph).Assembly || type.Assembly == typeof(PeerId).Assembly;
 
     /// <summary>The type itself and its members, which can all have attributes.</summary>
     public static IEnumerable<MemberInfo> AttributeTargets(Type type) =>
