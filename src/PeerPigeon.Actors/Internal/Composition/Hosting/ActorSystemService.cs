@@ -9,8 +9,8 @@ namespace PeerPigeon.Actors;
 /// services that were registered before it.
 /// </summary>
 /// <remarks>
-/// It uses nothing of its base class. It is registered as that type so that a later call of Akka.Hosting's own <c>AddAkka</c>, which no code of
-/// ours follows, finds its service present and adds no undecorated one.
+/// It derives from <see cref="AkkaHostedService"/> only to be registered as that type. A later call of Akka.Hosting's own <c>AddAkka</c> then
+/// finds the service present, and does not add an undecorated one.
 /// </remarks>
 /// <param name="akka">The original; null if the host has no actor system, or runs it with a service that could not be decorated.</param>
 /// <param name="sequence">Stops the meshes.</param>
