@@ -123,7 +123,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
             start.Environment[name] = value;
         start.Environment["PIGEON"] = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
         PigeonProcess.OptimizeLazily(start);
-        Process process = Process.Start(start)!;
+        Process process = PigeonProcess.StartInterruptible(start);
         List<string> output = [];
         TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
         process.OutputDataReceived += (_, line) => Take(line.Data);

@@ -20,7 +20,7 @@ internal sealed class Pty : IAsyncDisposable
             WorkingDirectory = directory, UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
         };
         start.Environment["TERM"] = "xterm";
-        _process = Process.Start(start)!;
+        _process = PigeonProcess.StartInterruptible(start);
         _reading = ReadAsync();
     }
 

@@ -9,6 +9,8 @@ namespace PeerPigeon.Cli.Tests.Processes;
 /// <summary>Runs the built <c>pigeon</c> as a child process, and drives it over its standard streams.</summary>
 internal sealed partial class PigeonProcess : IAsyncDisposable
 {
+    private const int SigInt = 2;
+
     private static readonly string Dll = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
@@ -94,7 +96,19 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
         adjust?.Invoke(start);
-        return new(Process.Start(start)!, string.Join(' ', arguments.Take(2)));
+        return new(StartInterruptible(start), string.Join(' ', arguments.Take(2)));
+    }
+
+    /// <summary>Starts any program so that SIGINT reaches it. A shell's background job ignores that signal, and its children inherit this.</summary>
+    public static Process StartInterruptible(ProcessStartInfo start)
+    {
+        const nint Default = 0, Ignore = 1;
+
+        // The handler is the first field of struct sigaction. Check it each time, because .NET can restore the one that the process inherited.
+        var action = new nint[64];
+        if (!OperatingSystem.IsWindows() && GetSignalAction(SigInt, 0, action) == 0 && action[0] == Ignore)
+            _ = SetSignalHandler(SigInt, Default);
+        return Process.Start(start)!;
     }
 
     /// <summary>
@@ -156,7 +170,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public void EndInput() => _process.StandardInput.Close();
 
     public void Signal(PosixSignal signal) =>
-        Assert.Equal(0, Kill(_process.Id, signal switch { PosixSignal.SIGINT => 2, PosixSignal.SIGTERM => 15, _ => 9 }));
+        Assert.Equal(0, Kill(_process.Id, signal switch { PosixSignal.SIGINT => SigInt, PosixSignal.SIGTERM => 15, _ => 9 }));
 
     /// <summary>Sends SIGKILL, so the process cannot shut down gracefully.</summary>
     public void ForceKill() => _process.Kill();
@@ -185,6 +199,12 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int process, int signal);
+
+    [LibraryImport("libc", EntryPoint = "sigaction")]
+    private static partial int GetSignalAction(int signal, nint replacement, [Out] nint[] action);
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint SetSignalHandler(int signal, nint handler);
 
     private static async Task ReadAsync(StreamReader stream, Action<string> take)
     {
