@@ -39,6 +39,14 @@ internal static class DocPage
         }
     }
 
+    /// <summary>The code blocks between a second-level heading and the next.</summary>
+    public static IEnumerable<DocBlock> Blocks(string name, string heading)
+    {
+        string[] lines = Repository.LinesOf(name);
+        return Blocks(name)
+            .Where(block => lines.Take(block.Line).LastOrDefault(line => line.StartsWith("## ", StringComparison.Ordinal)) == $"## {heading}");
+    }
+
     /// <summary>The only code block of a page that contains a text.</summary>
     public static DocBlock Block(string name, string text) =>
         Blocks(name).Single(block => block.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)));

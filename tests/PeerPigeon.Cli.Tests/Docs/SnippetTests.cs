@@ -31,7 +31,10 @@ public sealed class SnippetTests
         new(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
 
     public static TheoryData<string> Pages =>
-        [.. Repository.Pages.Where(page => (page == "README.md" || Path.GetDirectoryName(page) == "docs") && Snippets(page).Length > 0)];
+    [
+        "README.md", "docs/reference/bridges.md", "docs/reference/hub-admission.md",
+        .. Repository.Pages.Where(page => Path.GetDirectoryName(page) == "docs" && Snippets(page).Length > 0),
+    ];
 
     [Theory]
     [MemberData(nameof(Pages))]

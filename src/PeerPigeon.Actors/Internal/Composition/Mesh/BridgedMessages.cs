@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/networks.md, "What a member accepts").</summary>
+/// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/reference/bridges.md, "What a member accepts").</summary>
 internal sealed class BridgedMessages(MeshContext mesh, DateTimeOffset now)
 {
     private readonly BridgeAdmission _admission = mesh.Settings.Bridge.Admission(mesh.Self, now);
