@@ -82,9 +82,9 @@ public sealed class RunbookTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Changes_of_a_stolen_admin_are_undone(bool hasRemovedTheShop)
+    [InlineData("shop-1")]
+    [InlineData("office")]
+    public async Task Changes_of_a_stolen_admin_are_undone(string removedByThief)
     {
         Runbook runbook = new("A stolen admin", _fleet);
         await _fleet.AdmitAsync("laptop", "admin");
@@ -92,13 +92,15 @@ public sealed class RunbookTests : IAsyncLifetime
         await _fleet.AdmitAsync("intruder", "admin", admin: "laptop");
         await _fleet["laptop"].Roster.SetPolicyAsync("""{ "roles": { "shop": {} } }""");
         await UntilAsync(() => Shop.Roster.GetSnapshot().Policy is not null);
-        if (hasRemovedTheShop)
-        {
-            await _fleet["laptop"].Roster.RemoveAsync(To.Name("shop-1"));
-            await UntilAsync(() => Shop.Roster.State == MeshRoster.Admission.Removed);
-        }
+        await _fleet["laptop"].Roster.RemoveAsync(To.Name(removedByThief), force: true);
+        await UntilAsync(() => _fleet[removedByThief].Roster.State == MeshRoster.Admission.Removed);
 
-        await runbook.NextAsync();
+        // The runbook says to continue if the first step fails for this reason.
+        Exception? refusal = await Record.ExceptionAsync(() => runbook.NextAsync());
+        if (removedByThief == "office")
+            Assert.Contains("(forbidden)", refusal?.Message, StringComparison.Ordinal);
+        else
+            Assert.Null(refusal);
         await _fleet.StopAsync("office");
         await runbook.NextAsync();
         await _fleet.StartAsync("office");
