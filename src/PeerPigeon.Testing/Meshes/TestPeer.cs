@@ -71,6 +71,10 @@ public sealed class TestPeer
     /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
     public long DiskBytes => RequiredState.Bytes;
 
+    /// <summary>The number of rows that documents and durable messages take on the simulated disk, including their history.</summary>
+    /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
+    public int DiskRows => RequiredState.Disk.Rows;
+
     /// <summary>Its identity key; null if it has an explicit id.</summary>
     internal IPeerKey? Key => _key;
 

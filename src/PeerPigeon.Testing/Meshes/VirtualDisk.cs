@@ -20,6 +20,9 @@ internal class VirtualDisk(Func<DateTimeOffset> now, Action<TimeSpan, Action> sc
     /// <summary>When a write last may have been lost, through a crash or a full disk.</summary>
     public DateTimeOffset? FailedAt { get; private set; }
 
+    /// <summary>The number of rows of documents and durable messages.</summary>
+    public int Rows => _written.Count + _queue.Count;
+
     /// <summary>The number of rows of durable messages.</summary>
     public int QueueRows => _queue.Count;
 

@@ -9,13 +9,16 @@ namespace Fleet.VirtualTime.Month;
 /// <summary>Two office instances and their shops in a managed network, with the edges' configuration and policy.</summary>
 internal sealed class Chain : IDisposable
 {
+    /// <summary>The number of shops that the growth limits are made for.</summary>
+    public const int FullSize = 50;
+
     private static readonly IConfiguration Configuration =
         new ConfigurationBuilder().AddJsonFile("edge-settings.json").Build().GetSection("PeerPigeon");
 
     private readonly int _leaves;
     private readonly List<Machine> _machines = [];
     private readonly List<string> _errors = [];
-    private TimeSpan _hubStartedAt;
+    private TimeSpan _hubChangedAt, _pathsChangedAt;
 
     /// <param name="seed">Determines the whole run.</param>
     /// <param name="shops">The number of shops.</param>
@@ -33,7 +36,11 @@ internal sealed class Chain : IDisposable
         World.Run(() => Offices[0].Mesh.Roster.SetPolicyAsync(File.ReadAllText("edge-policy.json")));
         Offices.Add(AddOffice("office-2", Invite(Offices[0], "office-2", "office", "admin", replace: false)));
         Shops = [.. Enumerable.Range(0, shops).Select(number => AddShop(Offices[number % 2], number, replace: false))];
+        (WatchedOffice, WatchedShop) = (Offices[seed % 2], Shops[0]);
     }
+
+    /// <summary>Raised when the recovery time has passed since a fault began or ended. The sender is the machine or the hub.</summary>
+    public event EventHandler? RecoveryDue;
 
     public TestWorld World { get; }
 
@@ -46,15 +53,25 @@ internal sealed class Chain : IDisposable
     /// <summary>The current machine of each shop.</summary>
     public List<ShopMachine> Shops { get; }
 
+    /// <summary>Its process keeps running after the first deployment, because a restart would hide a memory leak.</summary>
+    public OfficeMachine WatchedOffice { get; }
+
+    /// <inheritdoc cref="WatchedOffice" />
+    public ShopMachine WatchedShop { get; }
+
+    public bool AreAllLeaves => _leaves == Shops.Count;
+
     public IEnumerable<Machine> Machines => Offices.Concat<Machine>(Shops);
 
     /// <summary>The machines that have had a shop's name.</summary>
     public IEnumerable<ShopMachine> MachinesOf(string shop) => _machines.OfType<ShopMachine>().Where(machine => machine.Name == shop);
 
-    public bool IsHubSteady => World.Hub.IsUp && Agenda.Now - _hubStartedAt >= Machine.RecoveryTime;
-
     /// <summary>The offices that every steady shop must be able to reach.</summary>
-    public IReadOnlyList<OfficeMachine> SteadyOffices => IsHubSteady ? Offices.FindAll(office => office.IsSteady) : [];
+    public IReadOnlyList<OfficeMachine> SteadyOffices =>
+        Agenda.Now - _pathsChangedAt >= Machine.RecoveryTime && !IsWaitingForHub ? Offices.FindAll(office => office.IsSteady) : [];
+
+    // Leaves find their servers without a hub. Ordinary members keep their links, but may need a hub to replace one.
+    private bool IsWaitingForHub => !World.Hub.IsUp && !AreAllLeaves && _hubChangedAt - _pathsChangedAt < Machine.RecoveryTime;
 
     /// <summary>Runs an action at a steady office, as soon as there is one.</summary>
     public void AtOffice(Action<OfficeMachine> action)
@@ -65,15 +82,27 @@ internal sealed class Chain : IDisposable
             Agenda.After(Machine.RecoveryTime, () => AtOffice(action));
     }
 
+    /// <summary>Like <see cref="AtOffice"/>, for an action that adds a machine, which needs the hub once.</summary>
+    public void AtOfficeWithHub(Action<OfficeMachine> action) => AtOffice(office =>
+    {
+        if (World.Hub.IsUp && Agenda.Now - _hubChangedAt >= Machine.RecoveryTime)
+            action(office);
+        else
+            Agenda.After(Machine.RecoveryTime, () => AtOfficeWithHub(action));
+    });
+
     public void StopHubFor(TimeSpan duration)
     {
         Agenda.Log("the hub stops");
         World.Hub.Crash();
+        _hubChangedAt = Agenda.Now;
+        OnChanged(World.Hub, changesPaths: false);
         Agenda.After(duration, () =>
         {
             Agenda.Log("the hub starts");
+            OnChanged(World.Hub, changesPaths: IsWaitingForHub);
             World.Hub.Start();
-            _hubStartedAt = Agenda.Now;
+            _hubChangedAt = Agenda.Now;
         });
     }
 
@@ -84,7 +113,7 @@ internal sealed class Chain : IDisposable
         TestPeer peer = Invite(admin, name, "edge", "edge", replace, number < _leaves ? NodeType.Leaf : null);
         if (number % 5 == 0)
             World.Links.LimitBandwidth(peer.Id, 32_000, 32_000);
-        return Boot(new ShopMachine(name, peer, World, Agenda));
+        return Boot(new ShopMachine(name, peer, World, Agenda), forwards: number >= _leaves);
     }
 
     public void CheckProcesses()
@@ -107,15 +136,23 @@ internal sealed class Chain : IDisposable
         _machines.ForEach(machine => machine.Dispose());
     }
 
-    private OfficeMachine AddOffice(string name, TestPeer peer) => Boot(new OfficeMachine(name, peer, World, Agenda, Ledger));
+    private OfficeMachine AddOffice(string name, TestPeer peer) => Boot(new OfficeMachine(name, peer, World, Agenda, Ledger), forwards: true);
 
-    private T Boot<T>(T machine)
+    private T Boot<T>(T machine, bool forwards)
         where T : Machine
     {
         _machines.Add(machine);
         World.Run(() => machine.Mesh.Roster.WaitUntilAdmittedAsync());
+        machine.Changed += (_, _) => OnChanged(machine, changesPaths: forwards);
         machine.Boot();
         return machine;
+    }
+
+    private void OnChanged(object subject, bool changesPaths)
+    {
+        if (changesPaths)
+            _pathsChangedAt = Agenda.Now;
+        Agenda.After(Machine.RecoveryTime, () => RecoveryDue?.Invoke(subject, EventArgs.Empty));
     }
 
     private TestPeer Invite(OfficeMachine admin, string name, string tag, string role, bool replace, NodeType? type = null)

@@ -28,6 +28,7 @@ internal sealed class Commands(Chain chain)
         string id = chain.World.Run(() => office.Office.CommandAsync(shop.Name, new(text))).MessageId;
         chain.Agenda.Log($"{office} sends {text} ({id}) to {shop}");
         _observed.Add(new(chain, office, shop, text, id, chain.Agenda.Now));
+        chain.Agenda.After(Machine.RecoveryTime, Check);
     }
 
     public void Check()

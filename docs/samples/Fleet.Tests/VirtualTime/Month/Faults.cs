@@ -16,16 +16,21 @@ internal sealed class Faults(Chain chain, Sales sales)
 
     private OfficeMachine AnyOffice => Agenda.OneOf(chain.Offices);
 
+    // The watched machines get only the faults that their processes survive. The watched shop is the first.
+    private int UnwatchedNumber => Agenda.Random.Next(1, chain.Shops.Count);
+
+    private OfficeMachine UnwatchedOffice => chain.Offices.First(office => office != chain.WatchedOffice);
+
     public void Plan(int day)
     {
         void Sometime(Action action) => Agenda.After(Agenda.Hours(0, 24), action);
 
         for (int i = 0; i < 3; i++)
             Sometime(() => AnyShop.DisconnectFor(Agenda.Hours(0.05, 6)));
-        Sometime(() => AnyShop.StopFor(Agenda.Hours(0.01, 1), isClean: false));
+        Sometime(() => chain.Shops[UnwatchedNumber].StopFor(Agenda.Hours(0.01, 1), isClean: false));
         Sometime(() => AnyShop.FillDiskFor(Agenda.Hours(1, 12)));
         Sometime(() => MissetClock(AnyShop, Agenda.OneOf(ShopClockErrors)));
-        Sometime(() => BackUpAndRestoreShop(AnyShop));
+        Sometime(() => BackUpAndRestoreShop(chain.Shops[UnwatchedNumber]));
 
         switch (day % 7)
         {
@@ -34,14 +39,14 @@ internal sealed class Faults(Chain chain, Sales sales)
                 Sometime(() => AnyOffice.FillDiskFor(Agenda.Hours(1, 8)));
                 break;
             case 1:
-                Agenda.After(Agenda.Hours(9, 17), Deploy);
+                Agenda.After(Agenda.Hours(9, 17), () => Deploy(skipped: day < 7 ? [] : [chain.WatchedOffice, chain.WatchedShop]));
                 break;
             case 2:
                 Sometime(() => chain.StopHubFor(Agenda.Hours(0.1, 3)));
-                Sometime(() => AnyOffice.StopFor(Agenda.Hours(0.2, 10), isClean: false));
+                Sometime(() => UnwatchedOffice.StopFor(Agenda.Hours(0.2, 10), isClean: false));
                 break;
             case 3:
-                Sometime(() => chain.AtOffice(day % 2 == 0 ? ReplaceBrokenMachine : ReplaceMachineWithCopiedSales));
+                Sometime(() => chain.AtOfficeWithHub(day % 2 == 0 ? ReplaceBrokenMachine : ReplaceMachineWithCopiedSales));
                 Sometime(() => MissetClock(AnyOffice, MaxOfficeClockError * Agenda.Random.NextDouble()));
                 break;
             case 4:
@@ -52,17 +57,20 @@ internal sealed class Faults(Chain chain, Sales sales)
                     () => chain.Offices.ForEach(office => office.DisconnectFor(Agenda.Hours(1, 4))));
                 break;
             case 5:
-                Sometime(() => chain.AtOffice(RemoveStolenMachine));
+                Sometime(() => chain.AtOfficeWithHub(RemoveStolenMachine));
                 Sometime(() => AnyOffice.DisconnectFor(Agenda.Hours(0.1, 10)));
                 break;
             default:
-                Sometime(() => Agenda.After(Agenda.Hours(1, 48), AnyOffice.BackUp()));
+                Sometime(() => Agenda.After(Agenda.Hours(1, 48), UnwatchedOffice.BackUp()));
                 break;
         }
     }
 
     private void MissetClock(Machine machine, TimeSpan error)
     {
+        // A step of days would erase or prolong the week of history that is part of the measured heap.
+        if (machine == chain.WatchedShop && error > MaxOfficeClockError)
+            error = MaxOfficeClockError;
         machine.SetClock(Agenda.Random.Next(2) == 0 ? error : -error);
         Agenda.After(Agenda.Hours(1, 72), () => machine.SetClock(TimeSpan.Zero));
     }
@@ -78,27 +86,23 @@ internal sealed class Faults(Chain chain, Sales sales)
     }
 
     // The hub first, then one office after the other, then the shops within an hour.
-    private void Deploy()
+    private void Deploy(Machine[] skipped)
     {
         TimeSpan restart = TimeSpan.FromSeconds(20);
         chain.StopHubFor(restart);
-        for (int i = 0; i < chain.Offices.Count; i++)
-        {
-            OfficeMachine office = chain.Offices[i];
+        foreach ((int i, Machine office) in chain.Offices.Except(skipped).Index())
             Agenda.After(TimeSpan.FromMinutes(5 * (i + 1)), () => office.StopFor(restart, isClean: true));
-        }
-
-        foreach (ShopMachine shop in chain.Shops)
+        foreach (Machine shop in chain.Shops.Except(skipped))
             Agenda.After(Agenda.Hours(0.25, 1), () => shop.StopFor(restart, isClean: true));
     }
 
     // One office has no line, so that only custodians have the sales for it when the shop's disk dies.
     private void ReplaceMachineWithCopiedSales(OfficeMachine admin)
     {
-        int number = Agenda.Random.Next(chain.Shops.Count);
+        int number = UnwatchedNumber;
         if (!chain.Shops[number].IsSteady || chain.SteadyOffices.Count < chain.Offices.Count)
         {
-            Agenda.After(TimeSpan.FromHours(1), () => chain.AtOffice(ReplaceMachineWithCopiedSales));
+            Agenda.After(TimeSpan.FromHours(1), () => chain.AtOfficeWithHub(ReplaceMachineWithCopiedSales));
             return;
         }
 
@@ -109,7 +113,7 @@ internal sealed class Faults(Chain chain, Sales sales)
         ReplaceBrokenMachine(admin, number);
     }
 
-    private void ReplaceBrokenMachine(OfficeMachine admin) => ReplaceBrokenMachine(admin, Agenda.Random.Next(chain.Shops.Count));
+    private void ReplaceBrokenMachine(OfficeMachine admin) => ReplaceBrokenMachine(admin, UnwatchedNumber);
 
     private void ReplaceBrokenMachine(OfficeMachine admin, int number)
     {
@@ -122,7 +126,7 @@ internal sealed class Faults(Chain chain, Sales sales)
 
     private void RemoveStolenMachine(OfficeMachine admin)
     {
-        int number = Agenda.Random.Next(chain.Shops.Count);
+        int number = UnwatchedNumber;
         ShopMachine stolen = chain.Shops[number];
         Agenda.Log($"{admin} removes {stolen}");
         sales.OnDiskLost(stolen);

@@ -6,13 +6,15 @@ namespace Fleet.VirtualTime.Month;
 /// <summary>A computer that runs the application. It knows since when nothing has been wrong with it, which the checks need.</summary>
 internal abstract class Machine(string name, TestPeer peer, TestWorld world, Agenda agenda) : IDisposable
 {
-    /// <summary>How long the mesh may take to recover from any fault.</summary>
-    public static readonly TimeSpan RecoveryTime = TimeSpan.FromMinutes(10);
+    /// <summary>The time to recovery that docs/reference/fleet-operation.md promises.</summary>
+    public static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(30);
 
     private CancellationTokenSource? _process;
     private Task _application = Task.CompletedTask;
-    private TimeSpan _changedAt;
     private int _powerCuts, _outages, _fullDisks;
+
+    /// <summary>Raised when it loses or regains its power, its line or its disk space.</summary>
+    public event EventHandler? Changed;
 
     public string Name => name;
 
@@ -24,7 +26,13 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
     public bool IsRetired { get; set; }
 
     /// <summary>Whether it has had power, a line and disk space for the recovery time. A wrong clock is no excuse.</summary>
-    public bool IsSteady => !IsRetired && _process is not null && _outages + _fullDisks == 0 && agenda.Now - _changedAt >= RecoveryTime;
+    public bool IsSteady => !IsRetired && _process is not null && _outages + _fullDisks == 0 && agenda.Now - ChangedAt >= RecoveryTime;
+
+    /// <summary>When <see cref="Changed"/> was last raised.</summary>
+    public TimeSpan ChangedAt { get; private set; }
+
+    /// <summary>When its full disk was last freed.</summary>
+    public TimeSpan? DiskFreedAt { get; private set; }
 
     /// <summary>How often its process has ended or its disk was full. Each time may repeat a message.</summary>
     public int Interruptions { get; private set; }
@@ -81,7 +89,7 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
         OnChanged("has a full disk");
         agenda.After(duration, () =>
         {
-            peer.IsDiskFull = --_fullDisks > 0;
+            (peer.IsDiskFull, DiskFreedAt) = (--_fullDisks > 0, agenda.Now);
             OnChanged("has disk space again");
         });
     }
@@ -89,7 +97,7 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
     public void SetClock(TimeSpan offset)
     {
         peer.ClockOffset = offset;
-        OnChanged($"has a clock that is off by {offset}");
+        agenda.Log($"{this} has a clock that is off by {offset}");
     }
 
     /// <returns>An action that restores the backup, and restarts the machine an hour later.</returns>
@@ -135,8 +143,9 @@ internal abstract class Machine(string name, TestPeer peer, TestWorld world, Age
 
     private void OnChanged(string change)
     {
-        _changedAt = agenda.Now;
+        ChangedAt = agenda.Now;
         agenda.Log($"{this} {change}");
+        Changed?.Invoke(this, EventArgs.Empty);
     }
 }
 

@@ -10,7 +10,8 @@ public sealed class MonthTests(ITestOutputHelper output)
     private const int Days = 30, SalesPerShopAndDay = 10, CommandsPerDay = 12, PollsPerDay = 2;
 
     // Fewer shops get the same number of faults, and find most violations much faster.
-    private static readonly int ShopCount = int.Parse(Environment.GetEnvironmentVariable("FLEET_SHOPS") ?? "50", CultureInfo.InvariantCulture);
+    private static readonly int ShopCount =
+        int.Parse(Environment.GetEnvironmentVariable("FLEET_SHOPS") ?? $"{Chain.FullSize}", CultureInfo.InvariantCulture);
 
     public static TheoryData<int> Seeds() => SeedRange.From("FLEET_SEEDS");
 
@@ -22,20 +23,26 @@ public sealed class MonthTests(ITestOutputHelper output)
         int leaves = (seed % 10) switch { 3 => 0, 2 or 7 => ShopCount * 4 / 5, _ => ShopCount };
         using var chain = new Chain(seed, ShopCount, leaves, trace is null ? null : trace.WriteLine);
         (Sales sales, Commands commands, Operator staff) = (new(chain), new(chain), new(chain));
-
-        // In a small fleet, a single restore or outage moves the averages.
-        var usage = new Usage(chain, maxGrowth: ShopCount >= 50 ? 1.15 : 2);
+        var usage = new Usage(chain);
+        using var leaks = new Leaks(chain);
         var faults = new Faults(chain, sales);
+        chain.RecoveryDue += (subject, _) =>
+        {
+            sales.Check();
+            commands.Check();
+            staff.CheckRecovery(subject);
+        };
         staff.Configure(chain.Offices[0]);
 
         // Growth persists, so a week that looks like it is followed by up to two more.
         int days = 0;
-        while (days < Days || (days < Days + 14 && ((days - Days) % 7 != 0 || !usage.IsLevel)))
+        while (days < Days || (days < Days + 14 && ((days - Days) % 7 != 0 || !usage.IsLevel || !leaks.IsLevel)))
         {
             PlanBusiness(chain, sales, commands, staff);
             faults.Plan(days);
             chain.Agenda.After(TimeSpan.FromHours(12), usage.Record);
             RunDay(days++);
+            leaks.Record(sales.Recorded);
         }
 
         // Four days without new work or faults, in which the last outages end and the last commands expire.
@@ -51,7 +58,7 @@ public sealed class MonthTests(ITestOutputHelper output)
         Assert.InRange(commands.Handled, Days * CommandsPerDay * 0.75, double.MaxValue);
         output.WriteLine($"{leaves} leaves; {sales.Recorded} sales recorded, {sales.Copied} from copies, {sales.LostWithDisk} lost with their disk");
         output.WriteLine($"Commands: {commands.Outcomes}");
-        output.WriteLine($"From the second week to the last of {days} days: {usage.Check()}");
+        output.WriteLine($"From the second week to the last of {days} days: {usage.Check()}\n{leaks.Check()}");
 
         void RunDay(int day)
         {

@@ -5,6 +5,9 @@ namespace Fleet.VirtualTime.Month;
 /// <summary>Operates the tills, and checks that every sale reaches the ledger as soon as its shop can reach an office.</summary>
 internal sealed class Sales(Chain chain)
 {
+    // Work leaves a silent worker after this time (docs/durable-messages.md), and avoids one whose disk has failed (docs/reference/delivery.md).
+    private static readonly TimeSpan WorkerSilence = TimeSpan.FromSeconds(30), WorkerAvoidance = TimeSpan.FromMinutes(2);
+
     private readonly List<(ShopMachine Shop, Sale Sale, TimeSpan At)> _open = [];
     private readonly List<(ShopMachine Shop, Sale Sale)> _copied = [];
     private int _receipts;
@@ -42,11 +45,12 @@ internal sealed class Sales(Chain chain)
         Recorded += _copied.RemoveAll(copied => chain.Ledger.Contains(copied.Shop.Name, copied.Sale));
         chain.Agenda.Check(
             _copied.Count == 0 || chain.SteadyOffices.Count < chain.Offices.Count, () => $"the copied {_copied[0]} has not reached its office");
-        if (chain.SteadyOffices.Count == 0)
+        if (chain.SteadyOffices.All(office => chain.Agenda.Now - office.DiskFreedAt < WorkerAvoidance))
             return;
         foreach ((ShopMachine shop, Sale sale, TimeSpan at) in _open)
         {
-            bool isDue = shop.IsSteady && chain.Agenda.Now - at >= Machine.RecoveryTime;
+            bool mayFailOver = chain.Offices.Exists(office => !office.IsSteady && (at - office.ChangedAt).Duration() < WorkerSilence);
+            bool isDue = shop.IsSteady && chain.Agenda.Now - at >= Machine.RecoveryTime + (mayFailOver ? WorkerSilence : TimeSpan.Zero);
             chain.Agenda.Check(!isDue, () => $"{sale} of {shop} at {at} has not reached an office");
         }
     }
@@ -57,9 +61,15 @@ internal sealed class Sales(Chain chain)
         if (shop.IsRetired)
             return;
         if (shop.Peer.IsRunning && TryEnqueue(shop, sale))
+        {
             _open.Add((shop, sale, chain.Agenda.Now));
+            chain.Agenda.After(Machine.RecoveryTime, Check);
+            chain.Agenda.After(Machine.RecoveryTime + WorkerSilence, Check);
+        }
         else
+        {
             chain.Agenda.After(TimeSpan.FromMinutes(20), () => Sell(shop, sale));
+        }
     }
 
     private bool TryEnqueue(ShopMachine shop, Sale sale)
