@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from programs import NEW, OLD, Program, Refused
+from programs import OLD, Program, Refused
 from verdict import fail, fail_unless_expected, note, until
 
 DAY, SHORT_LIFETIME = 86_400, 15
@@ -75,15 +75,36 @@ class Business:
         await asyncio.wait(self.loops.pop(member))
 
     async def enqueue(self, member: Program, chance: random.Random) -> Durable:
-        number, to, kind = next(self.numbers), chance.choice(self.partners(member)), chance.randrange(8)
+        to, kind = chance.choice(self.partners(member)), chance.randrange(8)
         is_sale = member in self.shops
-        is_work = is_sale and member.build == NEW and kind < 2
-        message = self.durables[number] = Durable(
-            member, None if is_work else to, SHORT_LIFETIME if not is_sale and kind == 0 else DAY, is_refused=not is_sale and kind == 1)
-        reply = await member("enqueue", topic="sales" if is_sale else "commands", content=[number, PADDING], expiresInSeconds=message.lifetime,
-                             **({"tag": "role=office"} if is_work else {"to": to.name}))
+        is_work = is_sale and member.build != OLD and kind < 2
+        return await self.send(Durable(
+            member, None if is_work else to, SHORT_LIFETIME if not is_sale and kind == 0 else DAY, is_refused=not is_sale and kind == 1))
+
+    async def send(self, message: Durable) -> Durable:
+        self.durables[number := next(self.numbers)] = message
+        reply = await message.sender("enqueue", topic="sales" if message.sender in self.shops else "commands", content=[number, PADDING],
+                                     expiresInSeconds=message.lifetime, **({"to": message.to.name} if message.to else {"tag": "role=office"}))
         message.id = reply["messageId"]
         return message
+
+    async def rush(self, office: Program, shop: Program, sales: int) -> int:
+        """Makes every kind of traffic between two members without pauses, and returns the number of operations."""
+        async def expect_answer(member: Program, to: Program) -> None:
+            if problem := await self.ask(member, to):
+                fail(f"without any fault, {problem}")
+
+        operations = 0
+        for batch in range(sales // 5):
+            # Writes are rare, because the log of document changes keeps growing for the first 32,768.
+            calls: list[Awaitable[object]] = [] if batch % 5 else [shop("storePut", name="rush", value=next(self.numbers), space="shared")]
+            for turn in range(5):
+                calls += [self.send(Durable(shop, office if turn else None, DAY, is_refused=False)),
+                          self.send(Durable(office, shop, DAY, is_refused=False)),
+                          expect_answer(office, shop) if turn % 2 else expect_answer(shop, office), self.publish(shop)]
+            operations += len(await asyncio.gather(*calls))
+        await asyncio.gather(until(lambda: self.find_waiting(office)), until(lambda: self.find_waiting(shop)))
+        return operations
 
     async def request(self, member: Program, chance: random.Random) -> None:
         self.totals["requests failed" if await self.ask(member, chance.choice(self.partners(member))) else "requests answered"] += 1
@@ -139,7 +160,7 @@ class Business:
         elif message.to and not message.deliveries:
             self.expect_order("durable", message.sender.name, member, number)
         message.deliveries.append((member.name, member.runs, message_id))
-        is_rejected = message.is_refused and member.build == NEW
+        is_rejected = message.is_refused and member.build != OLD
         message.answers.add("rejected" if is_rejected else "handled")
         return {"reject": "refused"} if is_rejected else {"content": True}
 

@@ -11,7 +11,8 @@ from typing import Any
 from internet import Site
 from verdict import HANG_GUARD, fail, fail_unless_expected, stamped
 
-OLD, NEW = "old", "new"  # the directories of the two builds
+OLD, PREVIOUS, NEW = "old", "previous", "new"  # the directories of 0.3.0, 0.4.0 and this version
+HOOK = "StartupHook.dll"
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")} | {
     # Otherwise resident memory follows the allocation budget, which depends on the processor's cache, and would hide a leak.
     "DOTNET_GCgen0size": "400000",
@@ -52,7 +53,7 @@ class Program:
         self.log(f"starts {self.build} {' '.join(arguments)}")
         self.process = await asyncio.create_subprocess_exec(
             "setpriv", "--pdeathsig", "KILL", "ip", "netns", "exec", self.name, "dotnet", f"{self.build}/pigeon.dll", *arguments, "--json",
-            stdin=PIPE, stdout=PIPE, stderr=PIPE, env=ENVIRONMENT, limit=1 << 24,
+            stdin=PIPE, stdout=PIPE, stderr=PIPE, env=ENVIRONMENT | {"DOTNET_STARTUP_HOOKS": os.path.abspath(HOOK)}, limit=1 << 24,
             # Like a service. Linux shares a busy CPU among sessions, and the whole fleet would starve on the share of one.
             start_new_session=True)
         self.expected_exit: int | None = None
@@ -118,6 +119,6 @@ class Program:
             self.complain(f"logs {line}")
 
     def complain(self, text: str) -> None:
-        # The release has known faults in its log, such as an error during a clean stop.
+        # The releases have known faults in their logs, such as an error during a clean stop.
         if self.build == NEW:
             fail_unless_expected(f"{self.name} {text}")

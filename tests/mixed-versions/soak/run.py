@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Upgrades a fleet of real processes behind NATs under traffic and faults, and watches their resources (docs/reference/lab.md).
+"""Upgrades and downgrades a fleet of real processes behind NATs under traffic and faults, and watches their resources (docs/reference/lab.md).
 
-OLD and NEW are directories with a built pigeon.dll, of release 0.3.0 and of this version. Exit 0: every check has passed.
+OLD, PREVIOUS and NEW are directories with a built pigeon.dll, of 0.3.0, 0.4.0 and this version. Exit 0: every check has passed.
 """
 import argparse
 import asyncio
@@ -14,10 +14,11 @@ import tempfile
 from collections import Counter
 from signal import SIGKILL, SIGTERM
 
+import leaks
 import resources
 from business import Business
 from internet import Site
-from programs import NEW, OLD, Program
+from programs import NEW, OLD, PREVIOUS, Program
 from verdict import elapsed, expected, note, until, violations
 
 # Name, router, kbit/s, one-way delay in ms, and loss.
@@ -30,6 +31,8 @@ EXPECTED_ALWAYS = {
     r"reports (hub|peer)_unreachable",
     r"logs warning \w+: Found .* but cannot reach it",
     r"logs warning \w+: (Topic messages for .* were dropped|The subscription to .* skipped messages)",
+    # The shops keep addressing the tag that they used before the network had roles.
+    r"logs warning \w+: Work for the tag role=office can be taken by any member",
     # Commands that are refused or expire on purpose. The format of 0.3.0 reports a refusal as unreadable content.
     r"logs warning \w+: Durable message .* failed: .*(: refused$|rejected the message$|cannot read the message|before its expiry)",
 }
@@ -74,16 +77,15 @@ class Fleet:
             calm = asyncio.Event()
             self.troubled[program] = self.tasks.create_task(self.trouble(program, calm)), calm
 
-        for index, program in enumerate(self.chance.sample(everybody, len(everybody))):
-            await self.wait_for(0.08 + 0.02 * index)
-            await self.upgrade(program)
-        await self.wait_for(0.28)
+        await self.deploy(NEW, "upgrade", 0.05, 0.2)
         await self.adopt()
+        await self.deploy(PREVIOUS, "downgrade", 0.275, 0.375)
+        await self.deploy(NEW, "second upgrade", 0.4, 0.5)
         for program in self.offices[0], self.shops[0]:
             await self.watch(program)
-        await self.wait_for(0.45)
-        await self.watch(self.hub)
         await self.wait_for(0.6)
+        await self.watch(self.hub)
+        await self.wait_for(0.625)
         await self.remove(self.shops[-1])
         await self.wait_for(1)
 
@@ -92,6 +94,7 @@ class Fleet:
         await asyncio.gather(*map(self.business.close, self.offices + self.shops))
         note(", ".join(f"{count} × {what}" for what, count in sorted(self.faults.items())))
         await self.business.expect_settled()
+        await leaks.check(self.business, self.hub, self.offices[0], self.shops[0])
         await asyncio.gather(*(program.stop(SIGTERM) for program in everybody))
 
     async def wait_for(self, share: float) -> None:
@@ -102,19 +105,24 @@ class Fleet:
             return await program.start("hub", "--listen", "http://0.0.0.0:80")
         arguments = ["join", *self.membership[program], "--state", program.name]
         if program in self.offices:
-            arguments += ["--tag", "role=office", *(["--node-type", "server"] if program.build == NEW else [])]
-        elif all(one.build == NEW for one in (program, self.hub, *self.offices)):
+            arguments += ["--tag", "role=office", *(["--node-type", "server"] if program.build != OLD else [])]
+        elif all(one.build != OLD for one in (program, self.hub, *self.offices)):
             arguments += ["--node-type", "leaf"]
         await program.start(*arguments)
         await self.business.listen(program)
 
-    async def upgrade(self, program: Program) -> None:
-        async with program.lock:
-            note(f"{program.name}: upgrade")
-            await program.stop(SIGTERM)
-            program.build = NEW
-            await self.start(program)
-        await self.expect_recovery(program, "upgrade")
+    async def deploy(self, build: str, change: str, start: float, end: float) -> None:
+        """Gives one process after another a build, in random order, between two shares of the run's time."""
+        everybody = [self.hub, *self.offices, *self.shops]
+        for index, program in enumerate(self.chance.sample(everybody, len(everybody))):
+            await self.wait_for(start + (end - start) * index / len(everybody))
+            async with program.lock:
+                note(f"{program.name}: {change}")
+                await program.stop(SIGTERM)
+                program.build = build
+                await self.start(program)
+            await self.expect_recovery(program, change)
+        await self.wait_for(end)
 
     async def adopt(self) -> None:
         """Turns the private network into a managed one, as the manual describes."""
@@ -235,12 +243,14 @@ async def main(seed: int, minutes: float) -> None:
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("old", metavar="OLD")
+parser.add_argument("previous", metavar="PREVIOUS")
 parser.add_argument("new", metavar="NEW")
-parser.add_argument("--seed", type=int, default=1, help="chooses the faults, the traffic and the order of the upgrade (default: 1)")
-parser.add_argument("--minutes", type=float, default=30, help="how long faults are injected (default: 30)")
+parser.add_argument("--seed", type=int, default=1, help="chooses the faults, the traffic and the order of each deployment (default: 1)")
+parser.add_argument("--minutes", type=float, default=40, help="how long faults are injected (default: 40)")
 parser.add_argument("--keep", action="store_true", help="keep the logs and state directories of a run that passes")
 options = parser.parse_args()
-for build in options.old, options.new:
+builds = {OLD: options.old, PREVIOUS: options.previous, NEW: options.new}
+for build in builds.values():
     if not os.path.isfile(f"{build}/pigeon.dll"):
         parser.error(f"{build} has no pigeon.dll")
 if os.geteuid() != 0:
@@ -253,9 +263,10 @@ os.makedirs("/run/netns", exist_ok=True)
 subprocess.run(["mount", "-t", "tmpfs", "none", "/run/netns"], check=True)
 
 directory = tempfile.mkdtemp(prefix="pigeon-soak-")
-for name, build in (OLD, options.old), (NEW, options.new):
+for name, build in builds.items():
     shutil.copytree(build, f"{directory}/{name}")  # so that a build during the run changes nothing
 os.chdir(directory)
+leaks.build_hook()
 note(f"seed {options.seed}; logs and state are in {directory}")
 asyncio.run(main(options.seed, options.minutes))
 note(f"FAILED with {len(violations)} violations" if violations else "passed")
