@@ -101,6 +101,15 @@ internal sealed class QueueContext
     /// <summary>Calls back once the members that are present have had the time to send their cancellations and receipts.</summary>
     public void WhenSettled(Action then) => Clock.Once(then, IsCatchingUp ? CatchUpPoll : SettleTime, IsCatchingUp ? () => WhenSettled(then) : then);
 
+    /// <summary>Like <see cref="WhenSettled(Action)"/>, but once this peer has a link, it waits for the documents only for a limited time.</summary>
+    public void WhenSettled(TimeSpan limit, Action then)
+    {
+        if (IsCatchingUp && limit > TimeSpan.Zero)
+            Clock.Once(then, CatchUpPoll, () => WhenSettled(Members.HasLinks ? limit - CatchUpPoll : limit, then));
+        else
+            Clock.Once(then, SettleTime, then);
+    }
+
     public void Send(PeerId to, QueuePacket packet, QueueSessions.Channel? replyOn = null)
     {
         if (to == Self)

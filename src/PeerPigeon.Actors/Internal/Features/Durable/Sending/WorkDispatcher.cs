@@ -8,6 +8,9 @@ internal sealed class WorkDispatcher
     // A worker that is away for longer has finished the work or lost it.
     private const long CancellationLifetime = TimeSpan.MillisecondsPerDay;
 
+    // Stored work waits for the receipts of the last run, which need much less time than the documents may.
+    private static readonly TimeSpan MaxCatchUpWait = TimeSpan.FromSeconds(10);
+
     private readonly QueueContext _context;
     private readonly DurableOutbox _outbox;
     private readonly Receivers _receivers;
@@ -162,7 +165,7 @@ internal sealed class WorkDispatcher
         _loaded.Add(message);
         if (_loaded.Count > 1)
             return;
-        _context.WhenSettled(() =>
+        _context.WhenSettled(MaxCatchUpWait, () =>
         {
             _loaded.ForEach(old => MakeReady(old, old.NotBefore.Left(_context.Now)));
             _loaded.Clear();
