@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prunes and imports counters at stale peers of the new version, as real processes on loopback (docs/testing.md).
+"""Prunes and imports counters at stale peers of the new version, as real processes on loopback (docs/reference/test-suites.md).
 
     tests/mixed-versions/counters.py OLD NEW
 

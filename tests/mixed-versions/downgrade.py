@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Durable messages through an interrupted upgrade from 0.4.0, a downgrade and another upgrade, as real processes on loopback (docs/testing.md).
+"""Durable messages through an interrupted upgrade from 0.4.0, a downgrade and another upgrade, as real processes on loopback (docs/reference/test-suites.md).
 
     tests/mixed-versions/downgrade.py OLD NEW
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A service in fallback, of this version and of 0.4.0, as real processes on loopback (docs/testing.md).
+"""A service in fallback, of this version and of 0.4.0, as real processes on loopback (docs/reference/test-suites.md).
 
     tests/mixed-versions/fallback.py OLD NEW
 

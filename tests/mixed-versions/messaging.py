@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Topics and requests between this version and 0.3.0, as real processes on loopback (docs/testing.md).
+"""Topics and requests between this version and 0.3.0, as real processes on loopback (docs/reference/test-suites.md).
 
     tests/mixed-versions/messaging.py OLD NEW
 

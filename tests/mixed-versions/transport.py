@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Large values between this version and 0.4.0, as real processes on loopback (docs/testing.md).
+"""Large values between this version and 0.4.0, as real processes on loopback (docs/reference/test-suites.md).
 
     tests/mixed-versions/transport.py OLD NEW
 

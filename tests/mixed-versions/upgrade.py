@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades a network one member at a time while all members write, as real processes on loopback (docs/testing.md).
+"""Upgrades a network one member at a time while all members write, as real processes on loopback (docs/reference/test-suites.md).
 
     tests/mixed-versions/upgrade.py OLD NEW
 

@@ -26,7 +26,7 @@ internal sealed class SlowMemberActor : UntypedActor
         {
             return Array.Exists(Dns.GetHostAddresses(process.Host!.Trim('[', ']')), address => Accepts(new(address, process.Port!.Value)));
         }
-        catch (SocketException)
+        catch (Exception error) when (error is SocketException or ArgumentException)
         {
             return false;
         }

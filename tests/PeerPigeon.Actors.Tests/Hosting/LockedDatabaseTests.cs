@@ -51,13 +51,20 @@ public sealed class LockedDatabaseTests : IAsyncLifetime
             Assert.ThrowsAsync<MeshException>(() => shop.Dht.PutAsync("price", 2)));
         Assert.All(errors, error => Assert.Contains("such as a backup", error.Message, StringComparison.Ordinal));
 
-        await shop.JoinNetworkAsync("other");
+        await SwitchAsync(shop, "other");
         await backup.CloseAsync();
 
         await UntilAsync(async () => await Record.ExceptionAsync(() => shop.Dht.GetAsync("price")) is null);
         Assert.Null(await shop.Dht.GetAsync("price"));
-        await shop.JoinNetworkAsync("team");
+        await SwitchAsync(shop, "team");
         Assert.Equal(1, (await shop.Dht.GetAsync("price"))!.GetValue<int>());
+    }
+
+    private static async Task SwitchAsync(IPeerPigeonMesh mesh, string network)
+    {
+        await mesh.DisconnectAsync();
+        mesh.SetNetworkName(network);
+        await mesh.ConnectAsync();
     }
 
     private static bool HasDiskProblem(IPeerPigeonMesh mesh) => mesh.GetProblems().Any(problem => problem.Code == MeshStatus.Problem.Disk);
