@@ -39,8 +39,8 @@ internal sealed class Chain : IDisposable
         (WatchedOffice, WatchedShop) = (Offices[seed % 2], Shops[0]);
     }
 
-    /// <summary>Raised when the recovery time has passed since a fault began or ended. The sender is the machine or the hub.</summary>
-    public event EventHandler? RecoveryDue;
+    /// <summary>Called with the machine or the hub, when the recovery time has passed since its fault began or ended.</summary>
+    public Action<object>? RecoveryDue { get; set; }
 
     public TestWorld World { get; }
 
@@ -152,7 +152,7 @@ internal sealed class Chain : IDisposable
     {
         if (changesPaths)
             _pathsChangedAt = Agenda.Now;
-        Agenda.After(Machine.RecoveryTime, () => RecoveryDue?.Invoke(subject, EventArgs.Empty));
+        Agenda.After(Machine.RecoveryTime, () => RecoveryDue?.Invoke(subject));
     }
 
     private TestPeer Invite(OfficeMachine admin, string name, string tag, string role, bool replace, NodeType? type = null)

@@ -26,7 +26,7 @@ public sealed class MonthTests(ITestOutputHelper output)
         var usage = new Usage(chain);
         using var leaks = new Leaks(chain);
         var faults = new Faults(chain, sales);
-        chain.RecoveryDue += (subject, _) =>
+        chain.RecoveryDue = subject =>
         {
             sales.Check();
             commands.Check();

@@ -408,7 +408,7 @@ public static class MeshLog
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
-        AttributeIgnored, SerializerNotJson,
+        AttributeIgnored, SerializerNotJson, FieldNotSent,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange,
         ConnectionFailed, ExposedWithoutState,
     ];

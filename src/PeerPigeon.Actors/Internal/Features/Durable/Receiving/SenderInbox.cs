@@ -8,7 +8,6 @@ internal sealed class SenderInbox(QueueContext context, DurableInbox inbox, Rece
 {
     private const int AttemptsAlwaysReported = 10;
 
-
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5), ReadRetry = TimeSpan.FromSeconds(10);
 
     private readonly DeliveryOrder _order = new();
