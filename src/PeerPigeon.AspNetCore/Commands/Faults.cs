@@ -9,6 +9,7 @@ internal static class Faults
     {
         MeshException known => (known.Code, known.Message),
         OperationCanceledException => (MeshErrors.NotConnected, "the peer is shutting down; the command was cancelled"),
+        OutOfMemoryException => (MeshErrors.Internal, $"the command ran out of memory (OutOfMemoryException); {HeapGuard.Remedy}"),
         _ => (MeshErrors.Internal, Printable.Of($"{fault.GetType().Name}: {fault.Message}")),
     };
 }

@@ -31,7 +31,7 @@ internal static class HubUrl
         hub = null;
         string shown = Printable.Address(text);
         error = $"hub URL '{shown}' must be absolute and start with ws://, wss://, http:// or https://"
-            + (text.Contains("://", StringComparison.Ordinal) ? "" : $"; try ws://{shown}");
+            + (text.Contains("//", StringComparison.Ordinal) ? "" : $"; try ws://{shown}");
         return false;
     }
 }

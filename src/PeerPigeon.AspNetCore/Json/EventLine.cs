@@ -62,6 +62,9 @@ internal static class EventLine
             case JValue { Type: JTokenType.String, Value: string { Length: <= MaxPooledChars } text }:
                 Append(ref line, text);
                 break;
+            case JValue { Type: JTokenType.String, Value: string text }:
+                AppendLargeText(ref line, text, ref pieces);
+                break;
             case JValue { Type: JTokenType.Integer, Value: long number }:
                 line.AppendFormatted(number);
                 break;
@@ -79,6 +82,30 @@ internal static class EventLine
                 break;
         }
     }
+
+    // Json.NET would make three copies of the whole text.
+    private static void AppendLargeText(ref DefaultInterpolatedStringHandler line, string text, ref List<string>? pieces)
+    {
+        (pieces ??= []).AddRange(line.ToStringAndClear(), "\"");
+        if (NeedsEscapes(text))
+            pieces.AddRange(EscapeInSlices(text));
+        else
+            pieces.Add(text);
+        pieces.Add("\"");
+        line = new(0, 0, CultureInfo.InvariantCulture);
+    }
+
+    private static IEnumerable<string> EscapeInSlices(string text)
+    {
+        for (int start = 0, end; start < text.Length; start = end)
+        {
+            end = Math.Min(start + UsualChars, text.Length);
+            end += char.IsSurrogatePair(text, end - 1) ? 1 : 0;
+            yield return JsonText.Escape(JsonConvert.ToString(text[start..end])[1..^1]);
+        }
+    }
+
+    private static bool NeedsEscapes(ReadOnlySpan<char> text) => text.ContainsAnyExceptInRange(' ', '~') || text.ContainsAny('"', '\\');
 
     // A large value bypasses the handler, whose pool would keep a buffer of up to twice its size for each thread.
     private static void AppendJson(ref DefaultInterpolatedStringHandler line, string json, ref List<string>? pieces)
@@ -110,7 +137,7 @@ internal static class EventLine
 
     private static void Append(ref DefaultInterpolatedStringHandler line, string text)
     {
-        if (text.AsSpan().ContainsAnyExceptInRange(' ', '~') || text.AsSpan().ContainsAny('"', '\\'))
+        if (NeedsEscapes(text))
         {
             line.AppendLiteral(JsonText.Escape(JsonConvert.ToString(text)));
             return;

@@ -26,6 +26,18 @@ public sealed class RawValueTests
             EventLine.Of(DateTimeOffset.UnixEpoch, "e", peer: null, ("v", raw), ("next", true)));
     }
 
+    [Theory]
+    [InlineData("plain")]
+    [InlineData("\"\n\u009b\U0001F600")]
+    public void Large_text_is_printed_like_a_small_one(string piece)
+    {
+        JValue text = new(string.Concat(Enumerable.Repeat(piece, 20_000)));
+
+        Assert.Equal(
+            $"{{\"event\":\"e\",\"timestamp\":0,\"v\":{JsonText.Of(text)},\"next\":true}}",
+            EventLine.Of(DateTimeOffset.UnixEpoch, "e", peer: null, ("v", text), ("next", true)));
+    }
+
     [Fact]
     public async Task Decorator_of_the_mesh_can_inspect_the_content()
     {

@@ -93,6 +93,35 @@ public sealed class SmallMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Leaf_that_has_filled_its_store_offline_restarts_and_hands_everything_to_the_office()
+    {
+        PigeonProcess shop = await JoinShopAsync();
+        await ResultAsync(shop, "storePut", ("name", "prices"), ("space", "shared"), ("value", new string('x', 4_000_000)));
+        JObject last;
+        var count = 0;
+        do
+        {
+            await shop.WriteLineAsync(string.Join('\n', Enumerable.Range(count, Batch).Select(number => JsonConvert.SerializeObject(
+                new { id = -1 - number, cmd = "storePut", name = $"receipts/{number}", space = "shared", value = number }))));
+            count += Batch;
+            last = await shop.EventAsync("reply", reply => (int?)reply["id"] == -count, TestTimeouts.Mesh);
+        }
+        while ((bool)last["ok"]!);
+        Assert.Contains("give the process more memory", $"{last["error"]}", StringComparison.Ordinal);
+        await StopAsync(shop);
+
+        (PigeonProcess office, shop) = (await JoinAsync("office", "server", []), await JoinShopAsync());
+        using CancellationTokenSource hang = new(TransferTimeout);
+        while ((int)(await ResultAsync(shop, "storeUsage"))["pending"]! > 0)
+            await Task.Delay(TimeSpan.FromSeconds(2), hang.Token);      // each query scans the store
+
+        Assert.Equal(4_000_000, ((string)(await ResultAsync(shop, "storeGet", ("name", "prices")))["value"]!).Length);
+        Assert.Equal(30_000, (int)(await ResultAsync(office, "storeGet", ("name", "receipts/30000")))["value"]!);
+        await StopAsync(shop);
+        Assert.DoesNotContain("OutOfMemory", shop.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Index_that_exceeds_the_heap_is_reported_and_kept()
     {
         PigeonProcess shop = await JoinShopAsync();

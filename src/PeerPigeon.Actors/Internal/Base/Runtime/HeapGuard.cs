@@ -17,10 +17,10 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
     private const int SmallBytes = 16 << 10;
 
     // While an index is loaded, each entry also has its stored row in memory.
-    private const int LoadingEntryBytes = 800;
+    private const int LoadingEntryBytes = 1100;
 
-    // A value is encoded, encrypted or printed on its way.
-    private const int Copies = 4;
+    // A value is encoded, encrypted or printed on its way, and text takes two bytes a character.
+    private const int Copies = 6;
 
     private static readonly TimeSpan CollectionPause = TimeSpan.FromSeconds(1), ReportLifetime = TimeSpan.FromMinutes(10);
 

@@ -48,6 +48,7 @@ internal static class HiddenFields
     {
         Span<byte> instruction = [opCode, 0, 0, 0, 0];
         BinaryPrimitives.WriteInt32LittleEndian(instruction[1..], field.MetadataToken);
-        return accessor?.Module == field.Module && accessor.GetMethodBody()?.GetILAsByteArray() is { } code && code.AsSpan().IndexOf(instruction) >= 0;
+        return accessor?.Module == field.Module && accessor.GetMethodBody()?.GetILAsByteArray() is { } code
+            && code.AsSpan().IndexOf(instruction) >= 0;
     }
 }

@@ -19,12 +19,15 @@ internal sealed record MemoryBudget(long Bytes)
     private const long MinBytes = 64 << 20;
 
     // The memory of a document entry and of a waiting durable message, without their values.
-    private const int EntryBytes = 640, MessageBytes = 1024;
+    private const int EntryBytes = 768, MessageBytes = 1024;
 
     public static MemoryBudget Ample { get; } = new(AmpleBytes);
 
-    /// <summary>The limit of each buffer for unread files, unread durable messages, unsent publications, and a watcher's documents.</summary>
+    /// <summary>The limit of each buffer for unread files and durable messages, unsent publications, and watched or unsaved documents.</summary>
     public long BufferBytes => Math.Min(64 << 20, Bytes / 16);
+
+    /// <summary>The limit of the documents in one commit. Once loaded and encoded, even the smallest takes several kilobytes.</summary>
+    public int EntriesPerCommit => (int)(BufferBytes / 4096);
 
     /// <summary>The limit of the buffers of all sessions that other members have opened.</summary>
     public long SessionBytes => Math.Min(256 << 20, Bytes / 4);
@@ -50,7 +53,7 @@ internal sealed record MemoryBudget(long Bytes)
         MeshSettings usual = MeshSettings.Parse(MeshSettings.Reference, new());
         StoreBounds records = settings.Dht.Store with { MaxBytes = Fit(of => of.Dht.Store.MaxBytes * of.Dht.Shards, 8) / settings.Dht.Shards };
         StoreBounds documents = new(
-            (int)Fit(of => of.Documents.Store.MaxRecords, 3 * EntryBytes),
+            (int)Fit(of => of.Documents.Store.MaxRecords, 4 * EntryBytes),
             hasState ? settings.Documents.Store.MaxBytes : Fit(of => of.Documents.Store.MaxBytes, 4));
         return settings with
         {

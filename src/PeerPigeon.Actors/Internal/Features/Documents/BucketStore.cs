@@ -43,7 +43,8 @@ internal sealed class BucketStore
         _table = new(mesh, context.Bucket, capacity, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, shared.Cache, OnLost));
         (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
         EntryIndex index = new(_table.Encryption);
-        (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
+        _commits = new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self, mesh.Settings.Memory);
+        _loader = new(mesh, _table, index);
 
         AgreedTime agreed = new(run, clock);
         ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);

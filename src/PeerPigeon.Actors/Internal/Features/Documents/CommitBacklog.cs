@@ -24,19 +24,18 @@ internal sealed class CommitBacklog(NetworkName network)
         ulong place = head.DocumentPlaceIn(network);
         if (!_groups.TryGetValue(place, out LinkedListNode<Group>? node))
             _groups[place] = node = _order.AddLast(new Group(place));
-        DocumentSlot slot = head.SlotIn(network);
         Row row = new(head, isKept, isKept && !head.IsOnDisk ? head.Size : 0);
-        Bytes += row.Bytes - (node.Value.Rows.GetValueOrDefault(slot)?.Bytes ?? 0);
-        node.Value.Rows[slot] = row;
+        RemoveRow(node.Value, head);
+        node.Value.Rows.Add(row);
+        Bytes += row.Bytes;
     }
 
     /// <summary>Removes the pending change of a version's row.</summary>
     public void Remove(EntryHead head)
     {
-        if (_groups.Count == 0 || !_groups.TryGetValue(head.DocumentPlaceIn(network), out LinkedListNode<Group>? node)
-            || !node.Value.Rows.Remove(head.SlotIn(network), out Row? row))
+        if (_groups.Count == 0 || !_groups.TryGetValue(head.DocumentPlaceIn(network), out LinkedListNode<Group>? node))
             return;
-        Bytes -= row.Bytes;
+        RemoveRow(node.Value, head);
         if (node.Value.Rows.Count == 0)
             Remove(node);
     }
@@ -57,7 +56,7 @@ internal sealed class CommitBacklog(NetworkName network)
                 continue;
             Remove(node);
             places--;
-            foreach (Row row in node.Value.Rows.Values)
+            foreach (Row row in node.Value.Rows)
             {
                 taken.Add((row.Head, row.IsKept));
                 (Bytes, bytes) = (Bytes - row.Bytes, bytes - (row.IsKept ? row.Head.Size : 0));
@@ -72,7 +71,7 @@ internal sealed class CommitBacklog(NetworkName network)
     {
         foreach ((EntryHead head, bool isKept) in changes)
         {
-            if (_groups.GetValueOrDefault(head.DocumentPlaceIn(network))?.Value.Rows.ContainsKey(head.SlotIn(network)) != true)
+            if (_groups.GetValueOrDefault(head.DocumentPlaceIn(network))?.Value.IndexOf(head) is null or < 0)
                 Set(head, isKept);
         }
     }
@@ -83,14 +82,28 @@ internal sealed class CommitBacklog(NetworkName network)
         _order.Remove(node);
     }
 
-    private sealed record Row(EntryHead Head, bool IsKept, int Bytes);
+    private void RemoveRow(Group group, EntryHead head)
+    {
+        int index = group.IndexOf(head);
+        if (index < 0)
+            return;
+        Bytes -= group.Rows[index].Bytes;
+        group.Rows.RemoveAt(index);
+    }
 
+    private readonly record struct Row(EntryHead Head, bool IsKept, int Bytes);
+
+    // Kept small, because one acknowledgement or one prune can queue every entry of the store.
     private sealed class Group(ulong place)
     {
         public ulong Place => place;
 
-        public Dictionary<DocumentSlot, Row> Rows { get; } = [];
+        public List<Row> Rows { get; } = new(capacity: 1);
 
-        public bool IsDeletion => Rows.Values.All(row => !row.IsKept || row.Head.IsDeletion);
+        public bool IsDeletion => Rows.TrueForAll(row => !row.IsKept || row.Head.IsDeletion);
+
+        // The versions of a place share a row only if they have no causality.
+        public int IndexOf(EntryHead head) => Rows.FindIndex(row => row.Head.Place == head.Place
+            && (head.Causality is null ? row.Head.Causality is null : row.Head.Causality is not null && row.Head.Id == head.Id));
     }
 }

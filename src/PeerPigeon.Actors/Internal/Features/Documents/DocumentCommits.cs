@@ -16,8 +16,10 @@ namespace PeerPigeon.Actors;
 /// <param name="isPending">Whether no other member is known to have an entry.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="self">Gets <see cref="Committed"/>.</param>
+/// <param name="memory">Limits the backlog and each commit.</param>
 internal sealed class DocumentCommits(
-    IDocumentStorage storage, DocumentTable table, EntryIndex index, Func<EntryHead, bool> isPending, IActorClock clock, IActorRef self)
+    IDocumentStorage storage, DocumentTable table, EntryIndex index, Func<EntryHead, bool> isPending, IActorClock clock, IActorRef self,
+    MemoryBudget memory)
 {
     // The maximum size of the entries that one commit loads: those of the backlog, and those that a write replaces.
     private const long BytesPerCommit = 4 << 20;
@@ -39,7 +41,7 @@ internal sealed class DocumentCommits(
     public event Action<string>? Failed;
 
     /// <summary>Whether the backlog is so large that no more entries should be accepted from other members.</summary>
-    public bool IsBehind => _backlog.Bytes > 4 * BytesPerCommit;
+    public bool IsBehind => _backlog.Bytes > Math.Min(4 * BytesPerCommit, memory.BufferBytes);
 
     /// <summary>Whether a commit is running or about to start. A retry after a failure does not count.</summary>
     public bool IsBusy => _inFlight is not null || (_backlog.Count > 0 && !_isPaused);
@@ -220,8 +222,11 @@ internal sealed class DocumentCommits(
         }
 
         if (!_isFailing || commit.Writes.Count == 0)
-            commit.Backlog.AddRange(
-                _backlog.Take(_isFailing ? _recoveryBatch : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
+        {
+            int count = Math.Min(_isFailing ? _recoveryBatch : int.MaxValue, memory.EntriesPerCommit);
+            commit.Backlog.AddRange(_backlog.Take(count, BytesPerCommit, places, deletionsFirst: _isFailing));
+        }
+
         foreach ((EntryHead head, bool isKept) in commit.Backlog)
         {
             DocumentSlot slot = head.SlotIn(table.Network);

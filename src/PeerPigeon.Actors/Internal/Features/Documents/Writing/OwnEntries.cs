@@ -69,7 +69,8 @@ internal sealed class OwnEntries(
                 throw new MeshException(
                     MeshErrors.StoreFull,
                     $"there is no room for document '{name}': {table.Replica.Capacity.Describe()}; "
-                    + "delete documents (pigeon store usage shows what fills the store), or raise the limit on every member");
+                    + "delete documents (pigeon store usage shows what fills the store), or "
+                    + (mesh.Settings.Memory.LimitsDocuments ? MemoryBudget.Remedy : "raise the limit on every member"));
         }
 
         commits.Write(entries, replaced, refused =>
