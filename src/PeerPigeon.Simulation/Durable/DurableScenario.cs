@@ -253,9 +253,10 @@ internal sealed class DurableScenario
             _oracle.Expect(QueueOracle.QueueFreed, bytes <= BytesPerFinishedMessage * _oracle.Messages.Count, $"{member} keeps {bytes} bytes");
             member.Peer.Leave();
         }
-        // Simulating the days would cost most of the run. A peer notices within an hour that its clock was set.
+        // Simulating the days would cost most of the run. A peer reads its clock at least hourly, and trusts a jump an hour after it
+        // has seen it, so it erases its history within three hours.
         Array.ForEach(_fleet.All, member => member.Peer.ClockSkew = LongLifetime + TimeSpan.FromDays(9));
-        _world.Advance(61 * Minute);
+        _world.Advance(181 * Minute);
         foreach (QueueMember member in _fleet.All)
             _oracle.Expect(QueueOracle.QueueFreed, member.Peer.Disk.QueueRows == 0, $"{member} keeps {member.Peer.Disk.QueueRows} rows for ever");
     }
