@@ -10,9 +10,16 @@ public sealed class Xunit3Tests(Feed feed)
         string outage = Repository.PathOf("docs/samples/Fleet.Xunit3/OutageTests.cs");
         string kit = Path.Combine(AppContext.BaseDirectory, "Programs", "HostingKitTests.cs");
         await FleetProject.BuildAsync(feed);
+
+        // The framework supplies Microsoft.Extensions.*. Akka.Hosting.TestKit asks for versions of those that the repository does not restore.
         string project = feed.WriteProject(
             "xunit3", "Microsoft.NET.Sdk",
-            $"""<ItemGroup><ProjectReference Include="../{FleetProject.Name}/{FleetProject.Name}.csproj" /></ItemGroup>""",
+            $"""
+            <ItemGroup>
+              <FrameworkReference Include="Microsoft.AspNetCore.App" />
+              <ProjectReference Include="../{FleetProject.Name}/{FleetProject.Name}.csproj" />
+            </ItemGroup>
+            """,
             new[] { outage, kit }.Select(file => (Path.GetFileName(file), File.ReadAllText(file))),
             ("PeerPigeon.Testing", null), FleetProject.Pinned("xunit.v3"), FleetProject.Pinned("Akka.Hosting.TestKit"));
 
