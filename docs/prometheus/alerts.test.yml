@@ -134,7 +134,7 @@ tests:
           - exp_labels: { network: chain, member: "shop-1", code: "damaged_state", severity: critical }
             exp_annotations:
               summary: "shop-1 in chain has lost data in a damaged file"
-              remedy: "Restore what is missing from a backup, and run `pigeon store clear-losses` on that member."
+              remedy: "Restore what is missing from a backup, and run `pigeon store clear-losses --member NAME` at an admin, or without the option on that member."
       - eval_time: 10m
         alertname: PeerPigeonMessages
         exp_alerts:

@@ -50,7 +50,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.member }} in {{ $labels.network }} has lost data in a damaged file"
-          remedy: "Restore what is missing from a backup, and run `pigeon store clear-losses` on that member."
+          remedy: "Restore what is missing from a backup, and run `pigeon store clear-losses --member NAME` at an admin, or without the option on that member."
 
       - alert: PeerPigeonMessages
         expr: member:peerpigeon_member_problems:max{code="messages"}

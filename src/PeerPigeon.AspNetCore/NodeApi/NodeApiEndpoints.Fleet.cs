@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
@@ -7,6 +8,7 @@ namespace PeerPigeon.AspNetCore;
 internal sealed partial class NodeApiEndpoints
 {
     private const string AsksMember = "Needs the role admin. The member has 60 s to answer, and gives 404 no_handler if it runs version 0.4.0.";
+    private const string ChangesMember = $"{AsksMember} It logs the change. This request needs the API's token, also on loopback.";
 
     private static readonly int[] MemberProblems = [400, 404, 409, 503, 504];
 
@@ -33,6 +35,12 @@ internal sealed partial class NodeApiEndpoints
         },
         MemberChange("queue/cancel", "memberQueueCancel", "Cancel another member's waiting message", typeof(QueuedRequest), typeof(QueueStateBody)),
         MemberChange("queue/retry", "memberQueueRetry", "Enqueue another member's failed messages again", typeof(RetryRequest), typeof(RetriedBody)),
+        new("DELETE", "/api/members/{member}/store/losses", "Clear another member's reported storage losses", ClearMemberLossesAsync)
+        {
+            Description = ChangesMember,
+            Responses = [(200, typeof(LossesClearedBody), Json)],
+            Problems = [.. MemberProblems, 507],
+        },
     ];
 
     private ApiRoute MemberQuery(string path, string command, string summary, Type response) =>
@@ -50,16 +58,22 @@ internal sealed partial class NodeApiEndpoints
             await RunAtMemberAsync(http, command, await BodyAsync(http));
         })
     {
-        Description = $"{AsksMember} It logs the change. This request needs the API's token, also on loopback.",
+        Description = ChangesMember,
         Body = request,
         Responses = [(200, response, Json)],
         Problems = [.. MemberProblems, 507],
     };
 
-    private async Task RunAtMemberAsync(HttpContext http, string command, CommandFields fields)
+    private async Task RunAtMemberAsync(HttpContext http, string command, CommandFields fields) =>
+        await OkAsync(http, await _commands.Fleet.RunAtAsync(MemberOf(http), command, fields, http.RequestAborted));
+
+    private async Task ClearMemberLossesAsync(HttpContext http)
     {
-        // Routing leaves an encoded '/' encoded.
-        string member = ((string)http.Request.RouteValues["member"]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
-        await OkAsync(http, await _commands.Fleet.RunAtAsync(To.Parse(member), command, fields, http.RequestAborted));
+        RequireAdministrationToken(http);
+        await OkAsync(http, new JObject { ["cleared"] = new JArray(await _mesh.Roster.ClearStorageLossesAsync(MemberOf(http), http.RequestAborted)) });
     }
+
+    // Routing leaves an encoded '/' encoded.
+    private static To MemberOf(HttpContext http) =>
+        To.Parse(((string)http.Request.RouteValues["member"]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
 }

@@ -62,7 +62,8 @@ internal static partial class StoreCommand
             [], [], ["pigeon store end-compatibility"], ["One compatibility-ended line: ended (false: the mode was off)."]),
         NodeVerb.Sub(
             "store", "clear-losses", "Stop reporting the storage losses that pigeon status lists.", env, ClearLossesAsync,
-            [], [], ["pigeon store clear-losses"], ["One losses-cleared line: cleared (a list of texts)."]),
+            [], [MemberOption.Option], ["pigeon store clear-losses", "pigeon store clear-losses --member shop-31"],
+            ["One losses-cleared line: cleared (a list of texts)."]),
     ];
 
     private static async Task UsageAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
@@ -141,7 +142,7 @@ internal static partial class StoreCommand
 
     private static async Task ClearLossesAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        JObject answer = await node.DeleteAsync("api/store/losses", ("cleared", JTokenType.Array));
+        JObject answer = await node.DeleteAsync($"{MemberOption.ApiOf("store clear-losses", parsed)}/store/losses", ("cleared", JTokenType.Array));
         if (parsed.GetValue(NodeUrl.Json))
         {
             env.WriteEvent("losses-cleared", answer);

@@ -22,6 +22,11 @@ internal static class RosterListCommands
         Description = "Allow an access_token in the URLs; every present and later member can then read it",
     };
 
+    private static readonly Option<bool> Force = new("--force")
+    {
+        Description = "Sign a URL at which another web server answers; members will send it their hub token",
+    };
+
     private static readonly string[] ChangeOutput =
         ["One roster-changed line: revision, cannotFollow (the members of version 0.4.0) and offline (those that follow when they return)."];
 
@@ -32,8 +37,13 @@ internal static class RosterListCommands
             NodeUrl.Option,
             NodeUrl.Json,
             NodeVerb.Sub(
-                "hubs", "set", "Replace the hubs of all members, also of those that are off now.", env, SetHubsAsync, [Urls], [IncludeHubToken],
-                ["pigeon hubs set ws://a.example:3000 ws://b.example:3000"], ChangeOutput,
+                "hubs", "set", "Replace the hubs of all members, also of those that are off now.", env, SetHubsAsync, [Urls],
+                [IncludeHubToken, Force], ["pigeon hubs set ws://a.example:3000 ws://b.example:3000"], ChangeOutput,
+                ("Checks",
+                [
+                    "The command first connects to each URL, without a token. It warns if no hub answers, because that hub may start later.",
+                    "It changes nothing and exits with 1 if another web server answers.",
+                ]),
                 ("Afterwards",
                 [
                     "Each member keeps the hubs that last worked as a reserve, so a mistyped address strands none.",
@@ -100,17 +110,23 @@ internal static class RosterListCommands
         return roster[list] is JArray ? roster : throw node.TooOld($"signed {list}");
     }
 
-    private static Task SetHubsAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
+    private static async Task SetHubsAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string[] urls = parsed.GetValue(Urls)!;
-        foreach (string url in urls)
+        Uri[] hubs = Array.ConvertAll(urls, url => HubUrl.TryParse(url, out Uri? hub, out string? error) ? hub : throw Usage.Error("hubs set", error));
+        HubProbe.Failure[] failures = [.. (await Task.WhenAll(hubs.Select(hub => HubProbe.RunAsync(hub, node.Stopping)))).OfType<HubProbe.Failure>()];
+        if (!parsed.GetValue(Force) && failures.FirstOrDefault(failure => failure.IsOtherServer) is { } other)
         {
-            if (!HubUrl.TryParse(url, out _, out string? error))
-                throw Usage.Error("hubs set", error);
+            throw new CliException(
+                ExitCodes.Failed,
+                $"pigeon hubs set: {other.Message}. Nothing was changed, because members would send their hub token to that server; "
+                + "correct the URL, or add --force");
         }
 
         JObject request = MemberCommands.WithFlags(new() { ["hubs"] = new JArray(urls) }, parsed, (IncludeHubToken, "includeHubToken"));
-        return ChangeAsync("hubs", request, node, parsed, env);
+        await ChangeAsync("hubs", request, node, parsed, env);
+        foreach (HubProbe.Failure failure in failures)
+            env.Error.WriteLine($"pigeon hubs set: warning: {failure.Message}. If the URL is mistyped, set the hubs again");
     }
 
     private static async Task ChangeAsync(string list, JObject request, NodeClient node, ParseResult parsed, CliEnvironment env)

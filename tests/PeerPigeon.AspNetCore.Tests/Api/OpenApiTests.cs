@@ -29,6 +29,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/ping", "post", "200 400 404 409 413 503 504")]
     [InlineData("/api/members/{member}/status", "get", "200 400 404 409 503 504")]
     [InlineData("/api/members/{member}/queue/retry", "post", "200 400 404 409 413 503 504 507")]
+    [InlineData("/api/members/{member}/store/losses", "delete", "200 400 404 409 503 504 507")]
     [InlineData("/api/networks", "get", "200 409 502")]
     [InlineData("/api/messages", "post", "200 202 400 404 409 413 503 504")]
     [InlineData("/api/publish", "post", "202 400 409 413 503")]

@@ -124,7 +124,7 @@ public sealed class RunbookTests : IAsyncLifetime
         await DamageAsync("documents.db");
         await _fleet.StartAsync("shop-1");
         await runbook.NextAsync();
-        await runbook.NextAsync("shop-1");
+        await runbook.NextAsync();
         Assert.Empty(Shop.GetStatus().StorageLosses);
         await AssertPriceAsync("9.99");
 

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Akka.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Newtonsoft.Json.Linq;
@@ -47,6 +50,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
         await CancelsWaitingMessagesAsync();
         await RefusesCallersWithoutTheRightAsync();
         await NamesAnOfflineShopAsync();
+        await ChecksHubsBeforeSigningAsync();
         await SignsHubsAndServersAsync();
     }
 
@@ -116,7 +120,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
     private async Task RefusesCallersWithoutTheRightAsync()
     {
         Assert.Matches(@"^pong from office \(\w+\): direct, ", Assert.Single(await RunAsync(0, "ping office", _shop)));
-        foreach (string line in (string[])["status --member office", "queue retry --all --member office",
+        foreach (string line in (string[])["status --member office", "queue retry --all --member office", "store clear-losses --member office",
             "hubs set ws://127.0.0.1:1", "servers clear"])
         {
             Assert.Empty(await RunAsync(1, line, _shop));
@@ -142,12 +146,33 @@ public sealed class FleetVerbTests : IAsyncLifetime
         Assert.Equal(["answer", "member-absent"], lines.Select(line => (string?)Screen.Parse(line)["event"]));
     }
 
+    private async Task ChecksHubsBeforeSigningAsync()
+    {
+        ConcurrentQueue<string> requests = [];
+        ApiHost webServer = await ApiHost.StartAsync(
+            static _ => { },
+            routes => routes.Map("/{**path}", (HttpRequest request) => requests.Enqueue($"{request.QueryString}{request.Headers.Authorization}")));
+        _hosts.Add(webServer);
+
+        await RunAsync(1, $"hubs set {_hub.Url} {webServer.Url}/?access_token=secret --include-hub-token");
+        Assert.Contains("answered 200 instead of opening a WebSocket. Nothing was changed", _error, StringComparison.Ordinal);
+        Assert.Empty(MeshOf(_office).Roster.GetSnapshot().Hubs);
+        Assert.DoesNotContain("secret", Assert.Single(requests), StringComparison.Ordinal);
+
+        await RunAsync(0, $"hubs set {_hub.Url} {webServer.Url} --force");
+        Assert.StartsWith($"pigeon hubs set: warning: hub {webServer.Url}", _error, StringComparison.Ordinal);
+        await RunAsync(0, $"hubs set {_hub.Url} ws://127.0.0.1:1");
+        Assert.StartsWith("pigeon hubs set: warning: hub ws://127.0.0.1:1", _error, StringComparison.Ordinal);
+        Assert.Equal(1, MeshOf(_office).Roster.GetSnapshot().Hubs[^1].Port);
+    }
+
     private async Task SignsHubsAndServersAsync()
     {
         const string Later = "these members are offline, and will follow when they return: shop-2";
         await RunAsync(1, $"hubs set {_hub.Url}/?access_token=secret");
         Assert.Contains("--include-hub-token", _error, StringComparison.Ordinal);
         Assert.Equal(["hubs set", Later], await RunAsync(0, $"hubs set {_hub.Url} {_hub.Url}/spare"));
+        Assert.Empty(_error);
         Assert.Equal(["servers set", Later], await RunAsync(0, "servers set office"));
         await UntilAsync(() => !MeshOf(_shop).Roster.GetSnapshot().Servers.IsEmpty);
         Assert.Equal($"signed     {_hub.Url}/, {_hub.Url}/spare", (await RunAsync(0, "hubs", _shop))[0]);
