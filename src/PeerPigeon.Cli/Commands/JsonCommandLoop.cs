@@ -38,6 +38,7 @@ internal sealed class JsonCommandLoop : IDisposable
     private readonly HashSet<Task> _running = [], _asking = [];
     private readonly CancellationTokenSource _cancellation = new();
     private bool _isSaturated;
+    private int _askingAfterPrune;
 
     public JsonCommandLoop(LineReader input, MeshCommands mesh, MeshEventLines events, TimeProvider time, LineWriter? output = null)
     {
@@ -59,6 +60,7 @@ internal sealed class JsonCommandLoop : IDisposable
             if (line.Kind == LineKind.End)
                 return false;
             await WaitForSlotAsync(stop);
+            PruneRequests();
 
             // Further large lines wait in the pipe, not in memory.
             using (LargeDocumentLease lease = new(_mesh.Heap))
@@ -93,6 +95,15 @@ internal sealed class JsonCommandLoop : IDisposable
         }
 
         _isSaturated = _running.Count >= MaxRunning;
+    }
+
+    // Thousands of requests can be pending, so the set is scanned only when it has doubled.
+    private void PruneRequests()
+    {
+        if (_asking.Count <= 2 * _askingAfterPrune)
+            return;
+        _asking.RemoveWhere(task => task.IsCompleted);
+        _askingAfterPrune = _asking.Count;
     }
 
     /// <summary>Starts one command; true when it is <c>quit</c>.</summary>
