@@ -183,6 +183,51 @@ public sealed class RequestTests : MessagingSpec
         Assert.Empty(AskAll(_office, To.All, "other"));
     }
 
+    [Theory, InlineData("work"), InlineData(">")]
+    public void Asking_all_reports_a_member_that_withdraws_its_handler_meanwhile(string pattern)
+    {
+        Serve(_two);
+        IAsyncDisposable handler = _one.Mesh.Handle<int, string>(pattern, (_, _) => Task.FromResult("edge-1"));
+        Pass(1);
+        _ = World.Begin(() => handler.DisposeAsync().AsTask());
+
+        Assert.Equal(
+            [("edge-1", MeshErrors.NoHandler), ("edge-2", null)],
+            AskAll(_office, To.All).Select(reply => (reply.FromName, reply.Error?.Code)).OrderBy(one => one.FromName, StringComparer.Ordinal));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Asking_all_counts_a_member_as_absent_while_it_stops_or_starts(bool hasRestarted)
+    {
+        IAsyncDisposable handler = _one.Mesh.Handle<int, string>("work", (_, _) => Task.FromResult("edge-1"));
+        Pass(1);
+        World.Run(() => handler.DisposeAsync().AsTask());
+        if (hasRestarted)
+        {
+            _one.Leave();
+            _one.Start();
+        }
+
+        Pass(10);
+        Assert.Empty(AskAll(_office, To.All));
+        Assert.Equal([("edge-1", MeshErrors.UnknownPeer)], AskIncludingAbsent().Select(reply => (reply.FromName, reply.Error?.Code)));
+        Pass(300);
+        Assert.Empty(AskIncludingAbsent());
+
+        List<MemberReply<string>> AskIncludingAbsent() => World.Run(async () =>
+            await _office.Mesh.AskAllAsync<string>(To.All, "work", 1, new CallOptions { IncludeAbsent = true }).ToListAsync());
+    }
+
+    [Fact]
+    public void Asking_all_omits_a_member_whose_merged_patterns_only_seem_to_match()
+    {
+        for (var i = 0; i < 60; i++)
+            Serve(_one, $"jobs.of-a-kind-with-a-long-name-{i}");
+        Pass(10);
+
+        Assert.Empty(AskAll(_office, To.All, "jobs.other"));
+    }
+
     [Fact]
     public void Session_outlives_a_long_request_and_reopens_after_a_long_pause()
     {

@@ -26,8 +26,9 @@ public sealed record CallOptions
     public bool Idempotent { get; init; }
 
     /// <summary>
-    /// Whether <c>AskAllAsync</c> also yields an outcome for each matching member that is offline, with <see cref="MeshErrors.UnknownPeer"/>. A
-    /// member that may be running, but cannot be reached, always yields <see cref="MeshErrors.PeerUnreachable"/>.
+    /// Whether <c>AskAllAsync</c> also yields an outcome for each matching member that is offline or has just withdrawn its handler, with
+    /// <see cref="MeshErrors.UnknownPeer"/>. A member that may be running, but cannot be reached, always yields
+    /// <see cref="MeshErrors.PeerUnreachable"/>.
     /// </summary>
     public bool IncludeAbsent { get; init; }
 

@@ -165,8 +165,7 @@ internal sealed class MessagingCalls
                 _ = CollectAsync(id, name);
             for (var i = 0; i < found.Members.Length; i++)
             {
-                // An announced pattern can be wider than the member's handlers, or out of date.
-                if (await outcomes.Reader.ReadAsync(cancellationToken) is { } reply && reply.Error?.Code != MeshErrors.NoHandler)
+                if (await outcomes.Reader.ReadAsync(cancellationToken) is { } reply)
                     yield return reply;
             }
 
@@ -181,11 +180,16 @@ internal sealed class MessagingCalls
 
         async Task CollectAsync(PeerId id, string? name)
         {
+            OutgoingCall call = new(id, payload, options) { Network = lookup.Network };
             try
             {
-                OutgoingCall call = new(id, payload, options) { Network = lookup.Network };
                 Send(call);
                 outcomes.Writer.TryWrite(await ReadReplyAsync<T>(call, abandoned.Token));
+            }
+            catch (MeshException error) when (error.Code == MeshErrors.NoHandler)
+            {
+                outcomes.Writer.TryWrite(
+                    call.MatchedOnlySummary ? null : new(id, name, default!, DirectoryErrors.Withdrawn(error.Code, id, name, topic)));
             }
             catch (Exception error) when (error is MeshException or OperationCanceledException)
             {

@@ -5,6 +5,10 @@ namespace PeerPigeon.Actors;
 /// <summary>The errors of calls for which the <see cref="ServiceDirectory"/> has no suitable member.</summary>
 internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory directory)
 {
+    public static MeshException Withdrawn(string code, PeerId member, string? name, string topic) => new(
+        code,
+        $"member {MemberLabel.Of(member, name)} has withdrawn its handler of '{topic}', and may be stopping or restarting; try again later");
+
     /// <summary>Explains why <see cref="ServiceDirectory.Select"/> found no member, or several where one is needed.</summary>
     public MeshException Explain(To to, string? topic)
     {

@@ -62,8 +62,29 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         else if (isAmbiguous || (call.Topic is null && found.Length != 1))
             call.Fail(directory.Errors.Explain(call.To, call.Topic));
         else
-            call.Result.TrySetResult(new([.. found.Select(member => (member.Id, member.Profile.Name))], waited) { Absent = Explain(call, absent) });
+            call.Result.TrySetResult(new([.. found.Select(member => (member.Id, member.Profile.Name))], waited) { Absent = FindUnasked() });
         return true;
+
+        ImmutableArray<AbsentMember> FindUnasked() => [.. Explain(call, absent).Concat(FindWithdrawn(call, startedAt)).DistinctBy(one => one.Id)];
+    }
+
+    // A member withdraws its handlers some time before it goes offline, and may add them some time after it is back. If it did so before the
+    // call, it counts as offline.
+    private IEnumerable<AbsentMember> FindWithdrawn(Lookup call, TimeSpan startedAt)
+    {
+        if (call.Topic is not { } topic)
+            yield break;
+        foreach (MemberQueue member in directory.Members.Where(member => member.Withdrawn.Length > 0 && member.Matches(call.To)))
+        {
+            if (member.WithdrawalOf(topic) is not { } time || directory.Handles(member, topic)
+                || !network.Allows(member.Id, Permission.Serve, ServiceNames.SubjectOf(topic)))
+                continue;
+            string? name = member.Profile.Name;
+            if (time > startedAt)
+                yield return new(member.Id, name, DirectoryErrors.Withdrawn(MeshErrors.NoHandler, member.Id, name, topic));
+            else if (call.IncludesAbsent && member.IsPresent && startedAt - time < network.Context.Settings.BacklogAge)
+                yield return new(member.Id, name, DirectoryErrors.Withdrawn(MeshErrors.UnknownPeer, member.Id, name, topic));
+        }
     }
 
     private ImmutableArray<AbsentMember> Explain(Lookup call, PeerId[] absent) =>

@@ -5,6 +5,8 @@ namespace PeerPigeon.Actors;
 /// <summary>One run of a member in the <see cref="ServiceDirectory"/>: its profile, the messages that wait for it, and the session to it.</summary>
 internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfile profile) : ISessionClient
 {
+    private const int MaxWithdrawn = 256;
+
     private readonly ProfileDelivery _ownProfile = new(network);
     private long? _unconfirmedVersion;
     private bool _hasGreeted;
@@ -13,6 +15,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public PeerId Id => id;
 
     public MemberProfile Profile { get; set; } = profile;
+
+    /// <summary>The patterns of the handlers that it has withdrawn most recently, also in its previous run.</summary>
+    public (string Pattern, TimeSpan At)[] Withdrawn { get; private set; } = [];
 
     public string Label => MemberLabel.Of(id, Profile.Name);
 
@@ -84,6 +89,16 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     public bool HasAnsweredSince(TimeSpan time) => Session is { } session && session.ServerRun == Profile.Run && session.ActiveAt >= time;
 
     public bool Matches(To to) => to.Matches(id, Profile);
+
+    /// <summary>When it last withdrew a handler of a topic; null if that is not known.</summary>
+    public TimeSpan? WithdrawalOf(string topic) => Withdrawn.Where(one => Topics.Matches(one.Pattern, topic)).Max(one => (TimeSpan?)one.At);
+
+    /// <summary>Records which of these patterns the current profile lacks.</summary>
+    public void NoteWithdrawn(IEnumerable<string> patterns)
+    {
+        if (patterns.Except(Profile.Handlers.Select(handler => handler.Pattern), Topics.Comparer).ToArray() is [_, ..] gone)
+            Withdrawn = [.. Withdrawn.Concat(gone.Select(pattern => (pattern, network.Now))).TakeLast(MaxWithdrawn)];
+    }
 
     /// <summary>The payload without the fields that the member's version cannot read.</summary>
     public TopicPayload Readable(TopicPayload payload) => HasMessaging2 ? payload : payload.With(MessageHeaders.None);

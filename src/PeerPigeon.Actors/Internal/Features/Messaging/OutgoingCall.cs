@@ -20,6 +20,9 @@ internal sealed class OutgoingCall(To to, TopicPayload payload, CallOptions opti
     /// <summary>The caller's queue, if the caller resumes on the thread pool. Any other scheduler could keep it waiting indefinitely.</summary>
     public CommandQueue? Commands { get; init; }
 
+    /// <summary>Whether the member never had a handler for it, and was chosen only because its profile merges patterns into wider ones.</summary>
+    public bool MatchedOnlySummary { get; set; }
+
     public void Complete(MessagingProtocol.Answer answer, TimeSpan now)
     {
         Commands?.OnScheduled(now);

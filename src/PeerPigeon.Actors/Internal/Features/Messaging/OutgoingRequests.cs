@@ -79,6 +79,9 @@ internal sealed class OutgoingRequests(NetworkContext network, ServiceDirectory 
                 Fail(request, new(MeshErrors.Forbidden, detail));
                 break;
             case ReplyStatus.NoHandler:
+                // A member that has withdrawn a handler sends its new profile before this reply.
+                request.Call.MatchedOnlySummary = member.Profile.Version == request.AssignedVersion
+                    && member.Profile.Handlers.All(one => one.Pattern.EndsWith('>') || !Topics.Matches(one.Pattern, request.Call.Payload.Topic));
                 FailOver(request, NoHandler(request));
                 break;
             case ReplyStatus.Busy:

@@ -30,6 +30,9 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
 
     public TimeSpan AssignedAt { get; private set; }
 
+    /// <summary>The version of the current member's profile when it was chosen.</summary>
+    public long AssignedVersion { get; private set; }
+
     /// <summary>The record of the current member's handler, if there was a choice of members.</summary>
     public InstanceHealth? Health => call.To.IsSingle ? null : Member?.Requests.HealthOf(call.Payload.Topic);
 
@@ -43,7 +46,7 @@ internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, 
 
     public void AssignTo(MemberQueue member, TimeSpan now)
     {
-        (Tried, AssignedAt, IsSent) = (Tried.Push(member), now, false);
+        (Tried, AssignedAt, AssignedVersion, IsSent) = (Tried.Push(member), now, member.Profile.Version, false);
         Health?.OnChosen(now);
         member.Requests.Add(this);
     }

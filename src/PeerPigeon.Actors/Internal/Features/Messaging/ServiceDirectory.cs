@@ -264,6 +264,13 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
         MemberProfile? before = member?.Profile;
         _members[id] = member ??= new(network, id, profile);
+        if (before is null && displaced is not null)
+        {
+            // A new run may announce itself before it has added its handlers.
+            member.NoteWithdrawn(displaced.Profile.Handlers.Select(handler => handler.Pattern)
+                .Concat(displaced.Withdrawn.Where(one => network.Now - one.At < network.Context.Settings.BacklogAge).Select(one => one.Pattern)));
+        }
+
         (member.Displaced, member.HasMessaging2) = (displaced, hasMessaging2);
         member.Incarnation = incarnation;
         if (before is null || !member.IsPresent)
@@ -277,7 +284,9 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     {
         if (profile.Version <= knownVersion)
             return false;
+        ImmutableArray<TopicInterest> handlers = member.Profile.Handlers;
         member.Profile = network.Access?.Prove(member.Id, profile) ?? profile;
+        member.NoteWithdrawn(handlers.Select(handler => handler.Pattern));
         Invalidate();
         if (member.Id != network.Self)
             ProfileChanged?.Invoke(member, knownVersion ?? 0);
