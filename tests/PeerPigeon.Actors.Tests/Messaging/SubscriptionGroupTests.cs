@@ -1,3 +1,4 @@
+using Akka.Event;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
@@ -8,7 +9,8 @@ public sealed class SubscriptionGroupTests : MessagingSpec
 
     private readonly TestPeer _publisher, _first, _second;
 
-    public SubscriptionGroupTests() => (_publisher, _first, _second) = (Add("publisher"), Add("worker-1"), Add("worker-2"));
+    public SubscriptionGroupTests() : base("akka.loglevel = WARNING") =>
+        (_publisher, _first, _second) = (Add("publisher"), Add("worker-1"), Add("worker-2"));
 
     [Fact]
     public void Each_message_reaches_one_member_of_each_group_and_every_other_subscription()
@@ -175,6 +177,30 @@ public sealed class SubscriptionGroupTests : MessagingSpec
         Pass(5);
 
         Assert.InRange(SecondsOf(_first.Leave), 20, 25);
+    }
+
+    [Theory, InlineData("leaves"), InlineData("restarts"), InlineData("crashes unnoticed"), InlineData("stays")]
+    public void Member_that_stops_counts_and_logs_the_messages_that_no_publisher_takes_back(string publisher)
+    {
+        Listener log = new();
+        World.System.EventStream.Subscribe(log, typeof(Warning));
+        Subscribe<int>(_first, "jobs", Workers, secondsEach: 1000);
+        Pass(5);
+        Publish(_publisher, "jobs", 1, 2, 3);
+        Pass(1);
+        MessagingCounters counters = ((PeerPigeonMesh)_first.Mesh).View.Endpoints.Context!.Mesh.Counters.Messaging;
+        if (publisher is "leaves" or "restarts")
+            _publisher.Leave();
+        if (publisher == "restarts")
+            _publisher.Start();
+        Pass(5);
+        if (publisher == "crashes unnoticed")
+            _publisher.Crash(isNoticed: false);
+
+        _first.Leave();
+
+        Assert.Equal(publisher == "stays" ? 0 : 2, counters[MessagingEvent.Dropped]);
+        Assert.Equal(publisher != "stays", log.Messages.Any(line => $"{line}".Contains("2 unread", StringComparison.Ordinal)));
     }
 
     [Fact]

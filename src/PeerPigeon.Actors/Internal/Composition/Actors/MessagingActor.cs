@@ -78,7 +78,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case CommandQueue m: m.Run(Handle); break;
             case INetworkCall m: OnCall(m); break;
             case UnicastReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
-            case IncomingMessages.Handled m: m.Server.OnHandled(m.Outcome); break;
+            case IncomingMessages.Handled m: m.Server.OnHandled(m); break;
             case QueueSessions.ICommand m: Find(m.Network)?.Queues.On(m); break;
             case SessionProtocol.TunnelWritten m: m.Session.Tunnels.OnWritten(m.Tunnel); break;
             case OnDemandProtocol.LinksChanged m: Find(m.Network)?.OnLinks(m); break;

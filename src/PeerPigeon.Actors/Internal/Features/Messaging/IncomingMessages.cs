@@ -13,6 +13,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private readonly Dictionary<long, Request> _running = [];
     private readonly ReplyQueue _replies = new(() => network.Now);
+    private HandBacks? _handBacks;
     private Subscription[] _listed = [];
     private long? _journal;
     private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
@@ -30,8 +31,9 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private RemotePublisher Publisher => field ??= new(session.Peer, session.ClientName, _journal);
 
     /// <summary>Queues the result that a handler or subscription reported from its own thread.</summary>
-    public void OnHandled(SessionMessage outcome)
+    public void OnHandled(Handled handled)
     {
+        SessionMessage outcome = handled.Outcome;
         Request? request = null;
         if (outcome is not SessionMessage.Reply reply)
             _unsettled--;
@@ -39,8 +41,14 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             network.Context.Count(MessagingEvent.Served);
         else
             return;
-        if (outcome is SessionMessage.GroupReceipt { Outcome: GroupOutcome.HandedBack } && (session.IsClosed || !directory.IsReachable(session.Peer)))
-            network.Context.ReportDropped("a subscription group", 1, $"their publisher {Publisher.Label} has left, and cannot pass them on");
+        if (outcome is SessionMessage.GroupReceipt { Outcome: GroupOutcome.HandedBack } receipt && !handled.IsOrphaned)
+        {
+            if (session.IsClosed)
+                network.Context.ReportDropped("a subscription group", 1, $"their publisher {Publisher.Label} has left, and cannot pass them on");
+            else
+                (_handBacks ??= new(session)).Add(receipt);
+        }
+
         endpoints.Refresh(mustAnnounce: false);     // the outcome may have overtaken that notification
         Send(outcome, request?.Deadline);
     }
@@ -81,7 +89,12 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         }
     }
 
-    public SessionMessage? TakeNext(long segment) => _replies.Take();
+    public SessionMessage? TakeNext(long segment)
+    {
+        SessionMessage? next = _replies.Take();
+        _handBacks?.OnTaken(next, segment);
+        return next;
+    }
 
     public void OnMessage(SessionMessage message, TimeSpan sentAt)
     {
@@ -112,6 +125,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     {
         Interlocked.Increment(ref _departures);
         Array.ForEach([.. _running.Keys], Cancel);
+        if (_handBacks?.CountUnacknowledged() is > 0 and var lost)
+            network.Context.ReportLost("a subscription group", lost, $"their publisher {Publisher.Label} did not take back {lost} unread ones");
     }
 
     private bool IsDenied(string topic) =>
@@ -176,7 +191,11 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             _presence = FindPresence();
         (_lastWorkAt, _unsettled) = (session.ActiveAt, _unsettled + 1);
         int departures = _departures;
-        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, Report, () => Volatile.Read(ref _departures) != departures);
+        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, Settle, IsOrphaned);
+
+        void Settle(SessionMessage outcome) => network.Outcomes.Add(new Handled(this, outcome, IsOrphaned()));
+
+        bool IsOrphaned() => Volatile.Read(ref _departures) != departures;
     }
 
     private (bool, long?) FindPresence() => (directory.IsReachable(session.Peer), directory.Find(session.Peer)?.Profile.Run);
@@ -224,7 +243,10 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     }
 
     /// <summary>To the messaging actor: a handler has finished, or a subscription has settled a message of its group.</summary>
-    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome);
+    /// <param name="Server">The session's server.</param>
+    /// <param name="Outcome">The reply or receipt.</param>
+    /// <param name="IsOrphaned">Whether the publisher had left, so that the subscription has already reported an unread message as lost.</param>
+    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome, bool IsOrphaned = false);
 
     private sealed class Request(IncomingMessages server, long id, RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
     {

@@ -42,6 +42,13 @@ internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, I
             MeshLog.PublicationsDropped.To(log, member, reason);
     }
 
+    /// <summary>Like <see cref="ReportDropped"/>, for a total. It is always logged, because the process may be about to end.</summary>
+    public void ReportLost(string member, long count, string reason)
+    {
+        Count(MessagingEvent.Dropped, count);
+        MeshLog.PublicationsDropped.To(log, member, reason);
+    }
+
     /// <summary>Logs a byte stream that was refused or has failed, at a limited rate.</summary>
     public void ReportStream(string service, string member, string reason)
     {

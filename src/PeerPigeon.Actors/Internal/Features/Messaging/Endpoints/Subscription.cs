@@ -158,6 +158,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     {
         lock (_gate)
         {
+            (MessagingContext? context, int lost) = (null, 0);
             for (int count = SharesWork ? _queue.Count : 0; count > 0; count--)
             {
                 (Delivery Delivery, long) entry = _queue.Dequeue();
@@ -169,7 +170,12 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
 
                 _bytes -= entry.Delivery.Payload.Cost;
                 settle(false);
+                if (entry.Delivery.IsOrphaned?.Invoke() == true)
+                    (context, lost) = (entry.Delivery.Context, lost + 1);
             }
+
+            // Reported here, because the messaging actor may have stopped already.
+            context?.ReportLost($"group '{Options.Group}'", lost, $"the reader of '{Pattern}' left {lost} unread, and their publisher has left");
         }
     }
 
