@@ -18,6 +18,8 @@ internal static partial class MeshJson
         };
         if (sent.Addressees.Count > 0)
             json["addressees"] = new JArray(sent.Addressees.Select(id => id.ToString()));
+        if (sent.MayLackAddressees)
+            json["mayLackAddressees"] = true;
         return json;
     }
 

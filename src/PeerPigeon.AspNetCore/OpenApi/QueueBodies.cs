@@ -31,7 +31,8 @@ internal sealed record EnqueuedBody(
     [property: Description("The addressee's id; null for work.")] string? To,
     [property: Description("When it expires, ms since the Unix epoch; null if it does not.")] long? ExpiresAt,
     [property: Description("Whether this is an earlier message with the same `dedupKey`, so nothing was enqueued.")] bool Duplicate,
-    [property: Description("Only from /api/enqueue/all: the ids of its addressees.")] string[]? Addressees = null);
+    [property: Description("Only from /api/enqueue/all: the ids of its addressees.")] string[]? Addressees = null,
+    [property: Description("True if the selection may have further members that the sender does not know.")] bool? MayLackAddressees = null);
 
 [Description("A durable message of this peer. Its times are ms since the Unix epoch.")]
 internal sealed record QueuedBody(

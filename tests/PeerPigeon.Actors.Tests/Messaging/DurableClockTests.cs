@@ -23,6 +23,32 @@ public sealed class DurableClockTests() : DurableSpec("peerpigeon.storage.queue-
         Assert.Equal(2, UsageOf(Office).Outgoing.Sum(depth => depth.Failed));
     }
 
+    [Theory, InlineData(20, false), InlineData(20, true), InlineData(2, false)]
+    public void Correcting_a_dead_clock_between_two_runs_starts_the_lifetime_again_once(int yearsBehind, bool isWork)
+    {
+        To to = isWork ? To.Any : Edge.Id;
+        Edge.Leave();
+        if (yearsBehind == 2)
+            Cancel(Enqueue(-1));      // shows that the clock was later before
+        Office.ClockOffset = TimeSpan.FromDays(-365 * yearsBehind);
+        Restart(Office);
+        for (var i = 0; i < 6; i++)
+            Enqueue(i, seconds: i is 0 or 4 ? 200 : 900, to: to);
+
+        Office.ClockOffset = TimeSpan.Zero;
+        Restart(Office);
+        Enqueue(6, to: to);
+        Pass(150);
+        Restart(Office);
+        Pass(100);
+        Edge.Start();
+        List<int> received = Serve(Edge, options: new() { MaxConcurrency = 1 });
+        Pass(60);
+
+        Assert.Equal([1, 2, 3, 5, 6], received);
+        Assert.Equal(2, UsageOf(Office).Outgoing.Sum(depth => depth.Failed));
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public void Custodian_that_starts_with_a_clock_ahead_keeps_its_copies_until_that_is_confirmed(bool isCorrected)
     {

@@ -223,17 +223,36 @@ public sealed class DurableFaultTests() : DurableSpec("peerpigeon.storage.queue-
         Assert.Equal([1, 2], received);
     }
 
-    [Theory]
-    [InlineData(-20, 0)]
-    [InlineData(0, 2)]
-    public void Clock_that_advances_by_years_between_two_runs_leaves_dead_letters(int yearsBefore, int yearsAfter)
+    [Theory, InlineData(30 * 24), InlineData(24)]
+    public void Start_with_a_clock_that_is_ahead_evicts_no_message(int hoursAhead)
+    {
+        Edge.Crash();
+        List<EnqueuedMessage> sent = [];
+        Fails(MeshErrors.StoreFull, () => Array.ForEach(new int[20], _ => sent.Add(Enqueue(Large, seconds: 86_400 + 120))));
+        Office.ClockOffset = TimeSpan.FromHours(hoursAhead);
+        Restart(Office);
+        Pass(300);
+        if (hoursAhead > 24)
+            Restart(Office);
+
+        Fails(MeshErrors.StoreFull, () => Enqueue(Large));
+        Assert.All(sent, message => Assert.True(Describe(message) is { State: QueueState.Expired, HasContent: true }));
+
+        // Their lifetime has passed once more, so they have expired by any clock.
+        Office.ClockOffset += TimeSpan.FromDays(2);
+        Restart(Office);
+        Enqueue(Large);
+        Assert.Equal(1, UsageOf(Office).Outgoing[0].Evicted);
+    }
+
+    [Fact]
+    public void Sender_that_was_off_for_two_years_has_dead_letters()
     {
         EnqueuedMessage[] sent;
         using (World.Disconnect(Office))
         {
-            Office.ClockOffset = TimeSpan.FromDays(365 * yearsBefore);
             sent = [Enqueue(1), Enqueue(2, to: To.Any)];
-            Office.ClockOffset = TimeSpan.FromDays(365 * yearsAfter);
+            Office.ClockOffset = TimeSpan.FromDays(365 * 2);
             Restart(Office);
             Pass(300);
             Office.ClockOffset = TimeSpan.Zero;

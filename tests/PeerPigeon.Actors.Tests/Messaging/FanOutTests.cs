@@ -129,6 +129,22 @@ public sealed class FanOutTests : DurableSpec
     }
 
     [Fact]
+    public void Sender_without_a_link_reports_that_members_may_be_missing_also_for_a_duplicate()
+    {
+        CallOptions once = new() { DeduplicationKey = "recall" };
+        Assert.False(EnqueueAll(1).MayLackAddressees);
+        using (World.Disconnect(Office))
+        {
+            Restart(Office);
+            Assert.True(EnqueueAll(2, options: once).MayLackAddressees);
+        }
+
+        Restart(Office);
+        Pass(10);
+        Assert.True(EnqueueAll(2, options: once) is { IsDuplicate: true, MayLackAddressees: true });
+    }
+
+    [Fact]
     public void Blocked_member_is_not_an_addressee()
     {
         _shops[0].Leave();

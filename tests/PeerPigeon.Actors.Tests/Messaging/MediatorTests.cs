@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Routing;
 using Akka.Streams.Dsl;
 using PeerPigeon.TestKit;
@@ -12,7 +13,7 @@ public sealed class MediatorTests : MessagingSpec
     private readonly List<object> _received = [];
     private readonly IActorRef _actor;
 
-    public MediatorTests()
+    public MediatorTests() : base("akka.loglevel = WARNING")
     {
         _office = Add("office", mesh => mesh.StatePath = "disk");
         _edge = Add("edge", mesh => (mesh.StatePath, mesh.AllowGlobalFallback) = ("disk", true));
@@ -239,6 +240,25 @@ public sealed class MediatorTests : MessagingSpec
         Assert.Equal(Enumerable.Range(10_000, 200), World.Run(() => emitted));
         Pass(1);
         Assert.Empty(((PeerPigeonMesh)_office.Mesh).View.Endpoints.Current.Endpoints);
+    }
+
+    [Fact]
+    public void Source_confirms_a_durable_message_after_a_sequential_stage_and_warns_about_buffers()
+    {
+        Listener log = new();
+        World.System.EventStream.Subscribe(log, typeof(Warning));
+        _ = _edge.PubSub.Source<int>("n").SelectAsync(1, async message =>
+        {
+            await Delay(1);
+            return message.Value == 1 ? 0 : throw new FormatException();
+        }).RunWith(Sink.Ignore<int>(), World.System);
+
+        EnqueuedMessage[] sent =
+            [.. Enumerable.Range(1, 2).Select(i => World.Run(() => _office.Mesh.EnqueueAsync(_edge.Id, "n", i, TimeSpan.FromDays(1))))];
+        Pass(10);
+
+        Assert.Equal([QueueState.Handled, QueueState.Waiting], sent.Select(one => World.Run(() => _office.Mesh.Queue.GetAsync(one.MessageId)).State));
+        Assert.Single(log.Messages, line => $"{line}".Contains("in its buffers", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -103,6 +103,25 @@ public sealed class LeafTests() : MessagingSpec("peerpigeon.topology.member-leav
         Assert.Equal(2, (int)World.Run(() => leaves[2].Mesh.Dht.GetAsync(record.Key))!.Value);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void Leaf_enqueues_for_an_offline_member_that_it_has_not_used(bool byId)
+    {
+        AddServers(1);
+        TestPeer[] leaves = AddLeaves(2);
+        leaves[1].Leave();
+        Pass(600);
+
+        Fails(MeshErrors.UnknownPeer, () => Enqueue(To.Name("shop-9")));
+        Enqueue(byId ? leaves[1].Id : To.Name("shop-1"));
+        leaves[1].Start();
+        List<int> received = Serve(leaves[1], "orders");
+        Pass(60);
+
+        Assert.Equal([3], received);
+
+        void Enqueue(To to) => World.Run(() => leaves[0].Mesh.EnqueueAsync(to, "orders", 3, TimeSpan.FromHours(1)));
+    }
+
     [Fact]
     public void Subscriber_on_a_congested_line_keeps_its_links_and_gets_every_message()
     {

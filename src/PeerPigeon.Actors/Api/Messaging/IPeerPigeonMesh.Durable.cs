@@ -69,4 +69,10 @@ public sealed record EnqueuedMessage(string MessageId, PeerId To, DateTimeOffset
 
     /// <summary>The addressees of <see cref="IPeerPigeonMesh.EnqueueAllAsync"/>; otherwise empty.</summary>
     public IReadOnlyList<PeerId> Addressees { get; init; } = [];
+
+    /// <summary>
+    /// Whether the selection of <see cref="IPeerPigeonMesh.EnqueueAllAsync"/> may have further members, which get nothing. That is so if the
+    /// sender had no link, for example, and could not know who has joined. Compare <see cref="Addressees"/> with the members later.
+    /// </summary>
+    public bool MayLackAddressees { get; init; }
 }

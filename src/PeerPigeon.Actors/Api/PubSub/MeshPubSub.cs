@@ -39,6 +39,10 @@ public sealed partial class MeshPubSub
     /// <summary>
     /// Emits the messages of a topic on demand. Each materialization is a subscription, which skips ahead if the stream falls too far behind.
     /// </summary>
+    /// <remarks>
+    /// Demand for the next element confirms a durable message, so process it before the first stage that buffers, such as <c>Async</c>,
+    /// <c>Grouped</c> or a parallel <c>SelectAsync</c>.
+    /// </remarks>
     public Source<TopicMessage<T>, NotUsed> Source<T>(string topic, ReceiveOptions? options = null) =>
         Akka.Streams.Dsl.Source.FromGraph(new TopicSourceStage<T>(_mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default)));
 

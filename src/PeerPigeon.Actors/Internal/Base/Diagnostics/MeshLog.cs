@@ -313,6 +313,18 @@ public static class MeshLog
     /// <remarks>The message names the remedy. `pigeon queue` lists all such senders.</remarks>
     public static readonly LogLine MessagesHeld = new(new(1717, nameof(MessagesHeld)), LogLevel.WarningLevel, "An operator is needed: {Problem}");
 
+    /// <summary>A durable message to every member was enqueued while this peer may not have known all of them.</summary>
+    /// <remarks>Compare its addressees with the members, and enqueue it for those that are missing.</remarks>
+    public static readonly LogLine AddresseesUncertain = new(
+        new(1718, nameof(AddresseesUncertain)), LogLevel.WarningLevel,
+        "Durable message {MessageId} goes only to the members that this peer knows, and there may be others: {Reason}");
+
+    /// <summary>An Akka.Streams source has emitted a durable message; logged once for each stream.</summary>
+    /// <remarks>Process it before the first buffer, or receive it with a handler and turn off <c>AcceptDurable</c> for the source.</remarks>
+    public static readonly LogLine SourceConfirmsOnDemand = new(
+        new(1719, nameof(SourceConfirmsOnDemand)), LogLevel.WarningLevel,
+        "A stream takes durable messages of '{Topic}', and confirms each by demanding the next, so it loses those in its buffers if it fails");
+
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>
     public static readonly LogLine MediatorCommandFailed = new(
@@ -407,6 +419,7 @@ public static class MeshLog
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
+        AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson, FieldNotSent,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange,

@@ -9,7 +9,7 @@ internal static class ServiceNames
     public const string Remoting = "akka.remote";
 
     /// <summary>The topics of the requests that every member answers without announcing them. No service can have their names.</summary>
-    public const string Ping = Prefix + "/ping", Administration = Prefix + "/admin";
+    public const string Ping = Prefix + "/ping", Administration = Prefix + "/admin", Address = Prefix + "/address";
 
     private const string Prefix = "$service.";
     private const int MaxLength = 64;
@@ -24,7 +24,7 @@ internal static class ServiceNames
     /// <exception cref="MeshException">It is not a service name.</exception>
     public static string Check(string service) => Validate(service) is { } error ? throw new MeshException(MeshErrors.BadTopic, error) : service;
 
-    public static bool IsBuiltIn(string? topic) => topic is Ping or Administration;
+    public static bool IsBuiltIn(string? topic) => topic is Ping or Administration or Address;
 
     public static string TopicOf(string service) => Prefix + service;
 

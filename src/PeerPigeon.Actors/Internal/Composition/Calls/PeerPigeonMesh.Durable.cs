@@ -1,3 +1,4 @@
+using System.Text;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
@@ -5,6 +6,8 @@ namespace PeerPigeon.Actors;
 
 public sealed partial class PeerPigeonMesh
 {
+    private const int MaxAskedServers = 2;
+
     IMeshQueue IPeerPigeonMesh.Queue => field ??= new QueueCalls(_calls, _view);
 
     internal QueueView QueueView => _view.Queue;
@@ -50,7 +53,16 @@ public sealed partial class PeerPigeonMesh
             NetworkName home = options.Network ?? OriginalNetworkName;
             if (isForAll)
                 await LearnSelectionAsync(to, cancellationToken);
-            return await AskQueuesAsync<EnqueuedMessage>(command, cancellationToken, home);
+            try
+            {
+                return await AskQueuesAsync<EnqueuedMessage>(command, cancellationToken, home);
+            }
+            catch (MeshException error) when (error.Code == MeshErrors.UnknownPeer && to.IsSingle)
+            {
+                if (!await TryFetchKeyAsync(to, home, cancellationToken))
+                    throw;
+                return await AskQueuesAsync<EnqueuedMessage>(command, cancellationToken, home);
+            }
         }
         catch (Exception error)
         {
@@ -61,6 +73,30 @@ public sealed partial class PeerPigeonMesh
         {
             operation.End();
         }
+    }
+
+    // A leaf has not seen most members, but its servers remember them while they are offline.
+    private async Task<bool> TryFetchKeyAsync(To member, NetworkName home, CancellationToken cancellationToken)
+    {
+        if (_view.Status.NodeType != NodeType.Leaf || _view.Managed is not null || home != OriginalNetworkName)
+            return false;
+        byte[] query = Encoding.UTF8.GetBytes(member.MemberName ?? member.MemberId!.Value.ToLowerCase().ToString());
+        foreach (PeerIdentity server in _view.Overlay.LinksOf(home).Entries.Keys.Take(MaxAskedServers))
+        {
+            try
+            {
+                MessagingProtocol.Answer answer = await _messaging.AskBuiltInAsync(server.Id, ServiceNames.Address, query, new(), cancellationToken);
+                MeshProtocol.UseStorage add = new(new AddressBook.AddKey(member, Encoding.UTF8.GetString(answer.Body.Span))) { Network = home };
+                if (!answer.Body.IsEmpty && await _calls.AskAsync<bool>(add, cancellationToken))
+                    return true;
+            }
+            catch (MeshException)
+            {
+                // The next server may know the member. Otherwise the caller reports that it is unknown.
+            }
+        }
+
+        return false;
     }
 
     // A leaf knows only the members that it has asked for.

@@ -48,6 +48,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _remote = new(_messaging, view);
         Roster = new(view, _calls, _remote);
         view.Messaging.Administration = view.Managed is null ? null : new AdministrationHandler(this, view);
+        view.Messaging.Addresses = view.Managed is null ? new AddressHandler(_calls, view) : null;
         view.StatusChanged += change => StatusChanged.Raise(this, change);
         view.MessageReceived += message => MessageReceived.Raise(this, message);
         view.BinaryReceived += binary => BinaryReceived.Raise(this, binary);

@@ -16,6 +16,7 @@ internal sealed class TopicSourceStage<T>(IAsyncEnumerable<TopicMessage<T>> mess
         private readonly IAsyncEnumerable<TopicMessage<T>> _messages;
         private readonly Action<TopicMessage<T>?> _onRead;
         private IAsyncEnumerator<TopicMessage<T>>? _reader;
+        private bool _hasWarned;
 
         public Logic(SourceShape<TopicMessage<T>> shape, IAsyncEnumerable<TopicMessage<T>> messages) : base(shape)
         {
@@ -25,7 +26,7 @@ internal sealed class TopicSourceStage<T>(IAsyncEnumerable<TopicMessage<T>> mess
                 if (message is null)
                     CompleteStage();
                 else
-                    Push(shape.Outlet, message);
+                    Emit(shape.Outlet, message);
             });
             SetHandler(shape.Outlet, this);
         }
@@ -36,6 +37,18 @@ internal sealed class TopicSourceStage<T>(IAsyncEnumerable<TopicMessage<T>> mess
 
         // Disposal also ends a pending read.
         public override void PostStop() => _ = _reader?.DisposeAsync().AsTask();
+
+        // A stage cannot see what happens downstream: a buffer's demand looks the same as that of a stage that has finished its work.
+        private void Emit(Outlet<TopicMessage<T>> outlet, TopicMessage<T> message)
+        {
+            if (!_hasWarned && message.Handle.Delivery is { } durable)
+            {
+                _hasWarned = true;
+                MeshLog.SourceConfirmsOnDemand.To(durable.Context.Log, message.Topic);
+            }
+
+            Push(outlet, message);
+        }
 
         private async Task ReadAsync(IAsyncEnumerator<TopicMessage<T>> reader) => _onRead(await reader.MoveNextAsync() ? reader.Current : null);
     }

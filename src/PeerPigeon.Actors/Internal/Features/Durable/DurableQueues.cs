@@ -119,6 +119,10 @@ internal sealed class DurableQueues
 
         if (command is GetPinnedId pin)
             reply(new PinnedId(_isStarted && _context.Mesh.HasState ? _addresses.FindPin(pin.Name) : null));
+        else if (command is AddressBook.GetKey query)
+            reply(_isStarted && _context.Mesh.HasState ? _addresses.FindKey(query.NameOrId) : "");
+        else if (command is AddressBook.AddKey added)
+            reply(_addresses.Introduce(added.Member, added.Key));
         else if (command is GetReceipt or ListQueue or GetMessage or GetContent or GetQueueUsage)
             ReplyWhenStored(Read(command), reply);
         else

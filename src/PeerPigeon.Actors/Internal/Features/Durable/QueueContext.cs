@@ -87,8 +87,8 @@ internal sealed class QueueContext
 
     /// <summary>When an own message expires on the wall clock.</summary>
     /// <remarks>A step beyond the longest lifetime, as when a dead clock is corrected, is not time that the message has waited.</remarks>
-    public long ExpiryOf(DurableId id) =>
-        ClockStep is > DurableId.MaxRetention and var step && id.Expires <= Steady + DurableId.MaxRetention ? id.Expires + step : id.Expires;
+    public long ExpiryOf(long expires) =>
+        ClockStep is > DurableId.MaxRetention and var step && expires <= Steady + DurableId.MaxRetention ? expires + step : expires;
 
     /// <summary>Extends a stored deadline to the author's expiry, because the run that stored it may have had a clock that was behind.</summary>
     public long Reload(long deadline, long expires) => expires <= Now + DurableId.MaxRetention ? Math.Max(deadline, expires) : deadline;

@@ -62,6 +62,7 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     }
 
     public RequestHandler? FindHandler(string topic) => topic == ServiceNames.Administration ? view.Administration
+        : topic == ServiceNames.Address ? (network.IsFallback ? null : view.Addresses)
         : _handlers.Match(topic) is [var first, ..] ? first : null;
 
     private static void NotifyClients(IEnumerable<ServerSession> sessions)

@@ -18,4 +18,7 @@ internal sealed class MessagingView(OverlayView overlay)
 
     /// <summary>Runs an admin's requests; null unless the network is managed.</summary>
     public RequestHandler? Administration { get; set; }
+
+    /// <summary>Gives leaves the ids and keys of offline members; null in a managed network, whose roster has them.</summary>
+    public RequestHandler? Addresses { get; set; }
 }

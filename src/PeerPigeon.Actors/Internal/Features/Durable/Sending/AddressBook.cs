@@ -101,7 +101,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
         Address found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null) ?? throw new MeshException(
             MeshErrors.UnknownPeer,
             $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or "
-            + (Mesh.Settings.NodeType == NodeType.Leaf ? "address it once from this leaf while it is online" : "run both at the same time once"));
+            + (Mesh.Settings.NodeType == NodeType.Leaf ? "let it run once together with a server of this leaf" : "run both at the same time once"));
         if (!found.HasState)
             throw NoState($"the {to}");
         if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)
@@ -169,6 +169,23 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     public (PeerId Id, string Key)? FindPinned(string name) => Find(name) is { } known && known.Id == known.Pinned ? (known.Id, known.Key) : null;
 
     public PeerId? FindLastSeen(string name) => Find(name)?.Id;
+
+    /// <summary>The public key of a member, for a leaf; empty if it is unknown, or if the name has changed its id.</summary>
+    public string FindKey(string nameOrId) =>
+        (Find(nameOrId) ?? (PeerId.TryParse(nameOrId, out PeerId id) ? FindById(id) : null)) is { HasState: true, IsV030: false } known
+        && known.Id == known.Pinned ? known.Key : "";
+
+    /// <summary>Pins a name to the key that a server remembers for it, unless this peer has seen the name itself.</summary>
+    /// <returns>False if the key is invalid, or not that of the id.</returns>
+    public bool Introduce(To to, string key)
+    {
+        if (!Mesh.Ports.Verifier.TryGetId(key, out PeerId id) || to.MemberId?.SameBytes(id) == false)
+            return false;
+        id = id.ToLowerCase();
+        if ((to.MemberName ?? id.ToString()) is var name && Find(name) is null)
+            Save(name, new(id, key, HasState: true, id, IsV030: false));
+        return true;
+    }
 
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
@@ -268,6 +285,12 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
         return addresses;
     }
+
+    /// <summary>Answered with the result of <see cref="FindKey"/>.</summary>
+    public sealed record GetKey(string NameOrId) : StorageProtocol.IQueueCommand;
+
+    /// <summary>Answered with the result of <see cref="Introduce"/>.</summary>
+    public sealed record AddKey(To Member, string Key) : StorageProtocol.IQueueCommand;
 
     /// <summary>The member that was last seen with a name, and the id that the name is expected to have.</summary>
     private sealed record Address(PeerId Id, string Key, bool HasState, PeerId Pinned, bool IsV030)

@@ -170,6 +170,7 @@ internal sealed class DurableOutbox
             message.Terms = content.Terms | (message.Terms & (DeliveryTerms.ById | DeliveryTerms.ByName));
             (message.To, message.PublicKey, message.Size) = (addressee.To, addressee.Key, bodyBytes + QueueQuota.Overhead);
             (message.EnqueuedAt, message.FinishedAt, message.NotBefore, message.IsSuspended) = (_context.Now, 0, default, false);
+            message.Extension = 0;
         });
         SendWhenStored(message, isOld: false);
     }
@@ -350,11 +351,11 @@ internal sealed class DurableOutbox
     }
 
     private static EnqueuedMessage Describe(OutgoingMessage message) =>
-        new(message.MessageId.ToString(), message.To.MemberId ?? default, message.Id.ExpiresAt);
+        new(message.MessageId.ToString(), message.To.MemberId ?? default, message.ExpiresAt);
 
     // No member keeps a copy for longer than the longest lifetime, unless this peer offers it again.
     private long CopiesEndAt(OutgoingMessage message) =>
-        message.Id.Expires == DurableId.Never ? _context.Now + DurableId.MaxRetention : _context.ExpiryOf(message.Id);
+        message.Id.Expires == DurableId.Never ? _context.Now + DurableId.MaxRetention : _context.ExpiryOf(message.Expires);
 
     private OutgoingMessage Adopted(PeerId to, DurableId id, string topic)
     {

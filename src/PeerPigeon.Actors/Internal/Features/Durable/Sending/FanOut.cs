@@ -42,6 +42,11 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
 
     public long EnqueuedAt { get; init; }
 
+    /// <inheritdoc cref="EnqueuedMessage.MayLackAddressees" />
+    public bool MayLackAddressees { get; set; }
+
+    public DateTimeOffset ExpiresAt => Parts.Select(part => part.ExpiresAt).Append(id.ExpiresAt).Max();
+
     /// <summary>When a part last got an outcome.</summary>
     public long FinishedAt { get; set; }
 
@@ -72,6 +77,7 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
         };
         for (var state = 0; state < Precedence.Length; state++)
             fanOut._forgotten[state] = fields.ReadCount();
+        fanOut.MayLackAddressees = !fields.Remaining.IsEmpty && fields.ReadFlag();
         return fields.HasFailed ? null : fanOut;
     }
 
@@ -104,5 +110,6 @@ internal sealed class FanOut(long row, DurableId id, To to, string topic) : IJou
         output.WriteNumber(FinishedAt);
         foreach (int count in _forgotten)
             output.WriteNumber(count);
+        output.WriteFlag(MayLackAddressees);
     }
 }

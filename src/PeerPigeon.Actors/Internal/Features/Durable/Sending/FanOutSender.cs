@@ -16,7 +16,10 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
 
     public void Enqueue(Enqueue call, Action<object> reply, TimeSpan waited = default)
     {
-        if (waited < MembersTimeout && AreMembersArriving)
+        // The first link after a start brings the roster up to date.
+        bool awaitsRoster = !context.Members.HasLinks && !context.Endpoints.IsStopping
+            && (waited > TimeSpan.Zero || context.Managed is { MayBeOutdated: true });
+        if (waited < MembersTimeout && (AreMembersArriving || awaitsRoster))
         {
             context.Clock.Once(reply, MembersPoll, () => Enqueue(call, reply, waited + MembersPoll));
             return;
@@ -48,9 +51,11 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         (PeerId Id, string Key)[] allowed = [.. found.Where(member => MayReceive(member.Id, topic)).Select(outbox.Successions.Redirect)];
         if (allowed.Length == 0)
             throw context.Managed!.Access.DenyAddressee(found[0].Id, topic)!;
+        string? doubt = FindDoubt(call.To);
         FanOut fanOut = new(context.Journal.NewRow(), outbox.NextId(To.Any, call.Lifetime), call.To.AsWorkQueue(), topic)
         {
             From = context.Self, Addressees = [.. allowed.Select(member => member.Id)], KeyHash = keyHash, EnqueuedAt = context.Now,
+            MayLackAddressees = doubt is not null,
         };
         MessageContent content = outbox.ContentOf(fanOut.Id, call);
         byte[] body = Seal(fanOut, content);
@@ -78,9 +83,28 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         Table.Add(fanOut);
         context.Journal.AfterCommit(() =>
         {
-            if (refusal is null)
-                context.Clock.Next(() => reply(Describe(fanOut)));
+            if (refusal is not null)
+                return;
+            if (doubt is not null)
+                MeshLog.AddresseesUncertain.To(context.Log, fanOut.Id, doubt);
+            context.Clock.Next(() => reply(Describe(fanOut)));
         });
+    }
+
+    /// <summary>Why the selection may have members that this peer does not know; null if there is no sign of that.</summary>
+    private string? FindDoubt(To to)
+    {
+        if (to.IsSingle)
+            return null;
+        if (!context.Members.HasLinks)
+            return "it has no link, so it cannot know who has joined";
+        if (context.Managed is null && context.Members.IsLeaf)
+            return "a leaf does not know all offline members";
+        if (context.Managed?.Roster is not { } roster)
+            return AreMembersArriving ? "its member list is still arriving" : null;
+        bool hasUnknownTags = to.ToSelector().Tag is not null && roster.Members.Any(member =>
+            !context.Members.IsPresent(member.Id) && !context.Mesh.Ports.Members.In(context.Network).ContainsKey(member.Id));
+        return hasUnknownTags ? "it has never seen the tags of some members, so select them by role" : null;
     }
 
     private bool MayReceive(PeerId member, string topic) =>
@@ -88,10 +112,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         ?? context.Managed?.Access.Allows(member, Permission.Subscribe, topic) ?? true;
 
     private static EnqueuedMessage Describe(FanOut fanOut) =>
-        new(fanOut.Id.ToString(), default, fanOut.Parts.Select(part => part.Id).Append(fanOut.Id).Max(id => id.ExpiresAt))
-        {
-            Addressees = fanOut.Addressees,
-        };
+        new(fanOut.Id.ToString(), default, fanOut.ExpiresAt) { Addressees = fanOut.Addressees, MayLackAddressees = fanOut.MayLackAddressees };
 
     // The parts share their content, so it can change only while none of them is waiting or dead.
     private void Repeat(FanOut earlier, Enqueue call, Action<object> reply)

@@ -5,6 +5,9 @@ namespace PeerPigeon.Actors;
 /// <summary>Fills the outbox with the rows of earlier runs.</summary>
 internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
 {
+    // No sender is switched off for so long, whereas a dead clock usually starts at an earlier date.
+    private const long MaxDowntime = 5 * 365 * TimeSpan.MillisecondsPerDay;
+
     private readonly List<OutgoingMessage> _messages = [];
     private readonly Dictionary<long, FanOut> _fanOuts = [];
     private readonly HashSet<UInt128> _keptKeys = [];
@@ -22,7 +25,7 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
 
         // A part whose fan-out is lost becomes a message with a damaged body.
         (message.Parent, message.After) = (_fanOuts.GetValueOrDefault(parentRow), after);
-        if (kind == RowKind.FanOutPart && message.Parent is null)
+        if (TryExtend(message) || (kind == RowKind.FanOutPart && message.Parent is null))
             context.Journal.Save(message);
         if (kind == RowKind.FanOutPart || !TrySpill(message))
             _messages.Add(message);
@@ -62,6 +65,18 @@ internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)
         _fanOuts.Clear();
         _messages.Clear();
         _messages.TrimExcess();
+    }
+
+    // The age of a message that was enqueued with a dead clock is unknown, so its lifetime starts again, once. Sequence numbers never decrease,
+    // so one that is far ahead of the time of enqueueing shows that the clock had been reset.
+    private bool TryExtend(OutgoingMessage message)
+    {
+        long age = context.Now - message.EnqueuedAt;
+        bool hadDeadClock = age > MaxDowntime || (age > DurableId.MaxRetention && message.Id.Sequence - message.EnqueuedAt > DurableId.MaxRetention);
+        if (!hadDeadClock || message is not { State: QueueState.Waiting, Extension: 0 } || message.Expires == DurableId.Never)
+            return false;
+        message.Extension = age;
+        return true;
     }
 
     // Some messages stay in memory until all rows have been read: retried and adopted ones, whose order differs from that of their rows, and

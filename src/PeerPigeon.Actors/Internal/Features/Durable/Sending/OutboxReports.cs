@@ -145,7 +145,7 @@ internal sealed class OutboxReports
         ParentId = message.Parent?.Id.ToString(),
         Copies = message.Item is { } item ? _forwarder.CopiesOf(item) : 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(message.EnqueuedAt),
-        ExpiresAt = message.Id.ExpiresAt,
+        ExpiresAt = message.ExpiresAt,
         FinishedAt = message.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(message.FinishedAt),
     };
 
@@ -157,7 +157,7 @@ internal sealed class OutboxReports
         Bytes = fanOut.Size,
         HasContent = fanOut.Users.All > 0,
         EnqueuedAt = DateTimeOffset.FromUnixTimeMilliseconds(fanOut.EnqueuedAt),
-        ExpiresAt = fanOut.Parts.Select(part => part.Id).Append(fanOut.Id).Max(id => id.ExpiresAt),
+        ExpiresAt = fanOut.ExpiresAt,
         FinishedAt = fanOut.State == QueueState.Waiting ? null : DateTimeOffset.FromUnixTimeMilliseconds(fanOut.FinishedAt),
     };
 
@@ -204,7 +204,7 @@ internal sealed class OutboxReports
         {
             { State: QueueState.Expired } => new(
                 MeshErrors.Expired,
-                $"{receiver} did not confirm the message before its expiry{(message is null ? "" : $" at {message.Id.ExpiresAt:u}")}; "
+                $"{receiver} did not confirm the message before its expiry{(message is null ? "" : $" at {message.ExpiresAt:u}")}; "
                 + "check that it runs, handles the topic and has a correct clock, and then retry the message"),
             { State: QueueState.Cancelled } => new(MeshErrors.Cancelled, "this peer has cancelled the message"),
             { State: QueueState.Dead, Reason: DurableOutbox.AddresseeRemoved } => new(

@@ -146,12 +146,12 @@ internal sealed class OutboxWindow(
     }
 
     private void SetExpiry(OutgoingMessage message, long earliest) =>
-        message.SetTimer(context.Deadlines.Add(Math.Max(message.Id.Expires, earliest), () => OnDue(message)));
+        message.SetTimer(context.Deadlines.Add(Math.Max(message.Expires, earliest), () => OnDue(message)));
 
     private void OnDue(OutgoingMessage message)
     {
-        long expires = context.ExpiryOf(message.Id);
-        if (expires == message.Id.Expires || expires <= context.Now)
+        long expires = context.ExpiryOf(message.Expires);
+        if (expires == message.Expires || expires <= context.Now)
         {
             expire(message);
         }
@@ -163,7 +163,7 @@ internal sealed class OutboxWindow(
         }
         else
         {
-            message.SetTimer(context.SteadyDeadlines.Add(message.Id.Expires, () => expire(message)));
+            message.SetTimer(context.SteadyDeadlines.Add(message.Expires, () => expire(message)));
         }
     }
 
@@ -181,7 +181,7 @@ internal sealed class OutboxWindow(
     {
         bool isPinned = IsPinned(message);
         _graceEnd = isOld ? context.Now + ReceiptGrace : _graceEnd;
-        long expires = isPinned ? DurableId.Never : Math.Max(message.Id.Expires, isOld ? _graceEnd : 0);
+        long expires = isPinned ? DurableId.Never : Math.Max(message.Expires, isOld ? _graceEnd : 0);
         lane.Tail.Add(message.Position, expires, message.Terms.HasFlag(DeliveryTerms.Strict), isPinned ? 0 : message.KeyHash);
         if (lane.Tail.Count == 1)
             _spilled.Add(lane);
@@ -254,7 +254,7 @@ internal sealed class OutboxWindow(
         if (message.IsWork)
             return null;
         QueueItem item = message.Parent is null
-            ? new QueueItem(message.Key, message.Row, message.Id.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
+            ? new QueueItem(message.Key, message.Row, message.Expires, message.Size) { IsOld = isOld, AddresseeKey = message.PublicKey }
             : new PartItem(message, open) { IsOld = isOld, AddresseeKey = message.PublicKey };
         (item.Topic, item.Terms, item.IsSpilled) = (message.Topic, message.Terms, message.IsSpilled);
         return item;
@@ -279,7 +279,7 @@ internal sealed class OutboxWindow(
     }
 
     private sealed class PartItem(OutgoingMessage part, Func<OutgoingMessage, MessageContent?> open)
-        : QueueItem(part.Key, part.Row, part.Id.Expires, part.Parent!.Size)
+        : QueueItem(part.Key, part.Row, part.Expires, part.Parent!.Size)
     {
         // Each sealing has a new salt, so the signature of an earlier one does not fit.
         public override byte[]? ReadBody(QueueContext context)

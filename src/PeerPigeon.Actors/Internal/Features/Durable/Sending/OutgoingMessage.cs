@@ -93,6 +93,14 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
     /// <summary>The milliseconds for which it was allowed to wait.</summary>
     public long Lifetime => Id.Expires == DurableId.Never ? DurableId.Never : Math.Max(Id.Expires - EnqueuedAt, 1);
 
+    /// <summary>The milliseconds that were added to its expiry, because it was enqueued with a dead clock.</summary>
+    public long Extension { get; set; }
+
+    /// <summary>When it expires. See also <see cref="QueueContext.ExpiryOf"/>.</summary>
+    public long Expires => Id.Expires + Extension;
+
+    public DateTimeOffset ExpiresAt => Extension == 0 ? Id.ExpiresAt : DateTimeOffset.FromUnixTimeMilliseconds(Expires);
+
     /// <summary>The forwarder's item for this message; null for a work queue, and after the message has finished.</summary>
     public QueueItem? Item { get; set; }
 
@@ -124,6 +132,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
             EnqueuedAt = fields.ReadNumber(), FinishedAt = fields.ReadNumber(), MaxAttempts = fields.ReadCount(), WorkTimeout = fields.ReadTime(),
             NotBefore = RetryTime.Read(ref fields), Worker = fields.ReadFlag() ? fields.ReadPeer() : null, IsSuspended = fields.ReadFlag(),
             Outcome = Outcome.Read(ref fields), Terms = fields.Remaining.IsEmpty ? DeliveryTerms.Unknown : (DeliveryTerms)fields.ReadCount(),
+            Extension = fields.Remaining.IsEmpty ? 0 : fields.ReadNumber(DurableId.Never),
         };
         return fields.HasFailed ? null : message;
     }
@@ -179,5 +188,7 @@ internal sealed class OutgoingMessage(long row, DurableId messageId, To to, stri
         output.WriteFlag(IsSuspended);
         Outcome.Write(output);
         output.WriteNumber((long)Terms);
+        if (Extension > 0)
+            output.WriteNumber(Extension);
     }
 }

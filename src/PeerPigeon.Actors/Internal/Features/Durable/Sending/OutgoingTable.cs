@@ -142,10 +142,6 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         bool FreesRoom(OutgoingMessage old) =>
             ((IJournaled?)old.Parent ?? old) != revived && old.Parent is not { Users.Pinned: > 0 } && !MayBeFresh(old);
 
-        // It has expired by a clock that was set forward in this run, or that has been set back since.
-        bool MayBeFresh(OutgoingMessage old) =>
-            old.State == QueueState.Expired && old.Id.Expires > Math.Min(context.Now, context.Steady + QueueContext.MaxClockStep);
-
         MeshException NoRoom(QueueQuota quota) => new(
             MeshErrors.StoreFull,
             $"there is no room for a durable message of {size} bytes: {quota.Explain(context.Self, to, size)}; "
@@ -193,6 +189,19 @@ internal sealed class OutgoingTable(QueueContext context, Func<To, string> descr
         Array.ForEach([.. fanOut.Parts], Delete);
         fanOut.Timer?.Cancel();
         context.Journal.Delete(fanOut.Row, hasBody: true);
+    }
+
+    /// <summary>Whether a message may have expired only because the clock is, or was, ahead.</summary>
+    private bool MayBeFresh(OutgoingMessage message)
+    {
+        if (message.State != QueueState.Expired)
+            return false;
+
+        // After a start, a clock that is ahead looks like downtime. A message whose expiry was skipped may have had all of its lifetime left.
+        bool wasSkipped = message.FinishedAt > message.Expires + QueueContext.MaxClockStep;
+        long surelyOverAt = wasSkipped ? message.FinishedAt + message.Lifetime : message.Expires;
+        return surelyOverAt > Math.Min(context.Now, context.Steady + QueueContext.MaxClockStep)
+            || (context.Journal.IsOld(message.Row) && message.Expires > context.Confirmed.Now);
     }
 
     private void DeleteAt(OutgoingMessage message, long? at) =>

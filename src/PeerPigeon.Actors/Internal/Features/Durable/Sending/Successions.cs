@@ -156,7 +156,7 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
     // The operator may have purged or retried a dead letter meanwhile.
     private bool TryMove(OutgoingMessage message, Move move) =>
         Table.Find(message.MessageId) == message && message.To.MemberId == move.From.Id
-        && (message.State == QueueState.Waiting ? move.From.Id != move.To.Id : message.State == QueueState.Dead && message.Id.Expires > context.Now)
+        && (message.State == QueueState.Waiting ? move.From.Id != move.To.Id : message.State == QueueState.Dead && message.Expires > context.Now)
         && (!message.Terms.HasFlag(DeliveryTerms.ById) || move.From.Id == move.To.Id)
         && context.Managed?.Access.Allows(move.To.Id, Permission.Subscribe, message.Topic) != false
         && outbox.TryReaddress(message, move.To);

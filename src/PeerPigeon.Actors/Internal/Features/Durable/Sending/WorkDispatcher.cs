@@ -242,7 +242,7 @@ internal sealed class WorkDispatcher
     {
         if ((_workers.GetValueOrDefault(worker)?.PublicKey ?? _context.Mesh.Ports.PeerKeys.Identity.Find(worker)) is not { } key)
             return;
-        long timeLeft = Math.Min(_context.ExpiryOf(message.Id) - _context.Now, CancellationLifetime);
+        long timeLeft = Math.Min(_context.ExpiryOf(message.Expires) - _context.Now, CancellationLifetime);
         _held.AddNotice(message.Key with { To = worker, Kind = ItemKind.Cancellation }, key, [], _context.Steady + timeLeft);
     }
 
@@ -381,7 +381,7 @@ internal sealed class WorkDispatcher
     private void Assign(WorkQueue queue, OutgoingMessage message, WorkerSlots slots)
     {
         MessageContent? content = _outbox.Open(message);
-        (Worker worker, long timeLeft) = (slots.Worker, _context.ExpiryOf(message.Id) - _context.Now);
+        (Worker worker, long timeLeft) = (slots.Worker, _context.ExpiryOf(message.Expires) - _context.Now);
         queue.RemoveReady(message);
         if (content is null || HasReachedLimit(message))
             _outbox.Finish(message, content is null ? DurableOutbox.DamagedOwnCopy : message.Outcome with { State = QueueState.Dead });

@@ -53,5 +53,5 @@ internal class QueueItem(ItemKey key, long row, long deadline, int size)
     /// <exception cref="IOException">The disk cannot be read at the moment.</exception>
     public virtual byte[]? ReadBody(QueueContext context) => Body ?? context.Journal.ReadBody(Row);
 
-    public virtual long TimeLeft(QueueContext context) => context.ExpiryOf(key.Id) - context.Now;
+    public virtual long TimeLeft(QueueContext context) => context.ExpiryOf(Deadline) - context.Now;
 }
