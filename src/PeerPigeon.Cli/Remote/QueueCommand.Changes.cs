@@ -145,6 +145,12 @@ internal static partial class QueueCommand
             env.Out.WriteLine(NodeJson.Text(sent["messageId"]));
             if (NodeJson.Flag(sent["duplicate"]))
                 env.Error.WriteLine("pigeon queue add: this is an earlier message with the same --dedup-key; nothing was enqueued");
+            if (NodeJson.Flag(sent["mayLackAddressees"]))
+            {
+                env.Error.WriteLine(
+                    "pigeon queue add: warning: the message goes only to the members that the peer knows, and there may be others; "
+                    + "its log has the reason");
+            }
         }
 
         if (parsed.GetValue(Wait) is not null)

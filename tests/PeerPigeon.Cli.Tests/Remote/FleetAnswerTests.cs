@@ -38,7 +38,8 @@ public sealed class FleetAnswerTests : IAsyncLifetime
     public async Task Older_node_never_acts_on_itself_for_another_member()
     {
         foreach (string line in (string[])["queue retry --all --member shop", "queue retry --all --role shop", "queue --member shop retry --all",
-            "status --member shop", "ping shop", "hubs", "servers set office", "ask work 1 --all --require-all"])
+            "store clear-losses --member shop", "status --member shop", "ping shop", "hubs", "servers set office",
+            "ask work 1 --all --require-all"])
         {
             Assert.Empty(await RunAsync(1, line));
             Assert.Contains("runs an older version", _error, StringComparison.Ordinal);
@@ -51,6 +52,18 @@ public sealed class FleetAnswerTests : IAsyncLifetime
         Assert.StartsWith("edge ", (await RunAsync(0, "members"))[1], StringComparison.Ordinal);
         Assert.Equal(["edge (bbbbbbbb)  7"], await RunAsync(0, "ask work 1 --all"));
         Assert.Equal(["1 message retried"], await RunAsync(0, "queue retry --role shop"));
+    }
+
+    [Theory]
+    [InlineData("""{"messageId":"1","mayLackAddressees":true}""", true)]
+    [InlineData("""{"messageId":"1"}""", false)]
+    public async Task Message_to_all_warns_if_members_may_be_missing(string answer, bool warns)
+    {
+        _answers["/api/enqueue/all"] = answer;
+
+        Assert.Equal(["1"], await RunAsync(0, "queue add work 1 --to-all"));
+
+        Assert.Equal(warns, _error.Contains("there may be others", StringComparison.Ordinal));
     }
 
     [Fact]
