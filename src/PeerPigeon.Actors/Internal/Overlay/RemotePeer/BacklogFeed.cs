@@ -18,7 +18,7 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
 
     private readonly Queue<(DateTimeOffset At, long Sent)> _samples = [];
     private DateTimeOffset _reportedAt;
-    private bool _isFetching;
+    private bool _isFetching, _hasReportedSinceFetch;
 
     /// <summary>Whether the router keeps broadcasts back.</summary>
     public bool IsBlocked { get; private set; }
@@ -32,7 +32,7 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
             return;
         if (!IsBlocked)
             _samples.Clear();
-        (IsBlocked, _reportedAt) = (true, now);
+        (IsBlocked, _hasReportedSinceFetch, _reportedAt) = (true, true, now);
         _samples.Enqueue((now, sent));
         (DateTimeOffset since, long before) = _samples.Count > RateSeconds ? _samples.Dequeue() : _samples.Peek();
         long? rate = _samples.Count >= RateSeconds ? (long)((sent - before) / (now - since).TotalSeconds) : null;
@@ -47,13 +47,17 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
         long batch = Math.Max(MinBatchBytes, window);
         if (!IsBlocked || _isFetching || queued > batch)
             return;
-        _isFetching = true;
+        (_isFetching, _hasReportedSinceFetch) = (true, false);
         router.Tell(new FetchBacklog(peer, batch));
     }
 
     /// <summary>The batch has arrived.</summary>
-    /// <param name="isBlocked">Whether the router still keeps broadcasts back.</param>
-    public void OnFetched(bool isBlocked) => (_isFetching, IsBlocked) = (false, IsBlocked && isBlocked);
+    /// <remarks>
+    /// A report that was sent after the request reaches the router after this answer has left, and makes it queue broadcasts again. The link must
+    /// then keep fetching, or they would never be sent.
+    /// </remarks>
+    /// <param name="isBlocked">Whether the router still kept broadcasts back when it answered.</param>
+    public void OnFetched(bool isBlocked) => (_isFetching, IsBlocked) = (false, IsBlocked && (isBlocked || _hasReportedSinceFetch));
 
     public void Reset() => _isFetching = IsBlocked = false;
 }
