@@ -4,6 +4,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
@@ -16,6 +17,7 @@ public sealed class RegistrationOrderTests : IDisposable
     private static readonly string[][] Setups =
     [
         ["AddPeerPigeon(options)"], ["AddAkka"], ["AddPeerPigeon()", "AddAkka"], ["AddPeerPigeon()", "Akka.Hosting's AddAkka"],
+        ["AddPeerPigeon()", "Akka.Hosting's AddAkka<T>"],
     ];
 
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-order-");
@@ -34,6 +36,7 @@ public sealed class RegistrationOrderTests : IDisposable
     [Theory]
     [InlineData("AddHostedService", "AddMeshHandler", "AddPeerPigeon(options)")]
     [InlineData("AddHostedService", "AddPeerPigeon()", "Akka.Hosting's AddAkka", "AddMeshHandler")]
+    [InlineData("AddHostedService", "AddPeerPigeon()", "Akka.Hosting's AddAkka<T>", "AddMeshHandler")]
     public Task Service_that_is_registered_first_can_await_the_mesh(params string[] order) => RunInOrderAsync(order);
 
     [Fact]
@@ -156,6 +159,7 @@ public sealed class RegistrationOrderTests : IDisposable
                 "AddPeerPigeon()" => services.AddPeerPigeon(),
                 "AddAkka" => services.AddAkka("backend", AddMesh),
                 "Akka.Hosting's AddAkka" => AkkaHostingExtensions.AddAkka(services, "backend", AddMesh),
+                "Akka.Hosting's AddAkka<T>" => AkkaHostingExtensions.AddAkka<OwnAkkaService>(services, "backend", (akka, _) => AddMesh(akka)),
                 "AddMeshHandler" => services.AddMeshHandler("work", WorkAsync),
                 _ => services.AddHostedService(provider => UseMesh(provider.GetRequiredService<IPeerPigeonMesh>())),
             };
@@ -204,4 +208,8 @@ public sealed class RegistrationOrderTests : IDisposable
     private static IEnumerable<string[]> Permutations(string[] steps) => steps.Length == 1
         ? [steps]
         : steps.SelectMany(first => Permutations([.. steps.Where(step => step != first)]).Select(rest => (string[])[first, .. rest]));
+
+    private sealed class OwnAkkaService(
+        AkkaConfigurationBuilder akka, IServiceProvider services, ILogger<AkkaHostedService> log, IHostApplicationLifetime lifetime)
+        : AkkaHostedService(akka, services, log, lifetime);
 }

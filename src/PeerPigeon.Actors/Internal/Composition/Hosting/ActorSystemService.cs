@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors;
 /// It derives from <see cref="AkkaHostedService"/> only to be registered as that type. A later call of Akka.Hosting's own <c>AddAkka</c> then
 /// finds the service present, and does not add an undecorated one.
 /// </remarks>
-/// <param name="akka">The original; null if the host has no actor system, or runs it with a service that could not be decorated.</param>
+/// <param name="akka">The original; null if the host has no actor system, or registers its service after this one.</param>
 /// <param name="sequence">Stops the meshes.</param>
 internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequence sequence)
     : AkkaHostedService(null!, null!, null!, null), IHostedLifecycleService
@@ -20,6 +20,8 @@ internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequen
     private static readonly object OriginalKey = new();
 
     private IHostedLifecycleService? Lifecycle => akka as IHostedLifecycleService;
+
+    private Action? OnStarting { get; init; }
 
     /// <summary>Takes the position of the service that <c>AddAkka</c> has registered, or the last one if it has not been called yet.</summary>
     public static void Decorate(IServiceCollection services)
@@ -39,7 +41,11 @@ internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequen
         services.Insert(services.IndexOf(builder) + 1, decorator);
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Lifecycle?.StartingAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        OnStarting?.Invoke();
+        return Lifecycle?.StartingAsync(cancellationToken) ?? Task.CompletedTask;
+    }
 
     public override Task StartAsync(CancellationToken cancellationToken) => akka?.StartAsync(cancellationToken) ?? Task.CompletedTask;
 
@@ -59,10 +65,30 @@ internal sealed class ActorSystemService(AkkaHostedService? akka, ShutdownSequen
 
     private sealed class Factory(IServiceCollection services)
     {
-        public ActorSystemService Create(IServiceProvider provider) => new(
-            services.Any(IsBuilder) && !services.Any(IsOriginal)
-                ? provider.GetKeyedService<AkkaHostedService>(OriginalKey) ?? ActivatorUtilities.CreateInstance<AkkaHostedService>(provider)
-                : null,
-            provider.GetRequiredService<ShutdownSequence>());
+        public ActorSystemService Create(IServiceProvider provider)
+        {
+            ShutdownSequence sequence = provider.GetRequiredService<ShutdownSequence>();
+            if (services.Any(IsOriginal))
+                return new(null, sequence) { OnStarting = () => DecorateInstances(provider, sequence) };
+            return new(
+                services.Any(IsBuilder)
+                    ? provider.GetKeyedService<AkkaHostedService>(OriginalKey) ?? ActivatorUtilities.CreateInstance<AkkaHostedService>(provider)
+                    : null,
+                sequence);
+        }
+
+        // Akka.Hosting's own AddAkka<T> has registered its service after the last call of Decorate. The container caches the array of hosted services
+        // if all are singletons, and the host starts and stops what that array holds, so the instance can still be decorated there.
+        private void DecorateInstances(IServiceProvider provider, ShutdownSequence sequence)
+        {
+            if (services.Any(service => service.ServiceType == typeof(IHostedService) && service.Lifetime != ServiceLifetime.Singleton)
+                || provider.GetServices<IHostedService>() is not IHostedService[] hosted)
+                return;
+            for (var i = 0; i < hosted.Length; i++)
+            {
+                if (hosted[i] is AkkaHostedService original and not ActorSystemService)
+                    hosted[i] = new ActorSystemService(original, sequence);
+            }
+        }
     }
 }
