@@ -52,16 +52,44 @@ public sealed class BridgeActorTests : IDisposable
     [Fact]
     public void Queue_is_limited_to_pending_while_the_other_network_accepts_nothing()
     {
-        IActorRef bridge = Start("pending = 2, burst = 10");
+        Start("pending = 2, burst = 10");
 
         Hear(_viewA, A, id: "1");
         Hear(_viewA, A, id: "2");
         Hear(_viewA, A, id: "3");
         Assert.Equal((2, 1L), (_meshB.Messages.Count, _counters.Of(BridgeVerdict.Busy)));
 
-        _actors.Tell(bridge, new NetworkRouterProtocol.PublishFailed(MeshErrors.OutboxExpired, "nobody there"));
+        _actors.Tell(_meshB.LastSender, new NetworkRouterProtocol.PublishFailed(MeshErrors.OutboxExpired, "nobody there"));
         Hear(_viewA, A, id: "3");
         Assert.Equal((3, 1L), (_meshB.Messages.Count, _counters.Failed));
+    }
+
+    [Fact]
+    public void Slow_network_does_not_stop_the_messages_that_come_from_it()
+    {
+        Start("pending = 1");
+        Hear(_viewA, A, id: "1");
+
+        Hear(_viewB, B, id: "2");
+
+        Assert.Equal(A, _meshA.Only<MeshProtocol.TellOn>().To);
+    }
+
+    [Theory, InlineData("burst = 1", "messages-per-second"), InlineData("pending = 1", "bridge.pending")]
+    public void Dropped_messages_are_logged_once_a_minute(string settings, string reason)
+    {
+        List<string> warnings = _actors.Warnings();
+        Start(settings);
+
+        for (var i = 0; i < 3; i++)
+            Hear(_viewA, A, id: $"{i}");
+        _actors.Time.Advance(TimeSpan.FromMinutes(1));
+        _actors.Tell(_meshB.LastSender, new NetworkRouterProtocol.PublishFailed(MeshErrors.OutboxExpired, "nobody there"));
+
+        Assert.Collection(
+            warnings,
+            first => Assert.Contains(reason, first, StringComparison.Ordinal),
+            second => Assert.Contains("nobody there", second, StringComparison.Ordinal));
     }
 
     [Fact]

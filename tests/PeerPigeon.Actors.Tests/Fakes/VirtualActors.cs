@@ -138,7 +138,11 @@ public sealed class VirtualActors : IDisposable
 
     private sealed class Listener : ReceiveActor
     {
-        public Listener(Probe probe) => ReceiveAny(probe.Messages.Add);
+        public Listener(Probe probe) => ReceiveAny(message =>
+        {
+            probe.Messages.Add(message);
+            probe.LastSender = Sender;
+        });
     }
 
     private sealed class Listener<T> : ReceiveActor
@@ -175,6 +179,8 @@ public sealed class Probe
     public IActorRef Ref { get; set; } = ActorRefs.Nobody;
 
     public List<object> Messages { get; } = [];
+
+    public IActorRef LastSender { get; set; } = ActorRefs.Nobody;
 
     public T Only<T>() => Assert.Single(Messages.OfType<T>());
 

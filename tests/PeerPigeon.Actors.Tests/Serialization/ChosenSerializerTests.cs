@@ -14,6 +14,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     private static readonly Invoice Sample = new(7, 1.10m, [new("tea", 2)], new(2027, 1, 4, 1, 30, 0, TimeSpan.FromHours(9)));
 
     [Theory, InlineData("newtonsoft", "Pin"), InlineData("web", "Password"), InlineData("custom", "Password")]
+    [InlineData("newtonsoft", "Password"), InlineData("web", "Pin"), InlineData("binary", "Password")]
     public void Ignored_member_is_sent_by_no_api(string serializer, string secret)
     {
         Start(serializer);
@@ -107,6 +108,34 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         Assert.Contains("computes Total from the private field _cents", warning, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Member_that_only_the_other_library_ignores_is_still_read_and_can_be_sent_on_purpose(string name)
+    {
+        PayloadSerializer serializer = Named(name);
+
+        Account stored = Payloads.Deserialize<Account>("""{"User":"ann","Password":"kept","Pin":"kept"}"""u8.ToArray(), serializer);
+
+        Assert.Equal("kept", name == "web" ? stored.Pin : stored.Password);
+        Assert.Equal(
+            name == "web" ? new Deliberate(null, "b", "c") : new Deliberate("a", null, "c"),
+            Payloads.Deserialize<Deliberate>(Payloads.Serialize(new Deliberate("a", "b", "c"), serializer), serializer));
+    }
+
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Property_that_would_change_is_refused_by_the_reader(string name)
+    {
+        PayloadSerializer serializer = Named(name);
+        ReadOnlyMemory<byte> json = Payloads.Serialize(new[] { new Till().Add(1250) }, serializer);
+
+        MeshException refused = Assert.Throws<MeshException>(() => Payloads.Deserialize<Till[]>(json, serializer));
+
+        Assert.Contains("Till.Total would change", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(12.5m, Payloads.Deserialize<TillTotal[]>(json, serializer)[0].Total);
+        Assert.Equal("a", Payloads.Deserialize<Till>(Payloads.Serialize(new Till { Name = "a" }, serializer), serializer).Name);
+        Assert.Equal("b", Payloads.Deserialize<Till>("""{"Name":"b"}"""u8.ToArray(), serializer).Name);
+        Assert.Equal(4, Payloads.Deserialize<Parcel>("""{"Fee":3,"Kilos":2}"""u8.ToArray(), serializer).Fee);
+    }
+
     [Fact]
     public void Value_that_would_be_written_without_its_data_is_refused() =>
         Fails(MeshErrors.BadContent, () => Payloads.Serialize(new Opaque("text"), PayloadSerializer.NewtonsoftJson));
@@ -114,6 +143,12 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     private sealed record Account(string User, [property: Stj.JsonIgnore] string? Password, [property: JsonIgnore] string? Pin);
 
     private sealed record Annotated([property: Stj.JsonPropertyName("n"), JsonProperty("n")] int Number);
+
+    private sealed record Deliberate(
+        [property: Stj.JsonIgnore, JsonProperty] string? ForNewtonsoft, [property: JsonIgnore, Stj.JsonInclude] string? ForSystemText,
+        [property: Stj.JsonIgnore(Condition = Stj.JsonIgnoreCondition.WhenWritingNull)] string? Optional);
+
+    private sealed record TillTotal(decimal Total);
 
     private sealed record Box(object AnyValue);
 
@@ -134,6 +169,24 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
             _cents += cents;
             return this;
         }
+    }
+
+    /// <summary>Restores its field through a method. The fee may differ from that of an earlier version.</summary>
+    private sealed class Parcel
+    {
+        private int _grams;
+
+        public int Kilos
+        {
+            get => ToKilos();
+            set => Weigh(value);
+        }
+
+        public int Fee => _grams / 500;
+
+        private int ToKilos() => _grams / 1000;
+
+        private void Weigh(int kilos) => _grams = kilos * 1000;
     }
 
     private sealed class Price(decimal amount)

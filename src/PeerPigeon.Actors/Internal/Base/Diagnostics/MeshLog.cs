@@ -120,6 +120,11 @@ public static class MeshLog
         new(1401, nameof(BridgeNotGranted)), LogLevel.WarningLevel,
         "The bridge between {A} and {B} lacks a grant, or one has expired; forwarding stops until it is restarted with new grants");
 
+    /// <summary>A bridge drops messages that it is meant to carry; logged once a minute.</summary>
+    /// <remarks>Raise bridge.messages-per-second, bridge.burst or bridge.pending, or check the links of the destination network.</remarks>
+    public static readonly LogLine BridgeDrops = new(
+        new(1402, nameof(BridgeDrops)), LogLevel.WarningLevel, "The bridge between {A} and {B} is dropping messages: {Reason}");
+
     /// <summary>Commits of records fail, for example because the disk is full; logged once a minute.</summary>
     /// <remarks>Check the disk and its free space.</remarks>
     public static readonly LogLine RecordsNotDurable = new(
@@ -341,10 +346,16 @@ public static class MeshLog
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
     /// <summary>A property is computed from a private field that is not sent; logged once for each type.</summary>
-    /// <remarks>The value is sent all the same. If the receiver does not need the property, mark it with JsonIgnore.</remarks>
+    /// <remarks>Reading fails if the property would change. If the receiver does not need it, mark it with JsonIgnore.</remarks>
     public static readonly LogLine FieldNotSent = new(
         new(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
         "Type {Type} computes {Property} from the private field {Field}, which is not sent, so the receiver can get another value; add a setter");
+
+    /// <summary>Members are not sent, because the JSON library that is not in use ignores them; logged once for each type.</summary>
+    /// <remarks>Versions up to 0.4.0 sent them. To keep that, add JsonProperty (Newtonsoft.Json) or JsonInclude (System.Text.Json).</remarks>
+    public static readonly LogLine MemberOmitted = new(
+        new(1743, nameof(MemberOmitted)), LogLevel.WarningLevel,
+        "Type {Type} has [JsonIgnore] on {Members} from {Other}, so that data is not sent or stored; confirm it with [JsonIgnore] from {Library}, or add another attribute of that library to send it");
 
     /// <summary>A statement was added to the roster of the managed network.</summary>
     /// <remarks>Keep these lines as the audit log. `pigeon roster` lists all statements.</remarks>
@@ -401,14 +412,14 @@ public static class MeshLog
         StateKeptInPlace, StateExposed, RecordsInUse,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
-        BridgeNotGranted, RecordsNotDurable, ShardLost,
+        BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
-        AttributeIgnored, SerializerNotJson, FieldNotSent,
+        AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted,
         RosterChanged, AccessDenied, NotAdmitted, RosterConflict, RosterNotSaved, RosterProblem, UnprovenTag, RemoteChange,
         ConnectionFailed, ExposedWithoutState,
     ];

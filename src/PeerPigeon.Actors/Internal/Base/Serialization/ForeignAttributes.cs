@@ -1,4 +1,6 @@
 using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
 
 namespace PeerPigeon.Actors;
 
@@ -11,30 +13,46 @@ internal sealed record JsonLibrary(string Name, string AttributeNamespace)
     public JsonLibrary Other => ReferenceEquals(this, Newtonsoft) ? SystemText : Newtonsoft;
 }
 
-/// <summary>Finds attributes that have no effect, because they belong to the JSON library that is not in use.</summary>
+/// <summary>Finds attributes of the JSON library that is not in use. Only <c>[JsonIgnore]</c> is obeyed, since it may guard a secret.</summary>
 internal static class ForeignAttributes
 {
-    private const string Ignore = "JsonIgnoreAttribute";
-
-    /// <summary>Describes the first such attribute of a type; null if it has none, or is annotated for both libraries.</summary>
+    /// <summary>Describes the first such attribute of a type that has no effect; null if it has none, or is annotated for both libraries.</summary>
     public static string? Find(Type type, JsonLibrary used)
     {
-        if (TypeGraph.IsOwn(type))
-            return null;
-        foreach (MemberInfo member in TypeGraph.AttributeTargets(type))
+        // The attributes do not correspond one to one, so any attribute of the used library counts as their counterpart.
+        foreach (MemberInfo member in Targets(type).Where(member => !NamesOn(member, used).Any() && !IsOmitted(member, used)))
         {
-            string[] own = NamesOn(member, used);
-            // The other attributes do not correspond one to one, so any attribute of the used library counts as their counterpart.
-            if (NamesOn(member, used.Other).FirstOrDefault(name => name == Ignore ? !own.Contains(name) : own.Length == 0) is { } foreign)
+            if (NamesOn(member, used.Other).FirstOrDefault() is { } foreign)
                 return $"[{foreign[..^nameof(Attribute).Length]}] on {member.Name}";
         }
 
         return null;
     }
 
-    private static string[] NamesOn(MemberInfo member, JsonLibrary library) =>
+    /// <summary>The names of the public members for which <see cref="IsOmitted"/> holds.</summary>
+    public static string[] FindOmitted(Type type, JsonLibrary used) =>
     [
-        .. member.CustomAttributes.Select(data => data.AttributeType).Where(type => type.Namespace == library.AttributeNamespace)
-            .Select(type => type.Name),
+        .. Targets(type).Where(member => member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true })
+            .Where(member => IsOmitted(member, used)).Select(member => member.Name),
     ];
+
+    /// <summary>Whether a type needs a warning about its attributes.</summary>
+    public static bool HasAny(Type type, JsonLibrary used) => Find(type, used) is not null || FindOmitted(type, used).Length > 0;
+
+    /// <summary>
+    /// Whether a member is not written, because the other library ignores it and no attribute of the used one asks for it. It is still read, because
+    /// earlier versions wrote it.
+    /// </summary>
+    public static bool IsOmitted(MemberInfo member, JsonLibrary used) =>
+        (used == JsonLibrary.Newtonsoft
+            ? member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting }
+                && !Attribute.IsDefined(member, typeof(DataMemberAttribute))
+            : Attribute.IsDefined(member, typeof(Newtonsoft.Json.JsonIgnoreAttribute)))
+        && !NamesOn(member, used).Any();
+
+    private static IEnumerable<MemberInfo> Targets(Type type) => TypeGraph.IsOwn(type) ? [] : TypeGraph.AttributeTargets(type);
+
+    private static IEnumerable<string> NamesOn(MemberInfo member, JsonLibrary library) =>
+        member.CustomAttributes.Select(data => data.AttributeType).Where(type => type.Namespace == library.AttributeNamespace)
+            .Select(type => type.Name);
 }

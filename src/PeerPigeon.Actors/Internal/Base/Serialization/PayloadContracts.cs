@@ -43,6 +43,8 @@ internal sealed class PayloadContracts : DefaultContractResolver
         property.ValueProvider = new Accessor(member, property.ValueProvider!);
         if (FollowsSystemTextJson && member.GetCustomAttribute<Stj.JsonIgnoreAttribute>() is { Condition: Stj.JsonIgnoreCondition.Always })
             property.Ignored = true;
+        if (ForeignAttributes.IsOmitted(member, JsonLibrary.Newtonsoft))
+            property.ShouldSerialize ??= static _ => false;
         return property;
     }
 
@@ -91,8 +93,22 @@ internal sealed class PayloadContracts : DefaultContractResolver
         if (LossyValues.IsTrimmedTuple(type, contract.Properties.Count)
             || (contract is { Properties.Count: 0, CreatorParameters.Count: > 0, ExtensionDataGetter: null } && LossyValues.HasState(type)))
             contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(LossyValues.HiddenState(type)));
-        if (ForeignAttributes.Find(type, JsonLibrary.Newtonsoft) is not null)
+        if (ForeignAttributes.HasAny(type, JsonLibrary.Newtonsoft))
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
+        VerifyComputedValues(contract, type);
+    }
+
+    private static void VerifyComputedValues(JsonObjectContract contract, Type type)
+    {
+        Dictionary<string, ComputedValues> checks = ComputedValues.Of(type);
+        foreach (JsonProperty property in contract.Properties)
+        {
+            if (property is not { Ignored: false, Writable: false, ValueProvider: Accessor accessor }
+                || !checks.TryGetValue(accessor.Member.Name, out ComputedValues? check))
+                continue;
+            (accessor.Set, property.Writable) = (check.Note, true);
+            contract.OnDeserializedCallbacks.Add((target, _) => check.Verify(target));
+        }
     }
 
     private void Restore(JsonProperty property, Accessor accessor, bool isPlain)

@@ -54,6 +54,8 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
         {
             if (property is not { Get: { } get, AttributeProvider: MemberInfo member, IsExtensionData: false })
                 continue;
+            if (ForeignAttributes.IsOmitted(member, Library))
+                (property.ShouldSerialize, property.IsRequired) = (static (_, _) => false, false);
             if (property.AssociatedParameter is null && MayRestore(contract, property, member))
                 property.Set = MemberSetters.For(member, get, property.Set);
             if (property.CustomConverter is null && _lossy.CheckFor(property.PropertyType) is { } check)
@@ -78,8 +80,23 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
             contract.OnSerializing += isOpaque || contract.Properties.Count == 0 || MemberSetters.IsFramework(type) ? refuse : null;
         }
 
-        if (ForeignAttributes.Find(type, Library) is not null)
+        if (ForeignAttributes.HasAny(type, Library))
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
+        if (!_given.IgnoreReadOnlyProperties)
+            VerifyComputedValues(contract);
+    }
+
+    private static void VerifyComputedValues(JsonTypeInfo contract)
+    {
+        Dictionary<string, ComputedValues> checks = ComputedValues.Of(contract.Type);
+        foreach (JsonPropertyInfo property in contract.Properties)
+        {
+            if (property is not { Get: not null, Set: null, AssociatedParameter: null, AttributeProvider: MemberInfo member }
+                || !checks.TryGetValue(member.Name, out ComputedValues? check))
+                continue;
+            property.Set = check.Note;
+            contract.OnDeserialized += check.Verify;
+        }
     }
 
     // The application's own choices stay: a setter would make an ignored read-only member visible, for example.

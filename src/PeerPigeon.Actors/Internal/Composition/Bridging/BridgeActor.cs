@@ -30,21 +30,26 @@ public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeActor : UntypedActor
 {
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
     private readonly BridgeSide _a, _b;
+    private readonly Destination _toA, _toB;
     private readonly BridgePolicy _policy;
     private readonly BridgeCounters _counters;
     private readonly int _maxPending;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private Action<GossipFrame, RawJson, bool, BridgeTrail?>? _onDelivered;
     private int _queued;
-    private int _pendingPublishes;
-    private bool _warned;
+    private long _busy;
+    private DateTimeOffset? _warnedOfDropsAt;
+    private bool _hasWarnedOfGrant;
 
     /// <summary>Creates the actor. It subscribes to both meshes when it starts.</summary>
     public BridgeActor(BridgeSide a, BridgeSide b, BridgeSettings settings, BridgeCounters counters)
     {
         _a = a;
         _b = b;
+        (_toA, _toB) = (new(a), new(b));
         _counters = counters;
         _maxPending = settings.Pending;
         (BridgeRules rules, BridgeGrants grants) = settings.For(a.End, b.End, Now);
@@ -56,10 +61,8 @@ public sealed class BridgeActor : UntypedActor
     {
         switch (message)
         {
-            case ReceivedFrame m: OnReceived(m); break;
-            case NetworkRouterProtocol.Published: _pendingPublishes--; break;
-            case NetworkRouterProtocol.PublishFailed m: OnFailed(m.Code, m.Message); break;
-            case MeshProtocol.Refused m: OnFailed(m.Code, m.Message); break;
+            case ReceivedFrame m: OnReceived(m); WarnIfBusy(); break;
+            case Answered m: OnAnswered(m); break;
             case Terminated: Context.Stop(Self); break;
             default: Unhandled(message); break;
         }
@@ -104,7 +107,8 @@ public sealed class BridgeActor : UntypedActor
         Interlocked.Decrement(ref _queued);
         GossipFrame frame = received.Frame;
         var message = new BridgeHeard(frame.Network, frame.Id, frame.Subtype, frame.From, frame.To is not null, received.Verified, received.Trail);
-        if (_pendingPublishes >= _maxPending)
+        Destination destination = frame.Network == _a.End.Network ? _toB : _toA;
+        if (destination.Pending >= _maxPending)
         {
             Drop(frame.Network, BridgeVerdict.Busy);
             return;
@@ -118,8 +122,7 @@ public sealed class BridgeActor : UntypedActor
         }
 
         _counters.Count(verdict);
-        _pendingPublishes++;
-        (relay.To == _a.End ? _a : _b).Mesh.Tell(new MeshProtocol.TellOn(relay.To.Network, frame.Subtype, received.Content, relay.Trail));
+        destination.Publish(new(relay.To.Network, frame.Subtype, received.Content, relay.Trail));
         Context.System.EventStream.Publish(new BridgeEvent.Relayed(frame.Network, relay.To.Network, relay.Trail));
     }
 
@@ -127,18 +130,72 @@ public sealed class BridgeActor : UntypedActor
     {
         _counters.Count(verdict);
         Context.System.EventStream.Publish(new BridgeEvent.Dropped(network, verdict));
-        if (verdict != BridgeVerdict.NotGranted || _warned)
+        if (verdict == BridgeVerdict.TooFast)
+            WarnOfDrops("they arrive faster than bridge.messages-per-second");
+        if (verdict != BridgeVerdict.NotGranted || _hasWarnedOfGrant)
             return;
-        _warned = true;
+        _hasWarnedOfGrant = true;
         MeshLog.BridgeNotGranted.To(_log, _a.End.Network, _b.End.Network);
+    }
+
+    private void OnAnswered(Answered answered)
+    {
+        answered.To.Pending--;
+        switch (answered.Answer)
+        {
+            case NetworkRouterProtocol.PublishFailed m: OnFailed(m.Code, m.Message); break;
+            case MeshProtocol.Refused m: OnFailed(m.Code, m.Message); break;
+        }
     }
 
     private void OnFailed(string code, string message)
     {
-        _pendingPublishes--;
         _counters.CountFailed();
         Context.System.EventStream.Publish(new BridgeEvent.Failed(code, message));
+        WarnOfDrops(message);
+    }
+
+    // The counter also has the messages that were dropped before the mailbox.
+    private void WarnIfBusy()
+    {
+        long busy = _counters.Of(BridgeVerdict.Busy);
+        if (busy > _busy)
+            WarnOfDrops("more than bridge.pending are waiting");
+        _busy = busy;
+    }
+
+    private void WarnOfDrops(string reason)
+    {
+        if (_warnedOfDropsAt is { } last && (Now - last).Duration() < WarningInterval)
+            return;
+        _warnedOfDropsAt = Now;
+        MeshLog.BridgeDrops.To(_log, _a.End.Network, _b.End.Network, reason);
     }
 
     private sealed record ReceivedFrame(GossipFrame Frame, RawJson Content, bool Verified, BridgeTrail? Trail);
+
+    private sealed record Answered(Destination To, object Answer);
+
+    /// <summary>One direction. Each has its own limit, so that a slow network does not stop the messages that come from it.</summary>
+    private sealed class Destination
+    {
+        private readonly IActorRef _mesh, _replies;
+
+        public Destination(BridgeSide side) =>
+            (_mesh, _replies) = (side.Mesh, Context.ActorOf(ActorFactory<RepliesActor>.Props(() => new RepliesActor(this))));
+
+        public int Pending { get; set; }
+
+        public void Publish(MeshProtocol.TellOn message)
+        {
+            Pending++;
+            _mesh.Tell(message, _replies);
+        }
+    }
+
+    /// <summary>Adds the direction to a mesh's answers, because a refusal does not name its network.</summary>
+    private sealed class RepliesActor(Destination to) : UntypedActor
+    {
+        protected override void OnReceive(object message) => Context.Parent.Tell(new Answered(to, message));
+    }
 }
