@@ -37,7 +37,7 @@ public static class HubEndpointExtensions
     /// <see cref="WebApplication"/>, which goes to the hub even if the host has a page there. A registered <see cref="IHubPage"/> is mapped at
     /// <see cref="PagePath"/>.
     /// </summary>
-    /// <remarks>Lowers Kestrel's <c>SocketTransportOptions.MaxReadBufferSize</c> to 64 KiB, unless the host has changed it.</remarks>
+    /// <remarks>Lowers Kestrel's <c>SocketTransportOptions.MaxReadBufferSize</c> to 64 KiB, unless the host has set it.</remarks>
     /// <param name="endpoints">The host.</param>
     /// <param name="pattern">The route that clients connect to; <see cref="AnyPath"/> matches every path that no other endpoint matches.</param>
     public static IEndpointConventionBuilder MapPeerPigeonHub(this IEndpointRouteBuilder endpoints, string pattern = "/")

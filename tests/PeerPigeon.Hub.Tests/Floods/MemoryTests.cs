@@ -119,7 +119,7 @@ public sealed class MemoryTests
         clients.ForEach(client => client.Abort());
     }
 
-    [Theory, InlineData(null, 64 << 10), InlineData(256 << 10, 256 << 10)]
+    [Theory, InlineData(null, 64 << 10), InlineData(256 << 10, 256 << 10), InlineData(1 << 20, 1 << 20)]
     public async Task Embedded_hub_limits_the_read_ahead_unless_the_host_has_set_it(int? configured, int expected)
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
