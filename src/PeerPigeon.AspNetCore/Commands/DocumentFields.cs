@@ -80,7 +80,7 @@ internal static class DocumentFields
     public static MeshException NotFound(string name) =>
         new(MeshErrors.NotFound, $"no document '{Printable.Brief(name)}'; to read another peer's document, specify its owner");
 
-    private static DocumentSpace? SpaceOf(CommandFields fields) => fields.OptionalText("space") switch
+    private static DocumentSpace? SpaceOf(CommandFields fields) => fields.WithoutLookalikeOf("space").OptionalText("space") switch
     {
         null => null,
         "private" => DocumentSpace.Private,

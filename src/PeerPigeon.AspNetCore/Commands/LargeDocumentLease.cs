@@ -11,7 +11,7 @@ internal sealed class LargeDocumentLease(HeapGuard? heap) : IDisposable
 {
     private const int LargeBytes = 128 << 10;
 
-    private static readonly TimeSpan SlotTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SlotTimeout = TimeSpan.FromSeconds(60), ClientTimeout = TimeSpan.FromSeconds(3);
 
     private bool _isHeld;
 
@@ -51,6 +51,20 @@ internal sealed class LargeDocumentLease(HeapGuard? heap) : IDisposable
         }
 
         return await storage.GetAsync(name, options, stop);
+    }
+
+    /// <summary>Waits for a transfer from or to a client, and releases the slot if the client is slow. The transfer continues.</summary>
+    /// <remarks>The caller must hold only one copy of the document meanwhile. The heap's size includes it when other commands are admitted.</remarks>
+    public async Task WaitForClientAsync(Task transfer, TimeProvider time)
+    {
+        if (_isHeld)
+        {
+            await transfer.WaitAsync(ClientTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!transfer.IsCompleted)
+                Dispose();
+        }
+
+        await transfer;
     }
 
     public void Dispose()

@@ -4,8 +4,8 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>
-/// Refuses slips in the optional fields that select members. Other unknown fields are ignored, but a call that loses its selector reaches members
-/// that it was not meant for.
+/// Refuses misspellings of some optional fields. Other unknown fields are ignored, but without one of these a call would reach the wrong members,
+/// change the wrong data, or confirm what has not happened.
 /// </summary>
 internal static class SelectorFields
 {
@@ -18,6 +18,9 @@ internal static class SelectorFields
         ["owner"] = ["ownerid", "ownername"],
         ["bucket"] = [],
         ["default"] = [],
+        ["copies"] = ["copy"],
+        ["remove"] = ["delete"],
+        ["space"] = [],
         ["ifVersion"] = ["ifversion"],
         ["readers"] = ["readerid"],
         ["dedupKey"] = ["dedupkey", "dedupekey", "deduplicationkey"],

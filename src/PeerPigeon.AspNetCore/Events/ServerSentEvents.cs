@@ -20,7 +20,7 @@ internal sealed class ServerSentEvents
 
     // The delay after it was refused because too many streams were open.
     private const int BusyRetryMilliseconds = 10_000;
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15), StopTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TimeProvider _time;
     private readonly Func<MeshException, string> _lineOf;
@@ -76,16 +76,20 @@ internal sealed class ServerSentEvents
         ServeAsync(http, async stop =>
         {
             var lines = Channel.CreateBounded<NumberedLine>(capacity);
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+
+            // A stopping host ends only the subscription. No other member of a group gets the items that have been taken from it, so they are sent.
+            using StopDeadline deadline = new(http, StopTimeout, _time);
+            using var writing = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, writing.Token);
             // Subscribe before the response starts, so that bad input gets an error status and the client misses nothing after the headers.
-            Task reading = ReadAsync(subscribe(ended.Token).GetAsyncEnumerator(CancellationToken.None), format, lines.Writer, ended.Token);
+            Task reading = ReadAsync(subscribe(ended.Token).GetAsyncEnumerator(CancellationToken.None), format, lines.Writer, writing.Token);
             try
             {
-                await WriteAsync(http, [], lines.Reader, static _ => { }, stop);
+                await WriteAsync(http, [], lines.Reader, static _ => { }, writing.Token);
             }
             finally
             {
-                await ended.CancelAsync();
+                await writing.CancelAsync();
                 await reading;
             }
         });

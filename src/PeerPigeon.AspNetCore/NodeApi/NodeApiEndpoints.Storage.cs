@@ -113,38 +113,56 @@ internal sealed partial class NodeApiEndpoints
 
     private async Task GetDocumentAsync(HttpContext http)
     {
-        string name = NameOf(http);
         using LargeDocumentLease lease = new(_commands.Heap);
+        await lease.WaitForClientAsync(await BeginGetAsync(http, lease), _time);
+    }
+
+    // Returns the response in progress, which holds only its own bytes and not the document.
+    private async Task<Task> BeginGetAsync(HttpContext http, LargeDocumentLease lease)
+    {
+        string name = NameOf(http);
         Document document = await lease.ReadAsync(StorageOf(http), name, DocumentFields.Options(QueryOf(http)), http.RequestAborted)
             ?? throw DocumentFields.NotFound(name);
         VersionHeaders headers = VersionHeaders.Of(http.Request);
         if (!headers.Allows(document.Version))
-            await FailPreconditionAsync(http, Unmet(name, document.Version));
-        else if (headers.Excludes(document.Version))
-        {
-            VersionHeaders.Write(http.Response, document.Version);
-            http.Response.StatusCode = StatusCodes.Status304NotModified;
-        }
-        else
-            await WriteDocumentAsync(http, document);
+            return FailPreconditionAsync(http, Unmet(name, document.Version));
+        if (!headers.Excludes(document.Version))
+            return WriteDocumentAsync(http, document);
+        VersionHeaders.Write(http.Response, document.Version);
+        http.Response.StatusCode = StatusCodes.Status304NotModified;
+        return Task.CompletedTask;
     }
 
     private Task PutDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
-        StoreOptions options = DocumentFields.StoreOptions(QueryOf(http)) with { IfVersion = version };
         using LargeDocumentLease lease = new(_commands.Heap);
-        await lease.AcquireAsync(http.Request.ContentLength, http.RequestAborted);
-        JToken value = await ReadValueAsync(http);
+        await lease.WaitForClientAsync(await BeginPutAsync(http, name, version, lease), _time);
+    });
+
+    // Writes the document, and returns the response in progress.
+    private async Task<Task> BeginPutAsync(HttpContext http, string name, string? version, LargeDocumentLease lease)
+    {
+        StoreOptions options = DocumentFields.StoreOptions(QueryOf(http)) with { IfVersion = version };
+        JToken value = await ReadDocumentValueAsync(http, lease);
         Document written = await WithCopiesAsync(http, async () =>
         {
             // Copies can take minutes, and other documents must not wait for them.
             using (lease)
                 return await DocumentFields.StoreAsync(StorageOf(http), name, value, options, QueryOf(http), http.RequestAborted);
         });
-        using LargeDocumentLease replying = new(_commands.Heap);
-        _ = await replying.TryAcquireAsync(written.Json.Bytes, http.RequestAborted);      // the write has happened, so it cannot be refused
-        await WriteDocumentAsync(http, written);
-    });
+        _ = await lease.TryAcquireAsync(written.Json.Bytes, http.RequestAborted);      // the write has happened, so it cannot be refused
+        return WriteDocumentAsync(http, written);
+    }
+
+    private async Task<JToken> ReadDocumentValueAsync(HttpContext http, LargeDocumentLease lease)
+    {
+        await lease.AcquireAsync(http.Request.ContentLength, http.RequestAborted);
+        Task<byte[]> reading = RequestGuard.ReadBodyAsync(http, _commands.Heap);
+        await lease.WaitForClientAsync(reading, _time);
+        byte[] body = await reading;
+        await lease.AcquireAsync(body.Length, http.RequestAborted);      // a slow client has lost its slot
+        return RequestGuard.ParseValue(body).For(_commands.Mesh);
+    }
 
     private Task DeleteDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
@@ -206,7 +224,7 @@ internal sealed partial class NodeApiEndpoints
     // Writes, then waits for the copies that the query requests. The query is parsed first, so that an invalid one writes nothing.
     private async Task<T> WithCopiesAsync<T>(HttpContext http, Func<Task<T>> writeAsync)
     {
-        CommandFields fields = QueryOf(http);
+        CommandFields fields = QueryOf(http).WithoutLookalikeOf("copies");
         (long? copies, TimeSpan timeout) = (fields.OptionalNumber("copies", 1, DocumentFields.MaxCopies), DocumentFields.Timeout(fields));
         T written = await writeAsync();
         if (copies is { } members)
@@ -214,7 +232,8 @@ internal sealed partial class NodeApiEndpoints
         return written;
     }
 
-    private async Task<JToken> ReadValueAsync(HttpContext http) => (await RequestGuard.ReadValueAsync(http)).For(_commands.Mesh);
+    private async Task<JToken> ReadValueAsync(HttpContext http) =>
+        RequestGuard.ParseValue(await RequestGuard.ReadBodyAsync(http)).For(_commands.Mesh);
 
     private static Task WriteDocumentAsync(HttpContext http, Document document)
     {

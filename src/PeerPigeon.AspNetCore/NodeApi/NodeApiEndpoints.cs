@@ -17,6 +17,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
 
     private readonly IPeerPigeonMesh _mesh;
     private readonly MeshCommands _commands;
+    private readonly TimeProvider _time;
     private readonly EventHistory _history;
     private readonly EventStream _events;
     private readonly ServerSentEvents _streams;
@@ -35,13 +36,13 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     public NodeApiEndpoints(
         IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, PeerPigeonApiOptions? options = null)
     {
-        (_mesh, _commands) = (mesh, commands);
+        (_mesh, _commands, _time) = (mesh, commands, time);
         _history = new(events, commands.Status, time);
         _streams = new(time, _history.Fault);
         _events = new(_history, _streams);
         _eventLines = events;
         _access = new((options ?? new()).Checked().Token);
-        _guard = new(_access);
+        _guard = new(_access, time);
         _health = new(MeshHealth.Of(mesh, time), _access);
     }
 

@@ -8,7 +8,11 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Writes the node API's responses: JSON, and RFC 9457 problem documents with the mesh's error codes.</summary>
 internal static class Problems
 {
-    public static Task WriteJsonAsync(HttpContext http, int status, JToken body) => WriteAsync(http, status, body, "application/json");
+    public static Task WriteJsonAsync(HttpContext http, int status, JToken body) => WriteJsonAsync(http, status, Encode(body));
+
+    public static Task WriteJsonAsync(HttpContext http, int status, byte[] utf8) => WriteAsync(http, status, utf8, "application/json");
+
+    public static byte[] Encode(JToken body) => System.Text.Encoding.UTF8.GetBytes(JsonText.Of(body));
 
     public static Task WriteProblemAsync(HttpContext http, string code, string detail, int? status = null)
     {
@@ -23,7 +27,7 @@ internal static class Problems
             ["detail"] = detail,
             ["code"] = code,
         };
-        return WriteAsync(http, number, problem, "application/problem+json");
+        return WriteAsync(http, number, Encode(problem), "application/problem+json");
     }
 
     internal static int StatusOf(string code) => code switch
@@ -47,7 +51,7 @@ internal static class Problems
         _ => StatusCodes.Status400BadRequest,
     };
 
-    private static async Task WriteAsync(HttpContext http, int status, JToken body, string type)
+    private static async Task WriteAsync(HttpContext http, int status, byte[] utf8, string type)
     {
         if (http.Response.HasStarted)
             return;
@@ -56,7 +60,7 @@ internal static class Problems
         http.Response.Headers.CacheControl = "no-store";
 
         // In pieces, because the server's pool keeps as many buffers as one write needs.
-        for (ReadOnlyMemory<byte> rest = System.Text.Encoding.UTF8.GetBytes(JsonText.Of(body)); !rest.IsEmpty;)
+        for (ReadOnlyMemory<byte> rest = utf8; !rest.IsEmpty;)
         {
             int piece = Math.Min(rest.Length, 64 * 1024);
             await http.Response.Body.WriteAsync(rest[..piece], http.RequestAborted);

@@ -1,6 +1,9 @@
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
@@ -8,7 +11,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Wraps API requests with the access check and the body size limit, and converts exceptions to problem documents.</summary>
-internal sealed class RequestGuard(NodeAccess access)
+internal sealed class RequestGuard(NodeAccess access, TimeProvider time)
 {
     // Up to 16 MiB of an oversized body are read and discarded, because a client that is disconnected while writing never sees the error.
     private const int MaxDiscardedBytes = 16 << 20;
@@ -21,6 +24,10 @@ internal sealed class RequestGuard(NodeAccess access)
     {
         // Responses contain content from other peers, which browsers must not sniff as another type.
         http.Response.Headers.XContentTypeOptions = "nosniff";
+
+        // The web server waits for open requests. One that used up the host's timeout would leave none for the services and the mesh.
+        TimeSpan hostTimeout = http.RequestServices.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        using StopDeadline? deadline = hostTimeout > TimeSpan.Zero ? new(http, hostTimeout / 2, time) : null;
         try
         {
             access.Check(http, isPage);
@@ -46,8 +53,10 @@ internal sealed class RequestGuard(NodeAccess access)
     }
 
     /// <summary>The whole body.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>, whatever the server allows.</exception>
-    public static async Task<byte[]> ReadBodyAsync(HttpContext http)
+    /// <param name="http">The request.</param>
+    /// <param name="heap">Refuses a body that outgrows the free memory; null for no such check.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>, whatever the server allows, or <see cref="MeshErrors.Busy"/>.</exception>
+    public static async Task<byte[]> ReadBodyAsync(HttpContext http, HeapGuard? heap = null)
     {
         int limit = MaxBytesFor(http);
         using MemoryStream body = new();
@@ -57,18 +66,20 @@ internal sealed class RequestGuard(NodeAccess access)
             && await http.Request.Body.ReadAsync(buffer, http.RequestAborted) is > 0 and var read)
         {
             length += read;
-            if (length <= limit)
-                body.Write(buffer, 0, read);
+            if (length > limit || http.Request.ContentLength > limit)
+                continue;
+            if (length > body.Capacity)
+                heap?.Require(length);
+            body.Write(buffer, 0, read);
         }
 
         return length <= limit ? body.ToArray() : throw new MeshException(MeshErrors.TooLarge, TooLarge(http));
     }
 
-    /// <summary>The whole body as one JSON value for the mesh, without a tree.</summary>
+    /// <summary>Converts a body to one JSON value for the mesh, without a tree.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: the body is not valid JSON.</exception>
-    public static async Task<JToken> ReadValueAsync(HttpContext http)
+    public static JToken ParseValue(byte[] body)
     {
-        byte[] body = await ReadBodyAsync(http);
         if (!Utf8.IsValid(body))
             throw new MeshException(MeshErrors.BadContent, "the body is not UTF-8; send one JSON value in UTF-8");
         try

@@ -27,6 +27,9 @@ public sealed class SelectorFieldTests
             ("POST", "messages?recipient=till", """{"content":"secret"}""", "'recipient' is in the query"),
             ("PUT", $"dht/salary?reader={peers.Second.PeerId}", "1", "'reader'"),
             ("DELETE", $"storage/plan?Owner={peers.Second.PeerId}", null, "'Owner'"),
+            ("DELETE", "storage/plan?Space=shared", null, "'Space'"),
+            ("PUT", "storage/plan?copy=1", "1", "'copy'"),
+            ("POST", "sets/staff?delete", "1", "'delete'"),
         ];
 
         foreach ((string method, string path, string? body, string named) in slips)
