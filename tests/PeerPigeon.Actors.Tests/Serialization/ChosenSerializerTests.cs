@@ -121,21 +121,6 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
             Payloads.Deserialize<Deliberate>(Payloads.Serialize(new Deliberate("a", "b", "c"), serializer), serializer));
     }
 
-    [Theory, InlineData("newtonsoft"), InlineData("web")]
-    public void Property_that_would_change_is_refused_by_the_reader(string name)
-    {
-        PayloadSerializer serializer = Named(name);
-        ReadOnlyMemory<byte> json = Payloads.Serialize(new[] { new Till().Add(1250) }, serializer);
-
-        MeshException refused = Assert.Throws<MeshException>(() => Payloads.Deserialize<Till[]>(json, serializer));
-
-        Assert.Contains("Till.Total would change", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(12.5m, Payloads.Deserialize<TillTotal[]>(json, serializer)[0].Total);
-        Assert.Equal("a", Payloads.Deserialize<Till>(Payloads.Serialize(new Till { Name = "a" }, serializer), serializer).Name);
-        Assert.Equal("b", Payloads.Deserialize<Till>("""{"Name":"b"}"""u8.ToArray(), serializer).Name);
-        Assert.Equal(4, Payloads.Deserialize<Parcel>("""{"Fee":3,"Kilos":2}"""u8.ToArray(), serializer).Fee);
-    }
-
     [Fact]
     public void Value_that_would_be_written_without_its_data_is_refused() =>
         Fails(MeshErrors.BadContent, () => Payloads.Serialize(new Opaque("text"), PayloadSerializer.NewtonsoftJson));
@@ -147,8 +132,6 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     private sealed record Deliberate(
         [property: Stj.JsonIgnore, JsonProperty] string? ForNewtonsoft, [property: JsonIgnore, Stj.JsonInclude] string? ForSystemText,
         [property: Stj.JsonIgnore(Condition = Stj.JsonIgnoreCondition.WhenWritingNull)] string? Optional);
-
-    private sealed record TillTotal(decimal Total);
 
     private sealed record Box(object AnyValue);
 
@@ -169,24 +152,6 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
             _cents += cents;
             return this;
         }
-    }
-
-    /// <summary>Restores its field through a method. The fee may differ from that of an earlier version.</summary>
-    private sealed class Parcel
-    {
-        private int _grams;
-
-        public int Kilos
-        {
-            get => ToKilos();
-            set => Weigh(value);
-        }
-
-        public int Fee => _grams / 500;
-
-        private int ToKilos() => _grams / 1000;
-
-        private void Weigh(int kilos) => _grams = kilos * 1000;
     }
 
     private sealed class Price(decimal amount)

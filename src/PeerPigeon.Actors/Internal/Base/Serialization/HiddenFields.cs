@@ -4,17 +4,16 @@ using System.Reflection;
 namespace PeerPigeon.Actors;
 
 /// <summary>Finds properties that are computed from a private field which the receiver cannot restore.</summary>
-/// <remarks>It reads the code of accessors without following their calls, so only <see cref="ComputedValues"/> can confirm its result.</remarks>
+/// <remarks>It reads the code of accessors without following their calls, so its result is good for a warning, but not for a refusal.</remarks>
 internal static class HiddenFields
 {
     private const byte LoadField = 0x7B, LoadFieldAddress = 0x7C, StoreField = 0x7D;
 
-    /// <summary>The properties of a type that may be affected, each with its field.</summary>
-    public static List<(PropertyInfo Property, FieldInfo Field)> Find(Type type)
+    /// <summary>The first such property of a type, and its field; null if it has none.</summary>
+    public static (string Property, string Field)? Find(Type type)
     {
-        List<(PropertyInfo, FieldInfo)> found = [];
         if (MemberSetters.IsFramework(type) || TypeGraph.IsOwn(type) || CollectionTypes.IsCollection(type) || IsAnnotated(type))
-            return found;
+            return null;
         PropertyInfo[] properties = type.GetProperties();
         HashSet<string?> parameters = new(
             type.GetConstructors().SelectMany(constructor => constructor.GetParameters(), (_, one) => one.Name), StringComparer.OrdinalIgnoreCase);
@@ -30,11 +29,12 @@ internal static class HiddenFields
             // A getter that writes the field uses it as a cache.
             bool isRestored = Array.Exists(readers, one =>
                 one.CanWrite || MemberSetters.HasField(one) || parameters.Contains(one.Name) || Uses(one.GetMethod, StoreField, field));
-            if (!isRestored && !Array.Exists(properties, one => Uses(one.SetMethod, StoreField, field)))
-                found.AddRange(readers.Where(one => !IsAnnotated(one)).Select(one => (one, field)));
+            if (!isRestored && Array.Find(readers, one => !IsAnnotated(one)) is { } computed
+                && !Array.Exists(properties, one => Uses(one.SetMethod, StoreField, field)))
+                return (computed.Name, field.Name);
         }
 
-        return found;
+        return null;
     }
 
     private static bool IsAnnotated(MemberInfo member) => member.CustomAttributes.Any(data => data.AttributeType.Name switch

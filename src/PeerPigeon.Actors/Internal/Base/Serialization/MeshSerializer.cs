@@ -61,8 +61,8 @@ internal sealed class MeshSerializer : PayloadSerializer
         {
             if (!_inspected.TryAdd(type, true))
                 continue;
-            if (HiddenFields.Find(type) is [var (property, field), ..])
-                _warnings.Add(MeshLog.FieldNotSent, type.ToString(), property.Name, field.Name);
+            if (HiddenFields.Find(type) is var (property, field))
+                _warnings.Add(MeshLog.FieldNotSent, type.ToString(), property, field);
             if (ForeignAttributes.FindOmitted(type, library) is [_, ..] omitted)
                 _warnings.Add(MeshLog.MemberOmitted, type.ToString(), string.Join(", ", omitted), library.Other.Name, library.Name);
             if (ForeignAttributes.Find(type, library) is { } attribute)

@@ -95,20 +95,6 @@ internal sealed class PayloadContracts : DefaultContractResolver
             contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(LossyValues.HiddenState(type)));
         if (ForeignAttributes.HasAny(type, JsonLibrary.Newtonsoft))
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
-        VerifyComputedValues(contract, type);
-    }
-
-    private static void VerifyComputedValues(JsonObjectContract contract, Type type)
-    {
-        Dictionary<string, ComputedValues> checks = ComputedValues.Of(type);
-        foreach (JsonProperty property in contract.Properties)
-        {
-            if (property is not { Ignored: false, Writable: false, ValueProvider: Accessor accessor }
-                || !checks.TryGetValue(accessor.Member.Name, out ComputedValues? check))
-                continue;
-            (accessor.Set, property.Writable) = (check.Note, true);
-            contract.OnDeserializedCallbacks.Add((target, _) => check.Verify(target));
-        }
     }
 
     private void Restore(JsonProperty property, Accessor accessor, bool isPlain)

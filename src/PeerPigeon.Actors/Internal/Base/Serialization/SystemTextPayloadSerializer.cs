@@ -82,21 +82,6 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
 
         if (ForeignAttributes.HasAny(type, Library))
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
-        if (!_given.IgnoreReadOnlyProperties)
-            VerifyComputedValues(contract);
-    }
-
-    private static void VerifyComputedValues(JsonTypeInfo contract)
-    {
-        Dictionary<string, ComputedValues> checks = ComputedValues.Of(contract.Type);
-        foreach (JsonPropertyInfo property in contract.Properties)
-        {
-            if (property is not { Get: not null, Set: null, AssociatedParameter: null, AttributeProvider: MemberInfo member }
-                || !checks.TryGetValue(member.Name, out ComputedValues? check))
-                continue;
-            property.Set = check.Note;
-            contract.OnDeserialized += check.Verify;
-        }
     }
 
     // The application's own choices stay: a setter would make an ignored read-only member visible, for example.
