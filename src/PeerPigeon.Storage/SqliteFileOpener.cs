@@ -49,7 +49,7 @@ internal static class SqliteFileOpener
                 // A file's own log cannot make it inconsistent. This finds the foreign logs that have no stamp.
                 if (isOwnLog is null && hasCommits && damage is null && IsIntactWithoutLog(file))
                     return OpenWithoutForeignLog();
-                Salvage.Run(file, layout, error.Message, losses);
+                Salvage.Run(file, layout, error.Message, losses, usesLog: isOwnLog != false);
                 return Connect(file, layout, options);
             }
         }

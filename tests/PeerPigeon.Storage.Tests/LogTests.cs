@@ -202,6 +202,29 @@ public sealed class LogTests : IDisposable
         Assert.Equal(log, File.ReadAllBytes($"{_store.File}.damaged-1-wal"));
     }
 
+    [Fact]
+    public async Task Damaged_file_is_salvaged_without_the_log_of_another_state()
+    {
+        byte[] log;
+        await using (SqliteDocumentStorage storage = _store.Open())
+        {
+            await AddAsync(storage, 1, 2);
+            log = _store.Capture().Log;
+        }
+
+        await using (SqliteDocumentStorage storage = _store.Open())
+            await AddAsync(storage, Enumerable.Range(3, 58));
+        byte[] damaged = File.ReadAllBytes(_store.File);
+        Array.Clear(damaged, SqliteFileOpener.PageBytes, SqliteFileOpener.PageBytes);      // the pointer map, which has no rows
+        _store.Reset(damaged, log);
+
+        Found found = await _store.ReopenAsync();
+
+        Assert.Equal(Enumerable.Range(1, 60), found.Whole);
+        Assert.Contains("another state", Assert.Single(found.Losses), StringComparison.Ordinal);
+        Assert.Equal(log, File.ReadAllBytes($"{_store.File}.damaged-1-wal"));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

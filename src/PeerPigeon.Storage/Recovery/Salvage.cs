@@ -8,13 +8,18 @@ namespace PeerPigeon.Storage;
 /// <remarks>The new file is named <c>.salvaging</c> until it is complete, and then <c>.salvaged</c>, so a crash loses nothing.</remarks>
 internal static class Salvage
 {
+    /// <param name="file">The path of the database.</param>
+    /// <param name="layout">Its schema.</param>
+    /// <param name="damage">What is wrong with it.</param>
+    /// <param name="losses">Receives the report.</param>
+    /// <param name="usesLog">False if the log belongs to another state of the file. Its pages would hide intact ones.</param>
     /// <exception cref="RecordStorageException">The new file cannot be written. The damaged one is then unchanged.</exception>
-    public static void Run(string file, SqliteLayout layout, string damage, LossReport losses)
+    public static void Run(string file, SqliteLayout layout, string damage, LossReport losses, bool usesLog = true)
     {
         string partial = $"{file}.salvaging";
         try
         {
-            long rows = Copy(file, partial, layout);
+            long rows = Copy(file, partial, layout, usesLog);
             losses.Add(
                 $"'{file}' is damaged ({damage}): {rows} valid rows were salvaged, and the original is kept as '{FreeName(file)}'; "
                     + $"{layout.Content} that only this peer had may be lost",
@@ -60,10 +65,10 @@ internal static class Salvage
         PrivateFiles.FlushDirectoryOf(file);
     }
 
-    private static long Copy(string file, string target, SqliteLayout layout)
+    private static long Copy(string file, string target, SqliteLayout layout, bool usesLog)
     {
         using SafeFileHandle source = PrivateFiles.OpenUnlocked(file);
-        using var log = LogFile.Open(file);
+        using LogFile log = usesLog ? LogFile.Open(file) : LogFile.None;
 
         // The rest of a damaged last commit may have moved rows to a page that is gone, so the state before it is read too.
         using LogFile? withTail =
