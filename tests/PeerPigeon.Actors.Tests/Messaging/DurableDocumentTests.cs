@@ -74,6 +74,46 @@ public sealed class DurableDocumentTests : DurableSpec
     }
 
     [Fact]
+    public void Addressee_whose_clock_is_briefly_ahead_does_not_refuse_the_message_of_an_absent_sender()
+    {
+        Edge.Crash();
+        EnqueuedMessage sent = Enqueue(1);
+        AwaitCopies(1);
+        Office.Leave();
+        Edge.ClockOffset = TimeSpan.FromDays(1);
+        Edge.Start();
+        List<int> received = Serve(Edge);
+        Pass(120);
+
+        Edge.ClockOffset = TimeSpan.Zero;
+        Pass(60);
+
+        Assert.Equal([1], received);
+        Office.Start();
+        AwaitReceipt(sent);
+    }
+
+    [Fact]
+    public void Expired_message_of_an_absent_sender_is_not_delivered_and_does_not_block_later_ones()
+    {
+        Edge.Crash();
+        EnqueuedMessage expired = Enqueue(1, seconds: 60);
+        Enqueue(2);
+        AwaitCopies(1);
+        Office.Leave();
+        Pass(120);
+        Edge.Start();
+        List<int> received = Serve(Edge);
+        Pass(60);
+        Assert.Equal([2], received);
+
+        Office.Start();
+        Fails(MeshErrors.Expired, () => AwaitReceipt(expired));
+        Pass(60);
+        Assert.Equal([2], received);
+    }
+
+    [Fact]
     public void Cancellation_overwrites_the_document()
     {
         EnqueuedMessage cancelled = Enqueue(1);

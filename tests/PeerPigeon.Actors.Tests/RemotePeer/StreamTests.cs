@@ -70,6 +70,16 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
+    public void Stream_that_ends_before_its_declared_size_is_an_error()
+    {
+        MeshStream stream = Begin("""{"streamId":"s","totalSize":5}""");
+        Chunk(0, [1, 2, 3]);
+        Say("""{"type":"__STREAM_END__","streamId":"s","totalChunks":1}""");
+
+        Assert.Contains("3 of 5 bytes", Assert.Throws<MeshException>(() => Read(stream)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Stream_with_a_declared_size_over_the_limit_is_refused_at_once()
     {
         Say("""{"type":"__STREAM_INIT__","streamId":"s","metadata":{"streamId":"s","totalSize":11}}""");

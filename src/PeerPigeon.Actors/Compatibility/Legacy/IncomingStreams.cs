@@ -113,9 +113,12 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
 
     private void Complete(Incoming ended, long? announced)
     {
-        if (announced is { } total && total != ended.Chunks)
+        string? fault = announced is { } total && total != ended.Chunks ? $"{ended.Chunks} of {total} chunks arrived"
+            : ended.Stream.BytesReceived < ended.Stream.TotalSize ? $"{ended.Stream.BytesReceived} of {ended.Stream.TotalSize} bytes arrived"
+            : null;
+        if (fault is not null)
         {
-            ended.Stream.Break($"{ended.Chunks} of {total} chunks arrived");
+            ended.Stream.Break(fault);
             return;
         }
 

@@ -12,16 +12,19 @@ internal sealed class SenderClock(QueueStore store, PeerId sender)
 
     public bool IsSenderPresent => store.Context.Memory.Holders.ContainsKey(sender);
 
+    /// <summary>Whether the sender has reported its clock recently.</summary>
+    public bool IsReported => IsWithin(_reportedAt, ReportLifetime);
+
     public void OnReport(long time) => (_offset, _reportedAt) = (Math.Abs((double)time - store.Now) < MinOffset ? 0 : time - store.Now, store.Now);
 
     /// <summary>When a message expires on this peer's clock.</summary>
-    public long ExpiryOf(DurableId id) => id.Expires - (IsWithin(_reportedAt, ReportLifetime) ? _offset : 0);
+    public long ExpiryOf(DurableId id) => id.Expires - (IsReported ? _offset : 0);
 
     /// <returns>Null if the caller should compare documents with the sender, which reports its clock, and then ask again.</returns>
     public bool? HasExpired(DurableId id)
     {
         bool hasExpired = store.Now >= ExpiryOf(id);
-        if (!hasExpired || !IsSenderPresent || IsWithin(_reportedAt, ReportLifetime))
+        if (!hasExpired || !IsSenderPresent || IsReported)
             return hasExpired;
         if (!IsWithin(_askedAt, ReportLifetime))
             _askedAt = store.Now;

@@ -42,7 +42,7 @@ internal sealed class V030Sender(
     {
         try
         {
-            while (!context.IsCatchingUp && _waiting.Min is { } id && TryPass(new(sender, store.Self, id)))
+            while (!context.IsCatchingUp && _waiting.FirstOrDefault(IsDecidable) is { } id && TryPass(new(sender, store.Self, id)))
                 _waiting.Remove(id);
         }
         catch (MeshException)
@@ -53,6 +53,9 @@ internal sealed class V030Sender(
         if (!IsEmpty)
             WakeAfter(context.IsCatchingUp ? CatchUpPoll : QueueStore.RetryDelay);
     });
+
+    // A receipt is final, and this peer's clock may be ahead. A message that has expired only by that clock is skipped until its sender reports.
+    private bool IsDecidable(DurableId id) => _clock.IsReported || _clock.HasExpired(id) != true;
 
     private bool TryPass(QueueKey key)
     {
