@@ -88,12 +88,15 @@ internal sealed class RecordFile : IDisposable
 
     /// <summary>Deletes the expired records of all networks, unless the disk is too full for that.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="mayBeAhead">Whether to spare the records that had not expired when the newest was written.</param>
+    /// <param name="mayBeAhead">Whether the clock may be ahead, and may have been so for the newest records too.</param>
     public void Sweep(DateTimeOffset now, bool mayBeAhead)
     {
+        // Only a write that is a day older than the newest proves a time. A row has just its expiry, which is up to a day after its write.
+        const string ProvenTime = "(SELECT max(expires) FROM records WHERE expires <= (SELECT max(expires) FROM records) - 2 * $day) - $day";
         using SqliteCommand command = _connection.Command(
-            "DELETE FROM records WHERE expires <= min($now, (SELECT max(expires) FROM records) - $spared)", "$now", "$spared");
-        (command.Parameters[0].Value, command.Parameters[1].Value) = (now.ToUnixTimeMilliseconds(), mayBeAhead ? DhtRecord.LifetimeMs : 0);
+            $"DELETE FROM records WHERE expires <= $now AND (NOT $mayBeAhead OR expires <= {ProvenTime})", "$now", "$mayBeAhead", "$day");
+        (command.Parameters[0].Value, command.Parameters[1].Value, command.Parameters[2].Value) =
+            (now.ToUnixTimeMilliseconds(), mayBeAhead, DhtRecord.LifetimeMs);
         try
         {
             Database.Write(() => command.ExecuteNonQuery());
@@ -121,7 +124,9 @@ internal sealed class RecordFile : IDisposable
     private static ProvenRecord? RecordOf(SqliteDataReader row)
     {
         PeerId? signer = !row.IsDBNull(1) && PeerId.TryParse(row.GetString(1), out PeerId id) ? id : null;
-        return Parse(row.GetFieldValue<byte[]>(2)) is { } record ? new(record, new((ProofLevel)row.GetInt32(0), signer)) : null;
+        return Parse(row.GetFieldValue<byte[]>(2)) is { } record
+            ? new(record, new((ProofLevel)row.GetInt32(0), signer)) { NeedsCheck = true }
+            : null;
     }
 
     private static DhtRecord? Parse(byte[] utf8) =>

@@ -39,7 +39,7 @@ public sealed record SqliteRecordOptions
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxPending must be positive");
     } = 16_384;
 
-    /// <summary>Whether opening the file deletes only the records that had already expired when the newest was written.</summary>
+    /// <summary>Whether opening the file deletes only the records that had already expired a day before the newest was written.</summary>
     internal bool ClockMayBeAhead { get; init; }
 
     /// <summary>Whether a record file that another process has open is opened by a later read, instead of failing the start.</summary>

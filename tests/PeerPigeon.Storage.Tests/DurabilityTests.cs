@@ -83,16 +83,24 @@ public class DurabilityTests
         Assert.Equal(["b=\"v\""], (await directory.ReopenAsync()).Records);
     }
 
-    [Fact]
-    public async Task Clock_that_may_be_ahead_deletes_only_what_had_expired_before_the_last_write()
+    [Theory]
+    [InlineData(new[] { 0, 1 }, 2)]
+    [InlineData(new[] { 0, 30 }, 2)]
+    [InlineData(new[] { 0, 1, 2, 3, 4 }, 3)]
+    public async Task Clock_that_may_be_ahead_deletes_only_what_had_expired_well_before_the_last_write(int[] days, int kept)
     {
         using var directory = new StorageDirectory();
         await using (SqliteRecordStorage storage = await directory.OpenAsync())
-            await KeepAsync(await StoreAsync(storage), Record("a", lifetime: 1000), Record("b", at: 2));
+        {
+            IRecordStore store = await StoreAsync(storage);
+            foreach (int day in days)
+                Assert.Equal(RecordVerdict.Accept, store.Put(Record($"day-{day}", at: day * 86_400), Now.AddDays(day)));
+            Assert.Null(await store.CommitAsync());
+        }
 
         await (await directory.OpenAsync(new() { ClockMayBeAhead = true }, Now.AddDays(30))).DisposeAsync();
 
-        Assert.Equal(["b=\"v\""], (await directory.ReopenAsync()).Records);
+        Assert.Equal(days.TakeLast(kept).Select(day => $"day-{day}=\"v\""), (await directory.ReopenAsync()).Records);
     }
 
     [Fact]

@@ -25,8 +25,8 @@ public sealed record DhtPutOptions
 
     /// <summary>The peers that can read the value, in addition to this peer. If empty, every member can read it.</summary>
     /// <remarks>
-    /// Each reader must have announced an encryption key, or the call fails with <see cref="MeshErrors.NotEncrypted"/>. Readers can decrypt the value
-    /// for two weeks, so write it again within that time.
+    /// Each reader must have announced an encryption key, or the call fails with <see cref="MeshErrors.NotEncrypted"/>. Those keys rotate, so each
+    /// renewal encrypts the value for the latest ones that this peer knows.
     /// </remarks>
     public ImmutableArray<PeerId> Readers { get; init; } = [];
 

@@ -10,4 +10,7 @@ public sealed record ProvenRecord(DhtRecord Record, RecordProof Proof)
 {
     /// <summary>A fingerprint of the content and proof level, so that two stores can detect that one of them lacks the signature.</summary>
     public UInt128 Mark => unchecked(Record.Fingerprint * (((UInt128)(uint)Proof.Level << 1) | UInt128.One));
+
+    /// <summary>Whether it was read from a disk, which may have damaged it, and its signature has not been checked since.</summary>
+    internal bool NeedsCheck { get; set; }
 }

@@ -22,7 +22,7 @@ public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, Immutable
 /// <remarks>
 /// An acknowledgement stays valid for a while, so there is no traffic while nothing changes. Members that have left or are no longer responsible are
 /// forgotten, and get a new offer when they return. A record for which this peer is neither replica nor publisher is dropped only after every
-/// responsible member holds it.
+/// responsible member has acknowledged it.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Replication
@@ -56,10 +56,11 @@ public sealed class Replication
             ImmutableArray<PeerId> responsible = holders.Responsible(record.Position, _replicas, record.Publisher);
             Entry entry = FindOrAdd(record);
             entry.RetainOnly(responsible);
+            bool isResponsible = record.Publisher.SameBytes(holders.Self) || responsible.Any(holders.Self.SameBytes);
             var missing = 0;
             foreach (PeerId peer in responsible)
             {
-                if (peer.SameBytes(holders.Self) || entry.IsHeldBy(peer, now - _ackLifetime))
+                if (peer.SameBytes(holders.Self) || entry.IsHeldBy(peer, now - _ackLifetime, countsOffers: isResponsible))
                     continue;
                 missing++;
                 if (!tell.TryGetValue(peer, out ImmutableArray<RecordVersion>.Builder? versions))
@@ -67,7 +68,6 @@ public sealed class Replication
                 versions.Add(record);
             }
 
-            bool isResponsible = record.Publisher.SameBytes(holders.Self) || responsible.Any(holders.Self.SameBytes);
             if (!isResponsible && missing == 0 && responsible.Length == _replicas)
                 drop.Add(record.Key);
         }
@@ -76,7 +76,11 @@ public sealed class Replication
     }
 
     /// <summary>Records that a member holds this version or a newer one.</summary>
-    public void Held(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now);
+    public void Held(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now, isOffer: false);
+
+    /// <summary>Records that a member has sent or offered this version. That saves an offer to it, but does not allow dropping the record.</summary>
+    /// <remarks>The member may be repairing the record as a reader, may not have it on its disk, or may be handing it over itself.</remarks>
+    internal void Offered(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now, isOffer: true);
 
     /// <summary>Discards the acknowledgements of a member that restarted and may have lost its records.</summary>
     public void Forget(PeerId peer)
@@ -98,16 +102,17 @@ public sealed class Replication
     // The acknowledgements of one record. There are only a few, so a list is smallest and fastest.
     private sealed class Entry(UInt128 mark)
     {
-        private readonly List<(PeerId Peer, DateTimeOffset At)> _acknowledged = [];
+        private readonly List<(PeerId Peer, bool IsOffer, DateTimeOffset At)> _acknowledged = [];
 
         public UInt128 Mark => mark;
 
-        public bool IsHeldBy(PeerId peer, DateTimeOffset since) => IndexOf(peer) is >= 0 and var index && _acknowledged[index].At >= since;
+        public bool IsHeldBy(PeerId peer, DateTimeOffset since, bool countsOffers) =>
+            IndexOf(peer) is >= 0 and var index && _acknowledged[index].At >= since && (countsOffers || !_acknowledged[index].IsOffer);
 
-        public void Add(PeerId peer, DateTimeOffset now)
+        public void Add(PeerId peer, DateTimeOffset now, bool isOffer)
         {
             Remove(peer);
-            _acknowledged.Add((peer, now));
+            _acknowledged.Add((peer, isOffer, now));
         }
 
         public void Remove(PeerId peer)

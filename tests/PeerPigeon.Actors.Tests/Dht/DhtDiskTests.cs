@@ -54,6 +54,29 @@ public sealed class DhtDiskTests : IDisposable
         _bench.Put("b", "one").Only<DhtProtocol.PutDone>();
     }
 
+    [Fact]
+    public void Digest_is_confirmed_only_for_a_record_that_is_on_the_disk()
+    {
+        PeerId member = VirtualActors.Peer(1);
+        _bench.Know(member);
+        DhtRecord record = _bench.Record("team:a", "one", member);
+        RecordEntry entry = new(record.StoredKey, record.Timestamp, member, new ProvenRecord(record, RecordProof.Unsigned).Mark);
+        RecordMessage.Digest digest = new(2, [entry, entry with { Timestamp = entry.Timestamp - 1, Mark = 1 }]);
+        Assert.Empty(Answer<RecordMessage.Stored>(new RecordMessage.Store(1, [record.Encode()])).Kept);
+
+        Assert.Empty(Answer<RecordMessage.Lacking>(digest).Kept);
+
+        _disk.IsFull = false;
+        _bench.Advance(600);
+        Assert.Equal(2, Answer<RecordMessage.Lacking>(digest).Kept.Length);
+
+        T Answer<T>(RecordMessage request)
+        {
+            _bench.Receive(member, request);
+            return _bench.Requests().Select(sent => sent.Message).OfType<T>().Single();
+        }
+    }
+
     private void FillUp()
     {
         for (var i = 0; i <= Disk.MostWaiting; i++)

@@ -67,6 +67,27 @@ public sealed class StateDirectoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Record_that_was_damaged_on_the_disk_is_not_returned_as_verified()
+    {
+        await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
+        await RunAsync(mesh => mesh.SignalingUrl = new(hub.Urls[0]), async mesh =>
+        {
+            await mesh.Dht.PutAsync("damaged", "price 100").WaitAsync(HangGuard);
+            await mesh.Dht.PutAsync("intact", "price 200").WaitAsync(HangGuard);
+        });
+        string file = Path.Combine(_directory, SqliteRecordStorage.FileName);
+        byte[] bytes = File.ReadAllBytes(file);
+        bytes[bytes.AsSpan().IndexOf("price 100"u8) + "price ".Length] ^= 8;
+        File.WriteAllBytes(file, bytes);
+
+        await RunAsync(mesh => mesh.SignalingUrl = new(hub.Urls[0]), async mesh =>
+        {
+            Assert.Null(await mesh.Dht.GetAsync("damaged").WaitAsync(HangGuard));
+            Assert.Equal("price 200", (string?)(await mesh.Dht.GetAsync("intact").WaitAsync(HangGuard))?.Value);
+        });
+    }
+
+    [Fact]
     public async Task Last_network_and_hub_are_used_when_none_is_configured()
     {
         await using HubServer hub = await HubServer.StartAsync(new()

@@ -12,7 +12,7 @@ internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups
 
     private readonly int _maxInFlight = Math.Max(1, settings.Lookups / LookupsPerBackgroundLookup);
 
-    // At most one entry per watch, per own record and per record being adopted.
+    // At most one entry per watch, per own or damaged record, and per record being adopted.
     private readonly Queue<(DhtKey Key, Func<bool> IsObsolete, Action<DhtSearch> Done)> _backlog = [];
     private int _inFlight;
     private bool _isStarting;

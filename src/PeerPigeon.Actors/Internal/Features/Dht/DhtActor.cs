@@ -26,6 +26,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly DhtShards _shards;
     private readonly DhtRequests _requests;
     private readonly DhtLookups _lookups;
+    private readonly BackgroundLookups _background;
     private readonly IncomingDhtFrames _frames;
     private readonly MemberRequests _memberRequests;
     private readonly ReplicationScheduler _replication;
@@ -61,24 +62,24 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         var checks = new RecordValidator(mesh, network, clock, scoring: Context.Parent);
         var rateLimiter = new RequestRateLimiter(settings, clock);
         _lookups = new(mesh, _members, _shards, requests, checks, clock, ticks);
-        var background = new BackgroundLookups(settings, _lookups);
+        _background = new(settings, _lookups);
 
         var received = new ReceivedRecords(checks, _shards);
         var spreading = new RecordSpreading(requests, _shards, checks, received);
         var own = new OwnRecords(mesh, _shards);
-        _renewals = new(mesh, own, background, spreading, clock);
+        _renewals = new(mesh, own, _background, spreading, new(mesh, network, members, clock), clock);
         _replication = new(mesh, _members, _shards, batcher, random, clock);
         _transfers = new(mesh, _shards, requests, received, _renewals, clock, ticks);
 
         var adopted = new AdoptedRecords(mesh.Counters.Dht, _shards, spreading);
         _legacyQueries = new(mesh, () => _links, checks, random, clock, ticks);
-        _legacyRequests = new(mesh, checks, rateLimiter, _lookups, background, adopted, clock, Self);
+        _legacyRequests = new(mesh, checks, rateLimiter, _lookups, _background, adopted, clock, Self);
 
         var keys = new RecordKeys(mesh.Ports.Key, network);
         _calls = new(mesh, network);
         _reads = new(settings, _calls, keys, _lookups, _legacyQueries, adopted, clock, ticks);
         _writes = new(mesh, _calls, keys, _lookups, own, spreading, clock);
-        _watched = new(settings, keys, background, requests, checks, clock, _log);
+        _watched = new(settings, keys, _background, requests, checks, clock, _log);
 
         _memberRequests = new(settings, _members, _shards, batcher, requests, checks, received, _replication, clock);
         _frames = new(mesh, _members, batcher, rateLimiter, checks, requests, _memberRequests, _watched);
@@ -110,6 +111,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
             case DhtShardProtocol.Changed m: OnChanged(m); break;
             case DhtShardProtocol.Lacking m: _transfers.OnLacking(m.ByMember); break;
             case DhtShardProtocol.IsDue m: _renewals.OnDue(m.Record); break;
+            case DhtShardProtocol.Damaged m: OnDamaged(m.Key); break;
             case DhtShardProtocol.NotDurable m: _disk.OnFailed(m.Error); break;
             case DhtShardProtocol.Restarted m: _shards.Abandon(Sender, m.LastRequest); _replication.AnnounceRecordLoss(); break;
             case DhtShardProtocol.Discarded m: _shards.Abandon(Sender, m.LastRequest); break;
@@ -200,6 +202,17 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     {
         int slice = _shards.Remove(shard);
         MeshLog.ShardLost.To(_log, slice, _network);
+    }
+
+    // Holders do not replicate a record to its publisher, which needs it for renewals.
+    private void OnDamaged(DhtKey key)
+    {
+        MeshLog.RecordsDamaged.To(_log, $"record '{key.Stored}' was damaged on the disk, and is lost unless another member has it");
+        _background.Start(key, static () => false, search =>
+        {
+            if (search.Best is { } best)
+                _shards.Write(best.Record, holder: null, static _ => { });
+        });
     }
 
     // Notifies local and remote watchers of the key, and schedules replication to the other holders.

@@ -56,7 +56,7 @@ internal static class DhtShardProtocol
 
     /// <summary>The result of a comparison.</summary>
     /// <param name="Number">The number of the request.</param>
-    /// <param name="IsHeld">Whether the same or a newer record is stored here.</param>
+    /// <param name="IsHeld">Whether the same or a newer record is stored here durably.</param>
     /// <param name="Better">The newer record, if there is one.</param>
     public sealed record Compared(long Number, bool IsHeld, ProvenRecord? Better) : Reply(Number);
 
@@ -68,6 +68,9 @@ internal static class DhtShardProtocol
 
     /// <summary>One of this peer's own records must be renewed before it expires.</summary>
     public sealed record IsDue(ProvenRecord Record);
+
+    /// <summary>A record was damaged on the disk, and has been removed.</summary>
+    public sealed record Damaged(DhtKey Key);
 
     /// <summary>A commit failed, and with it every write that waited for it.</summary>
     public sealed record NotDurable(string Error);

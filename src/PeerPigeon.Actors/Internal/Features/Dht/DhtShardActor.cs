@@ -27,7 +27,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     private readonly List<DhtKey> _recentlyChanged = [];
     private IRecordStore? _store;
     private ShardCommits? _commits;
-    private SweepClock? _sweepClock;
+    private SweepClock? _sweepClock, _sweepClockOfRun;
+    private long _openedAt;
     private int _held;
     private bool _isShortOfMemory;
     private long _lastRequest;
@@ -126,6 +127,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     {
         _store = opened.Store;
         _sweepClock = new(Store.Records(), Now, Monotonic);
+        (_sweepClockOfRun, _openedAt) = (new([], Now, Monotonic), Now.ToUnixTimeMilliseconds());
         Store.Sweep(_sweepClock.Confirm(Now, Monotonic));
         _commits = new(opened.Store, Self, Context.Parent);
         CountHeld();
@@ -140,12 +142,31 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         && (roster.RemovalOf(held.Record.Publisher) is not null
             || roster.Find(held.Record.Publisher)?.Allows(Permission.Use, Features.Records) == false);
 
-    private ProvenRecord? Find(DhtKey key, DateTimeOffset now) => Store.Get(key, now) is { } held && !IsHidden(held) ? held : null;
+    private ProvenRecord? Find(DhtKey key, DateTimeOffset now) => FindIntact(key, now) is { } held && !IsHidden(held) ? held : null;
+
+    // A row has no checksum, so a damaged value would be returned as verified, and its publisher would sign it again in a renewal.
+    // The signature is checked on first use, because checking all of them would delay the start.
+    private ProvenRecord? FindIntact(DhtKey key, DateTimeOffset now)
+    {
+        ProvenRecord? held = Store.Get(key, now);
+        if (held is not { NeedsCheck: true } || _mesh.Ports.Verifier.Prove(held.Record).Level != ProofLevel.Forged)
+        {
+            held?.NeedsCheck = false;
+            return held;
+        }
+
+        Store.Remove(key);
+        _replication.Remove(key.Stored);
+        CountHeld();
+        Commits.Flush();
+        Context.Parent.Tell(new Damaged(key));
+        return null;
+    }
 
     private void OnWrite(Write write)
     {
         DateTimeOffset now = Now;
-        ProvenRecord? before = Store.Get(write.Record.Key, now);
+        ProvenRecord? before = FindIntact(write.Record.Key, now);
         ProvenRecord incoming = write.Proof is { } proof ? new(write.Record, proof) : Prove(write.Record, before);
 
         // Other members refuse a hidden record, so it must not win over a later write of its key.
@@ -159,6 +180,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
             _mesh.Counters.Dht.Refuse(verdict);
         if (verdict == RecordVerdict.Accept)
         {
+            Commits.OnChanged(write.Record.Key);
             CountHeld();
             if (_recentlyChanged.Count < MaxRecentlyChanged)
                 _recentlyChanged.Add(write.Record.Key);
@@ -166,7 +188,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         }
 
         if (write.Holder is { } holder && held is not null && verdict.IsHeld() && IsLoaded(held))
-            _replication.Held(holder, DhtShards.VersionOf(held), now);
+            _replication.Offered(holder, DhtShards.VersionOf(held), now);
         var written = new Written(write.Number, verdict, held);
         if (verdict.IsHeld())
         {
@@ -194,8 +216,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         bool better = held is not null && !same && !held.Record.Key.IsFrozen
             && (held.Record.Timestamp, held.Record.Publisher).CompareTo((entry.Timestamp, entry.Publisher)) > 0;
         if (same && IsLoaded(held!))
-            _replication.Held(compare.Holder, DhtShards.VersionOf(held!), now);
-        Sender.Tell(new Compared(compare.Number, same || better, better ? held : null));
+            _replication.Offered(compare.Holder, DhtShards.VersionOf(held!), now);
+
+        // The member may drop its copy on this answer. Without a confirmation it sends the record, and the reply to that waits for the commit.
+        Sender.Tell(new Compared(compare.Number, (same || better) && Commits.IsDurable(compare.Key), better ? held : null));
     }
 
     private void OnHeldBy(HeldBy held)
@@ -217,9 +241,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
 
         IEnumerable<ProvenRecord> unloaded = (Store as PartlyLoadedRecordStore)?.ScanNextPage(_sweepClock!.Confirm(now, Monotonic)) ?? [];
         IReadOnlyList<ProvenRecord> records = Store.Records();
-        foreach (ProvenRecord expired in records.Where(record => record.Record.Expires <= now.ToUnixTimeMilliseconds()))
-            _replication.Remove(expired.Record.StoredKey);
-        Store.Sweep(_sweepClock!.Confirm(now, Monotonic));
+        Sweep(records, now);
         records = [.. records.Where(IsLive)];
         Replicate(records, scan.Holders, now);
         foreach (ProvenRecord due in records.Concat(unloaded.Where(IsLive)).Where(record => IsDueForRenewal(record, now)))
@@ -228,6 +250,21 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         Commits.Flush();
 
         bool IsLive(ProvenRecord record) => record.Record.Expires > now.ToUnixTimeMilliseconds() && !IsHidden(record);
+    }
+
+    // The sweep clock lags for a day after a start. Short-lived records must not pile up meanwhile, and the running time proves the expiry of
+    // those that were written since.
+    private void Sweep(IReadOnlyList<ProvenRecord> records, DateTimeOffset now)
+    {
+        long timeOfRun = _sweepClockOfRun!.Confirm(now, Monotonic).ToUnixTimeMilliseconds();
+        foreach (DhtRecord expired in records.Select(held => held.Record).Where(record => record.Expires <= now.ToUnixTimeMilliseconds()))
+        {
+            _replication.Remove(expired.StoredKey);
+            if (expired.Timestamp >= _openedAt && expired.Expires <= timeOfRun)
+                Store.Remove(expired.Key);
+        }
+
+        Store.Sweep(_sweepClock!.Confirm(now, Monotonic));
     }
 
     // Tracking the holders of records that are not loaded would take the memory that leaving them on disk saves.

@@ -35,7 +35,7 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
             _hasBaseline |= isLookup;
             if (record is null || record.Record.Key.Network != Network || (_last is not null && RecordOrder.Compare(record, _last) <= 0))
                 return;
-            bool isSame = _last?.Record is { } seen && seen.IsTombstone == record.Record.IsTombstone && seen.Value == record.Record.Value;
+            bool isSame = _last?.Record is { } seen && HasSameValue(record.Record, seen);
             _last = record;
 
             // The name in a record does not show whether its network is private.
@@ -43,4 +43,8 @@ internal sealed class RecordWatch(NetworkName network, Action<DhtChange> changed
                 changed(new(record.Record.Key.Name, DhtValue.From(record) is { } value ? value with { NetworkName = Network } : null));
         }
     }
+
+    // A renewal has other bytes if it was encrypted for the new keys of its readers.
+    private static bool HasSameValue(DhtRecord next, DhtRecord seen) => next.IsTombstone == seen.IsTombstone
+        && (next.Value == seen.Value || (next.IsRenewal && next.Written == seen.Written && next.Publisher == seen.Publisher));
 }

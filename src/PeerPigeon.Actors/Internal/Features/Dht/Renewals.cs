@@ -5,7 +5,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Renews this peer's records before they expire, 24 hours after their timestamp.</summary>
 /// <remarks>A renewal must not count as a new write, because other peers may have overwritten or deleted the key since.</remarks>
-internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLookups lookups, RecordSpreading spreading, IActorClock clock)
+internal sealed class Renewals(
+    MeshContext mesh, OwnRecords own, BackgroundLookups lookups, RecordSpreading spreading, RecordRekeying rekeying, IActorClock clock)
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly HashSet<string> _inFlight = new(StringComparer.Ordinal);
@@ -20,6 +21,7 @@ internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLooku
         DhtRecord old = due.Record;
         if (!_inFlight.Add(old.StoredKey))
             return;
+        rekeying.FetchKeys(old);
         lookups.Start(old.Key, static () => false, search =>
         {
             _inFlight.Remove(old.StoredKey);
@@ -41,7 +43,7 @@ internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLooku
         record.Expires - clock.Now.ToUnixTimeMilliseconds() <= ((2 * _settings.CheckInterval) + _settings.LookupTimeout).TotalMilliseconds;
 
     private void Renew(DhtRecord old, long after, Action<DhtRecord> renewed) =>
-        own.Write(old.Renew(Math.Max(mesh.Stamp(clock.Now), after + 1)), (renewal, written) =>
+        own.Write(rekeying.Apply(old.Renew(Math.Max(mesh.Stamp(clock.Now), after + 1))), (renewal, written) =>
         {
             if (written.Verdict.IsHeld())
                 renewed(renewal);

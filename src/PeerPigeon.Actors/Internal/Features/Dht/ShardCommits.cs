@@ -1,5 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Core;
+using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.DhtShardProtocol;
 
 namespace PeerPigeon.Actors;
@@ -7,11 +8,18 @@ namespace PeerPigeon.Actors;
 /// <summary>Group commit for one shard's store. Replies to writes wait for the commit that covers them, and one commit covers many writes.</summary>
 /// <param name="store">The store.</param>
 /// <param name="shard">Receives <see cref="Committed"/> when a commit completes asynchronously.</param>
-/// <param name="dht">Gets the answers.</param>
+/// <param name="dht">Receives the replies.</param>
 internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRef dht)
 {
+    // The keys that were written since the last commit began, and those of the running commit or of failed ones.
+    private readonly HashSet<DhtKey> _changed = [], _committing = [];
     private List<Written> _uncommitted = [];
     private bool _isCommitting;
+
+    /// <summary>Notes that a key has a new record, which is not durable until the next commit has succeeded.</summary>
+    public void OnChanged(DhtKey key) => _changed.Add(key);
+
+    public bool IsDurable(DhtKey key) => !_changed.Contains(key) && !_committing.Contains(key);
 
     /// <summary>Answers a write once it is durable.</summary>
     public void Add(Written written)
@@ -31,7 +39,9 @@ internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRe
     public void OnCommitted(Committed committed)
     {
         _isCommitting = false;
-        if (committed.Error is not null)
+        if (committed.Error is null)
+            _committing.Clear();
+        else
             dht.Tell(new NotDurable(committed.Error));
         foreach (Written written in committed.Covered)
             dht.Tell(committed.Error is null ? written : written with { Verdict = RecordVerdict.Full });
@@ -44,6 +54,8 @@ internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRe
         ValueTask<string?> commit = store.CommitAsync();
         List<Written> covered = _uncommitted;
         _uncommitted = [];
+        _committing.UnionWith(_changed);
+        _changed.Clear();
         if (commit.IsCompletedSuccessfully)
         {
             OnCommitted(new(commit.Result, covered));

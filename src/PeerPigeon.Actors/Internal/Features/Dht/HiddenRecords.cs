@@ -31,6 +31,9 @@ internal sealed class HiddenRecords(NetworkCipher cipher, NetworkName network)
     /// <summary>Encrypts a value.</summary>
     public RawJson Seal(string hidden, RawJson value) => cipher.Seal(value, ContextOf(LabelOf(hidden)));
 
+    /// <summary>Decrypts the value of a stored record.</summary>
+    public bool TryOpen(DhtRecord record, out RawJson value) => cipher.TryOpen(record.Value, ContextOf(record.Key.Label), out value);
+
     /// <summary>Decrypts a value that a lookup returned.</summary>
     /// <returns>False if no member wrote it, or it was encrypted with a key that this peer does not have.</returns>
     public bool TryOpen(DhtValue found, string key, [NotNullWhen(true)] out DhtValue? opened)
