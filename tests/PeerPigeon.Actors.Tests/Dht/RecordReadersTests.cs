@@ -1,4 +1,3 @@
-using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

@@ -21,7 +21,7 @@ public sealed class SweepClockTests
     }
 
     [Fact]
-    public void After_a_start_time_counts_from_the_newest_record()
+    public void After_a_start_time_counts_from_a_stored_record()
     {
         var record = DhtRecord.Create(DhtKey.Plain(NetworkName.Global, "a"), RawJson.FromString("v"), default, Start.ToUnixTimeMilliseconds());
         SweepClock clock = new([new ProvenRecord(record, RecordProof.Unsigned)], Start + Month, Hour);
