@@ -13,4 +13,10 @@ public sealed record ProvenRecord(DhtRecord Record, RecordProof Proof)
 
     /// <summary>Whether it was read from a disk, which may have damaged it, and its signature has not been checked since.</summary>
     internal bool NeedsCheck { get; set; }
+
+    /// <summary>Compares the record and its proof, wherever they were read from.</summary>
+    public bool Equals(ProvenRecord? other) => other is not null && Record.Equals(other.Record) && Proof.Equals(other.Proof);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(Record, Proof);
 }
