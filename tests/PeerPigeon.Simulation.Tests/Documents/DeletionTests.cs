@@ -187,6 +187,104 @@ public sealed class DeletionTests : DocumentBench
         Assert.All(peers[1..], peer => Assert.Equal(["kept", "later"], Names(peer)));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Deletion_with_a_dead_clock_is_dated_by_the_first_member_that_gets_it(bool isOffline, bool isClockCorrected)
+    {
+        SimulatedPeer[] peers = Members(3);
+        (SimulatedPeer till, SimulatedPeer office, SimulatedPeer absent) = (peers[0], peers[1], peers[2]);
+        Store(office, "kept", new string('x', 600_000));
+        Store(office, "deleted", 1);
+        World.Advance(Minute);
+        Array.ForEach(peers, peer => peer.ClockSkew = 400 * Day);
+        Store(office, "later", 1);
+        World.Advance(Minute);
+        absent.Crash();
+
+        RestartOffline(till, () => till.ClockSkew = -1000 * Day);
+        if (!isOffline)
+            Visit(till);
+        Assert.True(Delete(till, "deleted"));
+        World.Advance(Minute);
+        if (isClockCorrected)
+            till.ClockSkew = 400 * Day;
+        Restart(till);
+        World.Advance(Minute);
+        Assert.Equal(["kept", "later"], Names(office));
+        till.Crash();
+        SimulatedPeer newcomer = Add();
+        newcomer.ClockSkew = 400 * Day;
+        Restart(office, newcomer);
+        World.Advance(Minute);
+        Restart(office, newcomer, absent);
+        World.Advance(Minute);
+
+        Assert.All([office, absent], peer => Assert.Equal(["kept", "later"], Names(peer)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Member_that_has_missed_only_the_first_write_after_an_idle_year_keeps_its_copies(bool keepsRunning)
+    {
+        SimulatedPeer[] peers = Members(3);
+        Store(peers[1], "kept", new string('x', 600_000));
+        Store(peers[1], "deleted", 1);
+        Assert.True(Delete(peers[1], "deleted"));
+        World.Advance(Minute);
+        if (keepsRunning)
+        {
+            SkipAhead(40 * Day, peers);
+        }
+        else
+        {
+            Array.ForEach(peers, peer => peer.ClockSkew = 40 * Day);
+            Restart(peers);
+            World.Advance(Minute);
+        }
+
+        peers[0].Crash();
+        Array.ForEach(peers, peer => peer.ClockSkew = 400 * Day);
+        Store(peers[1], "later", 1);
+        World.Advance(Minute);
+        Restart(peers[1..]);
+        World.Advance(Minute);
+        Assert.DoesNotContain(peers[1].Disk.Entries, row => row.Slot.Kind == DocumentKind.Removal);
+
+        Assert.InRange(Meter(() => Visit(peers[0])), 1, 100_000);
+        Assert.Equal(["kept", "later"], Names(peers[0]));
+    }
+
+    [Fact]
+    public void Member_that_has_the_last_purged_deletion_but_missed_an_earlier_one_discards_its_copies()
+    {
+        SimulatedPeer[] peers = Members(3);
+        Store(peers[1], "kept", new string('x', 600_000));
+        Store(peers[1], "first", 1);
+        Store(peers[1], "second", 1);
+        World.Advance(Minute);
+        RestartOffline(peers[2]);
+        Assert.True(Delete(peers[2], "first"));
+        World.Advance(Minute);
+        Assert.True(Delete(peers[1], "second"));
+        World.Advance(Minute);
+        Restart(peers[0]);
+        World.Advance(Minute);
+        RestartOffline(peers[0]);
+        Visit(peers[2]);
+
+        Array.ForEach(peers, peer => peer.ClockSkew = 400 * Day);
+        Store(peers[1], "later", 1);
+        World.Advance(Minute);
+        Restart(peers[1..]);
+        World.Advance(Minute);
+        Visit(peers[0]);
+
+        Assert.All(peers, peer => Assert.Equal(["kept", "later"], Names(peer)));
+    }
+
     private void PlantTombstone(SimulatedPeer peer, DhtKey key, int days, long life)
     {
         peer.Crash();

@@ -49,7 +49,7 @@ internal sealed class BucketStore
         AgreedTime agreed = new(run, clock);
         ExpiryClock expiryClock = new(mesh.Self, _table.Replica, run, agreed, Postpone);
         OwnEntries entries = new(mesh, _table, _commits, Publish, () => _horizon!.Purge());
-        OwnRemovals removals = new(mesh, _table, entries, run, expiryClock, HasV020Members);
+        OwnRemovals removals = new(mesh, _table, entries, run, agreed, HasV020Members);
         Writers writers = Writers = new(run, entries, removals, new(_table, entries, removals, run));
         CatchUp catchUp = new(context.Memory, context.Bucket.State, mesh.Settings.Documents.CatchUpTimeout, clock);
         _writes = new(mesh, _table, _names, _catalogue, writers, expiryClock, catchUp, context.Log);
@@ -71,7 +71,12 @@ internal sealed class BucketStore
             if (catchUp.HasCompared)
                 _horizon.OnCaughtUp();
         };
-        Sync.ClockReported += agreed.OnClock;
+        Sync.ClockReported += (member, time) =>
+        {
+            agreed.OnClock(member, time);
+            if (Bucket.IsKept && Access?.MayWrite(mesh.Self) != false)
+                _horizon.RenewUnsent();
+        };
         (_retired, _nameNote) = (new(context, _table, writers, agreed), new(context, _table, writers));
         _retired.Ended += Sync.Resync;
         Pruning = new(mesh, _table, () => agreed.Now ?? run.Now, catchUp, _retired, _retiredShares, new(_table, _names, writers, _writes, _shared));
@@ -145,8 +150,10 @@ internal sealed class BucketStore
 
     public LegacyDocumentRequests Legacy { get; }
 
-    // A peer that has been cut off since its comparison may have missed additions.
-    private bool MayRemoveShares => Sync.CatchUp.HasCompared && !Memory.Holders.IsEmpty && Access?.MayWrite(_context.Mesh.Self) != false;
+    // A peer that has been cut off since its comparison may have missed changes.
+    private bool IsCurrent => Sync.CatchUp.HasCompared && !Memory.Holders.IsEmpty;
+
+    private bool MayRemoveShares => IsCurrent && Access?.MayWrite(_context.Mesh.Self) != false;
 
     /// <summary>Restores the rows stored by an earlier run.</summary>
     /// <exception cref="IOException">The storage cannot be read.</exception>
@@ -215,7 +222,7 @@ internal sealed class BucketStore
     public void RunMaintenance()
     {
         _expiry.PurgeQueues();
-        _horizon.Purge();
+        _horizon.RunMaintenance(IsCurrent);
         _counterUpkeep.RunMaintenance();
         _retired.RunMaintenance();
         Sync.OnMembers(isAnyNew: false);

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <param name="clock">The monotonic clock.</param>
 internal sealed class AgreedTime(RunClock run, IActorClock clock)
 {
-    private const int MaxWitnesses = 3, MaxClockStep = 60_000;
+    private const int MaxWitnesses = 3, MaxClockStep = 60_000, MaxSkew = 5 * 60_000;
 
     // The members that have most recently reported their clocks, relative to the monotonic clock, because the local one may be set meanwhile.
     private readonly List<(PeerId Member, long Offset)> _witnesses = [];
@@ -24,6 +24,11 @@ internal sealed class AgreedTime(RunClock run, IActorClock clock)
 
     /// <summary>The current readings of the other members' clocks, in milliseconds since 1970.</summary>
     public IEnumerable<long> OtherClocks => _witnesses.Select(witness => Monotonic + witness.Offset);
+
+    /// <summary>This peer's clock or, if that is well behind, the median of all clocks. Of two clocks the later one counts.</summary>
+    public long Corrected => OtherClocks.Append(run.Now).Order().ElementAt((Witnesses + 1) / 2) is var median && median - run.Now > MaxSkew
+        ? median
+        : run.Now;
 
     /// <summary>The number of other members whose clocks count.</summary>
     public int Witnesses => _witnesses.Count;

@@ -10,11 +10,11 @@ namespace PeerPigeon.Actors;
 /// <param name="mesh">The context of the local mesh.</param>
 /// <param name="table">The documents.</param>
 /// <param name="pending">Knows the writes that only this peer has.</param>
-/// <param name="writers">Write the local note that keeps <see cref="Forgotten"/>.</param>
+/// <param name="writers">Write the local notes, and renew removals.</param>
 /// <param name="agreed">The time by which removals age.</param>
 internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, PendingEntries pending, Writers writers, AgreedTime agreed)
 {
-    private const string Label = "horizon";
+    private const string Label = "horizon", SettledItem = "settled";
 
     // Covers wrong clocks, and deletions that were made offline and delivered later.
     private const long Tolerance = 30 * TimeSpan.MillisecondsPerDay;
@@ -22,7 +22,8 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
     private long _newestAtStart;
     private long _reported;      // the latest horizon of another member
-    private bool _hasCompared;
+    private long _settled;       // this peer has received all deletions up to this time, although it may have no later entry to prove it
+    private bool _hasCompared, _isRenewing, _isSettlingDue = true;
 
     /// <summary>The time of the latest forgotten deletion, in milliseconds since 1970; 0 if there is none.</summary>
     public long Forgotten { get; private set; }
@@ -37,7 +38,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
     /// <summary>Determines how current the loaded entries are, before any arrive from other members.</summary>
     public void OnLoaded()
     {
-        Forgotten = table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note)) is [var note] ? note.Time : 0;
+        (Forgotten, _settled) = (ReadNote(item: ""), ReadNote(SettledItem));
         _newestAtStart = FindNewest();
         Purge();
     }
@@ -49,6 +50,32 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         if (!_hasCompared)
             Purge();
         _hasCompared = true;
+        if (_isSettlingDue)
+            Settle();
+    }
+
+    /// <param name="isCurrent">Whether this peer has caught up, and still receives the changes of other members.</param>
+    public void RunMaintenance(bool isCurrent)
+    {
+        Purge();
+        _isSettlingDue = true;
+        if (isCurrent)
+            Settle();
+    }
+
+    /// <summary>Gives the current date to old removals that no other member has: those made with a dead clock, or during a long absence.</summary>
+    /// <remarks>Otherwise members would purge them too early, and an absent member would conclude from its later entries that it has them.</remarks>
+    public void RenewUnsent()
+    {
+        if (_isRenewing || pending.Count == 0)
+            return;
+        long before = agreed.Corrected - Tolerance;
+        EntryHead[] renewed =
+        [
+            .. pending.Between(0, pending.LastWrite).Where(head => !head.IsDeleted && IsOlderThan(head, before)).Select(writers.Removals.Renew),
+        ];
+        _isRenewing = true;
+        writers.Entries.Write(DocumentReplica.Removals, renewed, deleted: [], _ => _isRenewing = false);
     }
 
     /// <summary>Whether this peer has purged an entry, or would. Other members may still offer it.</summary>
@@ -80,7 +107,7 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
             return 0;
         _reported = forgotten;
         long knownUpTo = _hasCompared ? FindNewest() : _newestAtStart;
-        if (knownUpTo >= forgotten + Tolerance)
+        if (knownUpTo >= forgotten + Tolerance || _settled >= forgotten)
             return 0;
         EntryHead[] stale =
         [
@@ -106,15 +133,36 @@ internal sealed class DeletionHorizon(MeshContext mesh, DocumentTable table, Pen
         if (forgotten <= Forgotten)
             return;
         Forgotten = forgotten;
+        WriteNote(item: "", forgotten);
+    }
+
+    // In an idle bucket, no later entry shows that this peer stayed up to date. Missing one write a year later would then cost it all copies.
+    private void Settle()
+    {
+        if (agreed.Now is not { } now)
+            return;
+        _isSettlingDue = false;
+        long settled = table.Entries.All.Where(head => !head.IsDeleted && IsOlderThan(head, now - Tolerance) && IsSharedCopy(head))
+            .Select(TimeOf).DefaultIfEmpty().Max();
+        if (settled <= _settled || FindNewest() >= settled + Tolerance)
+            return;
+        _settled = settled;
+        WriteNote(SettledItem, settled);
+    }
+
+    private long ReadNote(string item) => table.Entries.At(EntryHead.PlaceOf(_key, DocumentKind.Note, item)) is [var note] ? note.Time : 0;
+
+    private void WriteNote(string item, long time)
+    {
         try
         {
             EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-                _key, RawJson.From(1), mesh.Self, forgotten, kind: DocumentKind.Note));
+                _key, RawJson.From(1), mesh.Self, time, kind: DocumentKind.Note, item: item));
             writers.Entries.Write(Label, [note], deleted: [], static _ => { });
         }
         catch (MeshException)
         {
-            // The store is full. After a restart, other members report the horizon again.
+            // The store is full. After a restart, the next comparison determines the time again.
         }
     }
 }

@@ -8,10 +8,10 @@ namespace PeerPigeon.Actors;
 /// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="run">Numbers the writes.</param>
-/// <param name="corrected">The time, corrected if the local clock is known to be behind.</param>
+/// <param name="agreed">Dates the removals.</param>
 /// <param name="hasV020Members">Whether members of version 0.2.0 may have a copy.</param>
 internal sealed class OwnRemovals(
-    MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, ExpiryClock corrected, Func<bool> hasV020Members)
+    MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, AgreedTime agreed, Func<bool> hasV020Members)
 {
     private const long MaxTime = JsonNumber.MaxSafeInteger - 1;
 
@@ -77,8 +77,7 @@ internal sealed class OwnRemovals(
             foreach (NumberRange range in Absorbed(place, held, ended).SelectMany(head => head.Ended!.Ranges))
                 ranges.Add(ended.Widen(range));
             long time = Math.Min(held.Select(head => head.Time + 1).Concat(versions.Select(head => head.Time)).DefaultIfEmpty().Max(), MaxTime);
-            // Members purge removals by their age, so one that is dated by a dead clock would be forgotten at once.
-            long clock = Math.Min(Math.Max(run.After(held.Concat(versions)), RunClock.ClockAt(corrected.Now)), Causality.MaxClock);
+            long clock = ClockAfter(held.Concat(versions));
             removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
                 name, new(run.NextWrite(), clock),
                 () => DocumentEntry.Create(key, RangeSet.Encode(chunk), mesh.Self, time, kind: DocumentKind.Removal, item: item))));
@@ -88,9 +87,19 @@ internal sealed class OwnRemovals(
     }
 
     /// <summary>Creates the removal of all shared origins below one, in its replica.</summary>
-    public EntryHead MakeBelow(string name, Dot origin) => entries.Make(name, new(run.NextWrite(), run.After([])), () => DocumentEntry.Create(
+    public EntryHead MakeBelow(string name, Dot origin) => entries.Make(name, new(run.NextWrite(), ClockAfter([])), () => DocumentEntry.Create(
         DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode([new(0, origin.Number - 1)]), mesh.Self, Math.Max(run.Now, 0),
         kind: DocumentKind.Removal, item: DocumentReplica.ItemOf(origin.Replica)));
+
+    /// <summary>Creates a copy of a shared removal that has the current date, and replaces it.</summary>
+    public EntryHead Renew(EntryHead removal) => entries.Make(DocumentReplica.Removals, new(run.NextWrite(), ClockAfter([removal])), () =>
+        DocumentEntry.Create(
+            DhtKey.Plain(table.Network, DocumentReplica.Removals), RangeSet.Encode(removal.Ended!.Ranges), mesh.Self,
+            Math.Min(removal.Time + 1, MaxTime), kind: DocumentKind.Removal, item: removal.Item));
+
+    // Members purge removals by their age, so one that is dated by a dead clock would be forgotten at once. A late date only keeps it longer.
+    private long ClockAfter(IEnumerable<EntryHead> versions) =>
+        Math.Min(Math.Max(run.After(versions), RunClock.ClockAt(agreed.Corrected)), Causality.MaxClock);
 
     // The runs of a sum end with it, so that a restored writer can tell which of its additions were cleared.
     private static IEnumerable<Dot> OriginsOf(EntryHead head) => head.Causality?.Origins is [var first, ..] origins
