@@ -123,6 +123,19 @@ public sealed class GarbageCollectionTests : DocumentBench
     }
 
     [Fact]
+    public void Unblocking_survives_a_crash_straight_after_it_was_confirmed()
+    {
+        SimulatedPeer[] peers = Members(2);
+        Do(() => peers[1].Mesh.Storage.BlockOwnerAsync(peers[0].Id));
+        peers[1].Disk.Latency = 4 * Second;
+
+        Do(() => peers[1].Mesh.Storage.UnblockOwnerAsync(peers[0].Id));
+        Restart(peers[1]);
+
+        Assert.Empty(Run(() => peers[1].Mesh.Storage.GetUsageAsync()).BlockedOwners);
+    }
+
+    [Fact]
     public void A_full_store_on_a_full_disk_with_a_backlog_is_reported_early_and_accepts_deletions()
     {
         SimulatedPeer[] peers = Members(2);

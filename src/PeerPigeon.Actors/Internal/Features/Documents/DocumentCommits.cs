@@ -201,9 +201,10 @@ internal sealed class DocumentCommits(
         {
             _writes.RemoveFirst();
             commit.Writes.Enqueue(write);
-            // Erased versions stay readable until the commit completes, so they must be in memory. The backlog erases the rest.
+            // Erased versions stay readable until the commit completes, so they must be in memory. The backlog erases the rest,
+            // unless erasing is all that the write does.
             foreach (EntryHead head in write.Entries.Select(OccupantOf).OfType<EntryHead>()
-                .Concat(write.Replaced.Where(head => head.IsHeld && (loaded += head.Size) <= BytesPerCommit)))
+                .Concat(write.Replaced.Where(head => head.IsHeld && ((loaded += head.Size) <= BytesPerCommit || write.Entries.Count == 0))))
             {
                 if (table.Cache.Find(head) is null || !commit.Erased.Add(head))
                     continue;

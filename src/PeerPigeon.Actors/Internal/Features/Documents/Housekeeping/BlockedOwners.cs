@@ -40,11 +40,15 @@ internal sealed class BlockedOwners
     public void Set(Block block, Action<object> end)
     {
         bool isBlocked = _notes.TryGetValue(block.Owner, out EntryHead? note);
-        if (note is not null && !block.IsBlocked)
-            _table.Replica.Drop(note);
-        if (isBlocked || !block.IsBlocked)
+        if (isBlocked == block.IsBlocked)
         {
             end(new Total(0));
+            return;
+        }
+
+        if (note is not null)
+        {
+            _writers.Entries.Erase(Label, [note], refused => end(refused ?? (object)new Total(0)));
             return;
         }
 

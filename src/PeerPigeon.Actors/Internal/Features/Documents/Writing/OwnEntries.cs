@@ -90,6 +90,17 @@ internal sealed class OwnEntries(
         });
     }
 
+    /// <summary>Drops versions from this peer only, once their rows are erased from the disk.</summary>
+    /// <param name="name">Their name, for error messages.</param>
+    /// <param name="versions">The versions.</param>
+    /// <param name="then">Called with null once they are gone, or with the error.</param>
+    public void Erase(string name, IReadOnlyList<EntryHead> versions, Action<MeshProtocol.Refused?> then) => commits.Write([], versions, refused =>
+    {
+        foreach (EntryHead head in refused is null ? versions : [])
+            table.Replica.Drop(head);
+        then(refused is null ? null : new(refused.Code, $"'{name}' was not changed: {refused.Message}"));
+    });
+
     // A deletion that loses is harmless, but a value must not be acknowledged and then vanish.
     private static EntryHead[] Losing(EntryHead head, string name) => head.IsDeletion
         ? []

@@ -28,10 +28,10 @@ internal sealed class UnreadableEntries(DocumentTable table, DocumentNames names
 
     private void Remove(EntryHead head, bool isLocal, Action<object> end)
     {
-        if (isLocal)
-            table.Replica.Drop(head);
         if (!head.IsHeld)
             end(new Done());
+        else if (isLocal)
+            writers.Entries.Erase(head.Name, [head], Reply);
         else if (head.Kind == DocumentKind.Counter || table.Shown(head.Place) is not { Description.Label: not null } readable)
             writers.Removals.Delete(head.Name, table.Cache.Load(head).Entry.Key, table.Entries.At(head.Place), with: [], Reply);
         else if (head.Kind == DocumentKind.Document)
