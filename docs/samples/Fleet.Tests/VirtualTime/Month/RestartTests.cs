@@ -4,7 +4,7 @@ namespace Fleet.VirtualTime.Month;
 
 public sealed class RestartTests
 {
-    // The hub still counts the removed machine, so the restarted shop waits for it before it considers its documents complete.
+    // The hub still counts the removed machine when the shop restarts.
     [Theory]
     [InlineData(3)]
     [InlineData(5)]

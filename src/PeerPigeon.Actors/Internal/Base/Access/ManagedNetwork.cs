@@ -195,6 +195,18 @@ internal sealed class ManagedNetwork : IMessageKeys
     public bool HasUsed(PeerId peer, StatementId invitation) => Roster.UsersOf(invitation).Contains(peer)
         || (Roster.IsMember(peer) && Read(journal => journal.Graph.RoleChangesOf(peer).Any(node => node.Statement.Reference == invitation)));
 
+    /// <summary>The hub's counts without the removed machines that it names. It has no roster, so it counts them while they run.</summary>
+    public NetworkCountsData WithoutRemoved(NetworkCountsData counts)
+    {
+        (ImmutableArray<PeerId> ids, ImmutableArray<PeerId> awayIds) = (counts.Ids.RemoveAll(IsRemoved), counts.AwayIds.RemoveAll(IsRemoved));
+        return new(counts.Active - counts.Ids.Length + ids.Length, counts.Away - counts.AwayIds.Length + awayIds.Length)
+        {
+            Ids = ids, AwayIds = awayIds,
+        };
+
+        bool IsRemoved(PeerId peer) => !peer.SameBytes(Self) && Roster.RemovalOf(peer) is not null;
+    }
+
     /// <summary>Asks a member whether it has this peer's statements.</summary>
     public RosterMessage.Poll CreatePoll() => Read(journal => new RosterMessage.Poll(journal.Graph.Heads, journal.Graph.Nodes.Count));
 

@@ -90,7 +90,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _streams, _log);
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
-        _hubReports = new(_topology, _members);
+        _hubReports = new(_topology, _members, mesh.ManagedIn(network));
         (_watch, _topology.IsWaiting) = (RosterWatch.Start(mesh.ManagedIn(network), Self), mesh.ManagedIn(network)?.Admission.IsWaiting == true);
         if (mesh is { Ports.Lan: not null, IsFallbackNetwork: false })
             _lan = new(network, _topology, _signals, _newcomers, Context.ActorOf(LanActor.Props(mesh, network, application), LanActorName));
@@ -369,6 +369,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         foreach (PeerId removed in _topology.State.Known.Keys.Where(peer => managed.Roster.RemovalOf(peer) is not null))
             _decisions.Perform(_topology.LeftNetwork(removed));
         ReviewServers(managed.Roster);
+        _hubReports.Report();
         if (_topology.IsWaiting == managed.Admission.IsWaiting)
             return;
         _topology.IsWaiting = managed.Admission.IsWaiting;

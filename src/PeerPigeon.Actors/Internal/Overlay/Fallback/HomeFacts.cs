@@ -110,14 +110,14 @@ internal sealed class HomeFacts
         switch (message.Kind)
         {
             case SignalKind.NetworkCounts when message.FromSystem && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _):
-                _census.Counted(counts, now);
+                _census.Counted(_mesh.ManagedIn(_home)?.WithoutRemoved(counts) ?? counts, now);
                 break;
             case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
                 if (!found.IsHub)
-                    _census.Seen(found.PeerId, now);
+                    OnSeen(found.PeerId, now);
                 break;
             case SignalKind.Announce or SignalKind.Offer when message.From is { } here:
-                _census.Seen(here, now);
+                OnSeen(here, now);
                 break;
             case SignalKind.Goodbye when message.From is { } leaving:
                 _census.Gone(leaving);
@@ -126,6 +126,12 @@ internal sealed class HomeFacts
                 _census.Gone(gone.PeerId);
                 break;
         }
+    }
+
+    private void OnSeen(PeerId peer, DateTimeOffset now)
+    {
+        if (_mesh.ManagedIn(_home)?.Roster.RemovalOf(peer) is null)
+            _census.Seen(peer, now);
     }
 
     // If the hub does not count, the sighting in an announcement identifies a peer of our home network that also fell back.

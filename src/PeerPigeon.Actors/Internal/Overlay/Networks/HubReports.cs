@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Reports to the members actor what the hub knows about members: how many there should be, and which have disconnected.</summary>
-internal sealed class HubReports(NetworkTopology topology, IActorRef members)
+internal sealed class HubReports(NetworkTopology topology, IActorRef members, ManagedNetwork? managed)
 {
     private bool _hasHub = true;
     private NetworkCountsData? _counts;
@@ -32,14 +32,17 @@ internal sealed class HubReports(NetworkTopology topology, IActorRef members)
     /// <summary>Repeats the count for a members actor that restarts.</summary>
     public void Repeat() => members.Tell(_reported);
 
-    // Legacy peers are counted by the hub, but never announce themselves. A hub without counts shows only that a peer is alone.
-    private void Report()
+    /// <summary>Reports the expected number of members if it has changed.</summary>
+    /// <remarks>
+    /// The hub also counts legacy peers and removed machines, which never announce themselves. A hub without counts shows only that a peer is alone.
+    /// </remarks>
+    public void Report()
     {
         bool[] areNative = [.. topology.State.Known.Values.Where(known => !known.IsAbsent).Select(known => known.Traits.IsOurs)];
         // The result includes this peer, which the hub does not count as active during its fallback.
         bool isAway = _counts?.AwayIds.Contains(topology.State.Self) == true;
         int? expected = !_hasHub ? null
-            : _counts?.Active is { } active ? active + (isAway ? 1 : 0) - areNative.Count(isNative => !isNative)
+            : _counts is { } counts ? (managed?.WithoutRemoved(counts) ?? counts).Active + (isAway ? 1 : 0) - areNative.Count(isNative => !isNative)
             : areNative.Contains(true) ? null : 1;
         if (expected != _reported.Members || !ReferenceEquals(_counts, _reported.Counts))
             members.Tell(_reported = new(expected, _counts));

@@ -135,9 +135,10 @@ internal sealed class CatchUpSources(
         return true;
     }
 
+    // A member that was still fetching when it answered may be a complete source by now.
     private void Retry()
     {
-        foreach (PeerId member in Array.FindAll(Candidates(), candidate => _sources.GetValueOrDefault(candidate) == Source.Unreachable))
+        foreach (PeerId member in Array.FindAll(Candidates(), one => _sources.GetValueOrDefault(one) is Source.Unreachable or Source.Newcomer))
             compareWith(member);
         Review();
     }

@@ -273,10 +273,11 @@ internal sealed class DocumentSync : ISyncHost
         });
     }
 
+    // The requester already has the versions that this peer is still fetching from it.
     DocumentMessage ISyncHost.Describe(DocumentMessage request, DocumentMessage answer, PeerId requester) => answer with
     {
-        IsSettled = _sources.IsSettled && !_partners.IsBehind, IsPartial = IsPartial, IsQueuesOnly = _context.Bucket.KeepsOnlyQueues,
-        HasPending = _pending.Count > 0,
+        IsSettled = _sources.IsSettled && !_partners.IsBehindOthersThan(requester), IsPartial = IsPartial,
+        IsQueuesOnly = _context.Bucket.KeepsOnlyQueues, HasPending = _pending.Count > 0,
         Peers = !request.IsSettled && _context.Transport.Network.KnowsAll ? [.. _custody.CustodiansOf(requester)] : [],
     };
 

@@ -29,6 +29,10 @@ internal sealed class Partners : IPartnerHost
 
     public Partner? Find(PeerId member) => _partners.GetValueOrDefault(member);
 
+    /// <summary>As <see cref="IsBehind"/>, without the versions that come from one member.</summary>
+    public bool IsBehindOthersThan(PeerId member) =>
+        _partners.Values.Any(partner => partner.Incoming?.IsBehind == true && !partner.Id.SameBytes(member));
+
     /// <summary>Sets the members that this peer wants as partners.</summary>
     public void SetInterests(IReadOnlyDictionary<PeerIdentity, PartnerInterest> interests)
     {
