@@ -1,8 +1,10 @@
+using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Join;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Cli.Tests.Fakes;
 
@@ -107,9 +109,54 @@ public sealed class DocumentCommandTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task Watch_with_little_memory_pauses_for_a_stalled_reader_and_then_prints_the_latest_version()
+    {
+        ((PeerPigeonMesh)_peers.First).View.Heap = new(96 << 20, static _ => 0, TimeProvider.System);
+        using Screen printed = new();
+        using StallingWriter reader = new(printed);
+        await using LineWriter output = new(reader);
+        using MeshEventLines events = new(_peers.First, TimeProvider.System);
+        using JsonCommandLoop loop = new(new LineReader(_keyboard.Stream), _commands, events, TimeProvider.System, output);
+        events.Add(output.Write);
+        _ = loop.RunAsync(CancellationToken.None);
+        await _keyboard.TypeAsync("""{"id":1,"cmd":"storeWatch"}""");
+        await printed.ReplyAsync(1);
+
+        await _peers.First.Storage.StoreAsync("price", 0);
+        await reader.Stalled.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        for (var price = 1; price <= 20; price++)
+            await _peers.First.Storage.StoreAsync("price", price);
+        reader.Resumed.SetResult();
+
+        await printed.EventAsync("document-changed", change => PriceIn(change) == 20);
+        Assert.Equal([0, 20], printed.Lines.Select(Screen.Parse).Select(PriceIn).OfType<int>());
+
+        static int? PriceIn(JObject line) => (int?)line["document"]?["value"];
+    }
+
     private async Task<JObject> AskAsync(string line)
     {
         await _keyboard.TypeAsync(line);
         return await _screen.ReplyAsync(Screen.Parse(line)["id"]!);
+    }
+
+    /// <summary>Blocks at the first change of a document, like a pipe whose reader has stopped.</summary>
+    private sealed class StallingWriter(TextWriter target) : TextWriter
+    {
+        public TaskCompletionSource Stalled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Resumed { get; } = new();
+
+        public override Encoding Encoding => target.Encoding;
+
+        public override void Write(char value) => target.Write(value);
+
+        public override void Write(string? value)
+        {
+            if (value?.Contains("document-changed", StringComparison.Ordinal) == true && Stalled.TrySetResult())
+                Resumed.Task.Wait();
+            target.Write(value);
+        }
     }
 }
