@@ -334,7 +334,7 @@ internal static class JoinCommand
             "Stores the key, the ids used, recent networks and hubs, and the last /fallback choice;",
             "that choice applies at the next start unless --no-fallback is given.",
             "Only one peer can use the directory at a time; a second one exits with code 1.",
-            "A damaged preferences.json is set aside with a warning; a damaged key file, peer.json, is left unchanged and prevents startup.",
+            "A damaged or missing preferences.json disables fallback; a damaged key file, peer.json, is left unchanged and prevents startup.",
         ]),
         HelpWithSections.Environment("NO_COLOR   disable colours", "TERM=dumb  disable colours and the interactive prompt"),
         ("Error codes", [.. MeshErrors.All.Select(error => $"{error.Code,-18}  {error.Meaning}")]),

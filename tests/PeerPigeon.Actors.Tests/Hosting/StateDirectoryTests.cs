@@ -161,6 +161,38 @@ public sealed class StateDirectoryTests : IDisposable
             await AssertStrictAsync();
     }
 
+    [Theory]
+    [InlineData("preferences.json")]
+    [InlineData("*.json")]
+    public async Task Deleted_preferences_never_lead_to_the_global_network(string deleted)
+    {
+        await RunAsync(mesh => mesh.NetworkName = "gaming", _ => Task.CompletedTask);
+        Array.ForEach(Directory.GetFiles(_directory, deleted), File.Delete);
+
+        using (var state = PeerState.Open(_directory))
+            Assert.Contains("preferences.json' is missing", state.Warning, StringComparison.Ordinal);
+        Exception refused = await Assert.ThrowsAnyAsync<Exception>(() => RunAsync(_ => { }, _ => Task.CompletedTask));
+
+        Assert.Contains("set NetworkName", refused.ToString(), StringComparison.Ordinal);
+        for (var start = 0; start < 2; start++)
+            await AssertStrictAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Directory_whose_peer_has_never_run_needs_no_preferences(bool isManaged)
+    {
+        if (isManaged)
+            MeshRoster.CreateNetwork(new() { StatePath = _directory, NetworkName = "chain", Name = "office", LanDiscovery = true });
+        else
+            PeerState.Open(_directory).Dispose();
+
+        using var state = PeerState.Open(_directory);
+
+        Assert.Equal((null, PeerPreferences.Empty), (state.Warning, state.Preferences));
+    }
+
     [Fact]
     public async Task Restore_of_an_earlier_backup_does_not_enable_fallback()
     {

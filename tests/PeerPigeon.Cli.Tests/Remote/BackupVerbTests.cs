@@ -242,6 +242,48 @@ public sealed class BackupVerbTests : IDisposable
         Assert.Equal(MeshOf(host).PeerId, restored.Key.Id);
     }
 
+    [Theory]
+    [InlineData("roster.log", "changed")]
+    [InlineData("roster.log", "changed before the start")]
+    [InlineData("roster.log", "emptied")]
+    [InlineData("roster.log", "deleted")]
+    [InlineData("network.json", "deleted")]
+    public async Task Backup_of_a_damaged_roster_reports_it_and_keeps_the_earlier_backup(string name, string damage)
+    {
+        await RunAsync(0, null, "init", "ws://127.0.0.1:1", "--network", "gaming", "--name", "office", "--state", State);
+        await using (ApiHost sound = await StartAsync(State))
+            Assert.Empty((await MeshOf(sound).BackUpAsync(Backup)).Losses);
+        (string file, byte[] earlier) = (Path.Combine(State, name), File.ReadAllBytes(Backup));
+        byte[] damaged = damage == "emptied" ? [] : [.. File.ReadAllBytes(file).SkipLast(8), .. "damaged!"u8];
+        if (damage == "changed before the start")
+            File.WriteAllBytes(file, damaged);
+        await using ApiHost host = await StartAsync(State);
+        if (damage == "deleted")
+            File.Delete(file);
+        else if (damage != "changed before the start")
+            File.WriteAllBytes(file, damaged);
+
+        MeshBackup backup = await MeshOf(host).BackUpAsync(Backup);
+
+        Assert.Contains(name, Assert.Single(backup.Losses), StringComparison.Ordinal);
+        Assert.Equal(earlier, File.ReadAllBytes(backup.PreviousPath!));
+        await IPeerPigeonMesh.RestoreAsync(Backup, PathOf("new"));
+        Assert.Equal(File.Exists(file) ? File.ReadAllBytes(file) : null, damage == "deleted" ? null : File.ReadAllBytes(PathOf($"new/{name}")));
+    }
+
+    [Fact]
+    public async Task Preferences_that_are_damaged_while_the_peer_runs_are_backed_up_intact()
+    {
+        await using ApiHost host = await StartAsync(State);
+        File.WriteAllText(Path.Combine(State, "preferences.json"), "damaged");
+
+        await MeshOf(host).BackUpAsync(Backup);
+
+        await IPeerPigeonMesh.RestoreAsync(Backup, PathOf("new"));
+        using var restored = PeerState.Open(PathOf("new"));
+        Assert.Equal((null, MeshOf(host).PeerId), (restored.Warning, Assert.Single(restored.Preferences.Ids)));
+    }
+
     [Fact]
     public async Task Damage_to_each_page_in_turn_lets_every_message_arrive_or_is_reported()
     {

@@ -22,11 +22,14 @@ internal sealed class RosterFiles(string directory) : IRosterStore
     /// <summary>Set if <see cref="ReadLog"/> has found damage.</summary>
     public string? Warning { get; private set; }
 
+    /// <summary>The length of the records that were read or have been appended. Any thread may read it.</summary>
+    public long StoredLength => Interlocked.Read(ref _length);
+
     private static ReadOnlySpan<byte> Magic => "peerpigeon-roster 1\n"u8;
 
     public static bool ExistIn(string? directory) => directory is not null && File.Exists(Path.Combine(directory, ProfileName));
 
-    /// <summary>The length of a log without a record that is still being appended.</summary>
+    /// <summary>The length of a log up to the first record that is damaged or still being appended.</summary>
     public static int IntactLength(ReadOnlyMemory<byte> log)
     {
         Split(log, out int end);

@@ -41,7 +41,7 @@ public sealed class PeerState : IDisposable
     /// <summary>A warning if a file was damaged or missing when the directory was opened; otherwise null.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>Whether the preferences were set aside as damaged, and no run has saved new ones. The last network is then unknown.</summary>
+    /// <summary>Whether the preferences are damaged or missing, and no run has saved new ones. The last network is then unknown.</summary>
     internal bool HasLostPreferences { get; private set; }
 
     private static string AccessRemedy => $"check its permissions: the account '{Environment.UserName}' must be able to change the state directory"
@@ -55,6 +55,7 @@ public sealed class PeerState : IDisposable
     public static PeerState Open(string directory)
     {
         string full = Path.GetFullPath(directory);
+        bool hadLock = File.Exists(Path.Combine(full, LockFileName));
         FileStream lockFile = Lock(full);
         EcdsaPeerKey? key = null;
         try
@@ -62,7 +63,8 @@ public sealed class PeerState : IDisposable
             bool hadKey = File.Exists(Path.Combine(full, KeyFileName));
             key = LoadOrCreate(Path.Combine(full, KeyFileName));
             var state = new PeerState(lockFile, key, full);
-            state.LoadPreferences();
+            // Every version saves its preferences before it creates a database. A database alone may have been copied into a new directory.
+            state.LoadPreferences(hadKey, hasRun: (hadKey || hadLock) && BackupArchive.Databases.Any(name => File.Exists(Path.Combine(full, name))));
             if (!hadKey && state.Preferences.Ids is [var former, ..])
             {
                 state.Warning = $"'{Path.Combine(full, KeyFileName)}' was missing, so this peer has a new key, and cannot read the private documents "
@@ -171,9 +173,12 @@ public sealed class PeerState : IDisposable
     private const int EAgainOnMac = 35;
     private const int SharingViolation = unchecked((int)0x8007_0020);
 
-    private void LoadPreferences()
+    private void LoadPreferences(bool hadKey, bool hasRun)
     {
-        string damage = "was set aside as damaged";
+        // An earlier start may have set the file aside, and then failed before it saved a new one.
+        string? damage = Directory.GetFiles(Path.GetDirectoryName(_preferencesFile)!, $"{PreferencesFileName}.damaged-*") is not []
+            ? "was set aside as damaged"
+            : hasRun ? "is missing, although this peer has run before" : null;
         if (File.Exists(_preferencesFile))
         {
             try
@@ -187,11 +192,11 @@ public sealed class PeerState : IDisposable
             }
         }
 
-        // An earlier start may have set the file aside, and then failed before it saved a new one.
-        if (Directory.GetFiles(Path.GetDirectoryName(_preferencesFile)!, $"{PreferencesFileName}.damaged-*") is [])
+        if (damage is null)
             return;
         (Preferences, HasLostPreferences) = (PeerPreferences.Empty.WithFallback(allow: false), true);
-        Warning = $"'{_preferencesFile}' {damage}: the saved networks, hubs and fallback choice are lost, but the key is kept; "
+        Warning = $"'{_preferencesFile}' {damage}: the saved networks, hubs and fallback choice are lost, "
+            + (hadKey ? "but the key is kept; " : $"and so is {KeyFileName}, so this peer has a new id; ")
             + "fallback is disabled until AllowGlobalFallback, SetAllowGlobalFallback or /fallback on enables it";
     }
 

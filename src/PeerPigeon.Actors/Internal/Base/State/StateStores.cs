@@ -5,7 +5,9 @@ using PeerPigeon.Storage;
 namespace PeerPigeon.Actors;
 
 /// <summary>The state directory of a running peer as a whole: reports its losses, and backs it up.</summary>
-internal sealed class StateStores(string directory, SqliteRecordStorage records, SqliteDocumentStorage documents, TimeProvider time)
+internal sealed class StateStores(
+    string directory, PeerState state, RosterFiles roster, ManagedNetwork? managed, SqliteRecordStorage records, SqliteDocumentStorage documents,
+    TimeProvider time)
 {
     // The key is written once, so a backup can have it although the file is damaged later.
     private readonly byte[] _key = StateFiles.Read(Path.Combine(directory, PeerState.KeyFileName));
@@ -37,8 +39,14 @@ internal sealed class StateStores(string directory, SqliteRecordStorage records,
         List<(string Name, Stream Content)> files = [];
         foreach (string name in BackupArchive.SmallFiles)
         {
-            if (Verify(name, await ReadAsync(name, stop)) is { } content)
-                files.Add((name, new MemoryStream(content, 0, name == RosterFiles.LogName ? RosterFiles.IntactLength(content) : content.Length)));
+            byte[]? content = name switch
+            {
+                PeerState.PreferencesFileName => state.Preferences.Encode().ToArray(),      // the file may have been damaged since it was saved
+                RosterFiles.LogName when managed is not null => await ReadRosterAsync(managed, stop),
+                _ => Verify(name, await ReadAsync(name, stop)),
+            };
+            if (content is not null)
+                files.Add((name, new MemoryStream(content)));
         }
 
         MeshBackup backup = new(self, now) { Losses = Losses };
@@ -69,9 +77,24 @@ internal sealed class StateStores(string directory, SqliteRecordStorage records,
             return _key;
         }
 
-        if (name == RosterFiles.ProfileName && content is not null && !RawJson.TryParse(content, ProtocolLimits.Default, out _, out _))
-            documents.Losses.Add($"'{path}' is damaged, and so is its backup; take that file from an earlier backup before this peer restarts");
+        if (name == RosterFiles.ProfileName && managed is not null
+            && (content is null || !RawJson.TryParse(content, ProtocolLimits.Default, out _, out _)))
+            documents.Losses.Add($"'{path}' is damaged or missing, and so is its backup; take that file from an earlier backup before this peer restarts");
         return content;
+    }
+
+    // Only a record that is still being appended may be left out. Damage found at the start counts until a member has supplied the rest.
+    private async Task<byte[]?> ReadRosterAsync(ManagedNetwork network, CancellationToken stop)
+    {
+        (long stored, bool lacksRecords) = (roster.StoredLength, roster.Warning is not null && !network.HasCompared);
+        byte[]? log = await ReadAsync(RosterFiles.LogName, stop);
+        int intact = RosterFiles.IntactLength(log);
+        if (intact >= stored && !lacksRecords)
+            return log?[..intact];
+        documents.Losses.Add(
+            $"'{Path.Combine(directory, RosterFiles.LogName)}' is damaged or missing, and so is its backup; restart this peer while another "
+            + "member is running, or take that file from an earlier backup");
+        return log;
     }
 
     private async Task<byte[]?> ReadAsync(string name, CancellationToken stop)

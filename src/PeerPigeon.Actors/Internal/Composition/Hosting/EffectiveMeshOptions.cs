@@ -36,8 +36,8 @@ internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGloba
         if (state is { HasLostPreferences: true } && options.GivenNetworkName is null)
         {
             throw new InvalidDataException(
-                $"{PeerState.PreferencesFileName} in '{options.StatePath}' was damaged, so this peer's network is unknown; set NetworkName, "
-                + $"restore a backup, or delete {PeerState.PreferencesFileName}.damaged-* to start in the public network 'global'");
+                $"{PeerState.PreferencesFileName} in '{options.StatePath}' is damaged or missing, so this peer's network is unknown; "
+                + "set NetworkName (to 'global' for the public network), or restore a backup");
         }
     }
 

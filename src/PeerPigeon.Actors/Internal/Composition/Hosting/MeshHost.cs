@@ -89,7 +89,7 @@ internal sealed class MeshHost
     /// <summary>The mediator, whose mailbox may hold the last messages of the user's actors.</summary>
     public IActorRef? Mediator { get; set; }
 
-    private string? RosterWarning { get; init; }
+    private RosterFiles? RosterFiles { get; init; }
 
     public static MeshHost Create(MeshOptions options)
     {
@@ -112,7 +112,7 @@ internal sealed class MeshHost
             // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
                 state.Save(state.Preferences.WithId(self));
-            return new(options, self, state, key, choices, managed) { RosterWarning = files?.Warning };
+            return new(options, self, state, key, choices, managed) { RosterFiles = files };
         }
         catch
         {
@@ -162,7 +162,7 @@ internal sealed class MeshHost
                 UnstartedStateDirectories.Start(_options.StatePath!, _state);
             UndeliveredMessages.Watch(system);
             ILoggingAdapter log = Logging.GetLogger(system, typeof(MeshHost));
-            foreach (string warning in new[] { _state?.Warning, RosterWarning }.OfType<string>())
+            foreach (string warning in new[] { _state?.Warning, RosterFiles?.Warning }.OfType<string>())
                 MeshLog.StateDamaged.To(log, warning);
             if (_keeper is not null)
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
@@ -196,7 +196,7 @@ internal sealed class MeshHost
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
                 _documents.RefuseIndex = _view.Heap is { } heap ? heap.RefuseIndex : null;
-                _view.Stores = new(directory, _records, _documents, TimeProvider.System);
+                _view.Stores = new(directory, _state!, RosterFiles!, _view.Managed, _records, _documents, TimeProvider.System);
                 foreach (string loss in _view.Stores.Losses)
                     MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
                 _lanFile = settings.Lan is null ? null : new(
