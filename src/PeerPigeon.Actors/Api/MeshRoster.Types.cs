@@ -66,8 +66,11 @@ public sealed partial class MeshRoster
         /// <summary>The number of statements in its roster.</summary>
         public int RosterRevision { get; init; }
 
-        /// <summary>The durable messages that it has sent, and that have no outcome yet.</summary>
+        /// <summary>The durable messages that it has sent, and that have no outcome yet. Valid only if <see cref="IsQueueLoaded"/>.</summary>
         public int WaitingMessages { get; init; }
+
+        /// <summary>Whether it has loaded its durable messages. If not, it is still starting, or <see cref="Problems"/> has the cause.</summary>
+        public bool IsQueueLoaded { get; init; } = true;
 
         /// <summary>What needs an operator there.</summary>
         public IReadOnlyList<MeshStatus.Problem> Problems { get; init; } = [];

@@ -11,9 +11,10 @@ internal sealed record QueueHealth(string? Warning, IReadOnlyList<(string Name, 
     public static QueueHealth Of(IPeerPigeonMesh mesh)
     {
         QueueView? view = MeshProbe.QueueOf(mesh);
-        QueueUsage usage = view?.Usage?.Invoke() ?? new([], [], [], 0);
+        QueueUsage? loaded = view?.Usage?.Invoke();
+        QueueUsage usage = loaded ?? new([], [], [], 0);
         return new(
-            view?.Warning,
+            view is not null && loaded is null ? "the durable messages are not loaded, so their numbers are unknown" : view?.Warning,
             [
                 ("waiting", usage.Outgoing.Sum(depth => depth.Waiting)),
                 ("oldestAgeMs", (long?)usage.Outgoing.Max(depth => depth.OldestAge)?.TotalMilliseconds),

@@ -49,6 +49,7 @@ internal static partial class MeshJson
         ["links"] = Of(status.Links),
         ["rosterRevision"] = status.RosterRevision,
         ["waitingMessages"] = status.WaitingMessages,
+        ["isQueueLoaded"] = status.IsQueueLoaded,
         ["problems"] = Of(status.Problems),
     };
 }

@@ -50,4 +50,6 @@ internal sealed record MemberStatusBody(
     [property: Description("Its neighbours, each with the path of its link.")] Dictionary<string, string> Links,
     [property: Description("The number of statements in its roster.")] int RosterRevision,
     [property: Description("The durable messages that it has sent, and that have no outcome yet.")] int WaitingMessages,
+    [property: Description("Whether it has loaded its durable messages. If not, their number is unknown, and `waitingMessages` is 0.")]
+    bool IsQueueLoaded,
     [property: Description("What needs an operator there.")] PeerProblemBody[] Problems);

@@ -41,8 +41,8 @@ internal static class StatusCommand
             ("With --json",
             [
                 "One status line, the same as in join --json: {\"event\":\"status\",\"timestamp\":…,\"peer\":…,\"status\":{…}}",
-                "With --member, one member-status line: peerId, name, agent, nodeType, time, hub, links, rosterRevision, waitingMessages",
-                "and problems. In both, each of the problems has code, detail and remedy.",
+                "With --member, one member-status line: peerId, name, agent, nodeType, time, hub, links, rosterRevision, waitingMessages,",
+                "isQueueLoaded and problems. In both, each of the problems has code, detail and remedy.",
             ]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("status", parsed, env, async node =>
         {
@@ -127,7 +127,9 @@ internal static class StatusCommand
                 ("hub", hub.Length > 0 ? $"{env.Colors.Good("connected")} {hub}" : env.Colors.Warning("not connected")),
                 ("links", links.Length == 0 ? "none" : string.Join(", ", links)),
                 ("roster", $"{NodeJson.Number(status["rosterRevision"])} statements"),
-                ("queue", $"{NodeJson.Number(status["waitingMessages"])} waiting"),
+                ("queue", status["isQueueLoaded"] is JValue { Value: false }
+                    ? env.Colors.Warning("unknown, because documents.db is not loaded")
+                    : $"{NodeJson.Number(status["waitingMessages"])} waiting"),
                 .. problems.DefaultIfEmpty(("problems", "none")),
             ],
             env);

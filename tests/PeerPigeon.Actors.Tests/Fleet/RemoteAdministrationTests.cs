@@ -46,6 +46,22 @@ public sealed class RemoteAdministrationTests : ChainSpec
     }
 
     [Fact]
+    public void Status_does_not_present_an_unloaded_queue_as_empty()
+    {
+        Open(shops: 1);
+        World.Run(() => Shops[0].Mesh.EnqueueAsync(To.Name("office-2"), "sales", 1, TimeSpan.FromDays(1)));
+        Shops[0].State!.Disk.Latency = TimeSpan.FromMinutes(2);
+        Restart(Shops[0]);
+        Pass(30);
+
+        Assert.False(World.Run(() => Office.Mesh.Roster.GetStatusAsync(Shop)).IsQueueLoaded);
+        Shops[0].State!.Disk.Latency = TimeSpan.Zero;
+        Pass(120);
+        MeshRoster.MemberStatus status = World.Run(() => Office.Mesh.Roster.GetStatusAsync(Shop));
+        Assert.Equal((true, 1), (status.IsQueueLoaded, status.WaitingMessages));
+    }
+
+    [Fact]
     public void Admin_lists_retries_and_cancels_the_messages_of_a_shop()
     {
         Open(shops: 1);

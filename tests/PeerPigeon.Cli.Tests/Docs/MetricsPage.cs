@@ -39,6 +39,7 @@ internal static class MetricsPage
         await using TwoPeers peers = await TwoPeers.StartAsync(second: mesh => (mesh.Name, mesh.NodeType) = ("office", NodeType.Server));
         await Polling.UntilAsync(
             () => Task.FromResult(peers.Second.GetMemberTable() is [var self, ..] ? self : null), TimeSpan.FromMinutes(1), "member table");
+        await Polling.UntilAsync(() => MeshProbe.QueueOf(peers.Second)!.Usage is not null, TimeSpan.FromMinutes(1), "loaded queues");
         ConcurrentBag<Metric> metrics = [];
         using MeterListener listener = new();
         listener.InstrumentPublished = (instrument, _) =>

@@ -86,6 +86,7 @@ internal sealed class AdministrationHandler(IPeerPigeonMesh mesh, MeshView view)
                     link => MemberLabel.Of(link.PeerId, view.Managed!.Access.NameOf(link.PeerId)), link => link.Path, StringComparer.Ordinal),
             RosterRevision = view.Managed!.Roster.Revision,
             WaitingMessages = usage?.Outgoing.Sum(depth => depth.Waiting) ?? 0,
+            IsQueueLoaded = usage is not null,
             Problems = mesh.GetProblems(),
         };
     }

@@ -92,7 +92,8 @@ public static class MeshMeters
         DefineGossip();
         DefineRoutingAndRecords();
         DefineDocuments();
-        QueueMeters.Define(Mesh, ByNetwork);
+        // Queues that are not loaded have no series, because their depth is unknown.
+        QueueMeters.Define(Mesh, static () => ByNetwork().Where(network => network.Any(mesh => mesh.AreQueuesLoaded)));
         FleetMeters.Define(Mesh, ByNetwork);
         Bridge.CreateObservableCounter(
             "peerpigeon.bridge.messages", () => Names<BridgeVerdict>().Select((name, verdict) =>

@@ -42,6 +42,8 @@ internal sealed class MeteredMesh : IDisposable
 
     public int StorageLosses => _view.Stores?.Losses.Length ?? 0;
 
+    public bool AreQueuesLoaded => _view.Queue.Usage is not null;
+
     public QueueUsage Queues => _view.Queue.Usage?.Invoke() ?? new([], [], [], 0);
 
     public ImmutableArray<MeshStatus.Problem> Problems => _view.Problems?.Read() ?? [];
