@@ -18,5 +18,5 @@ public sealed record ProvenRecord(DhtRecord Record, RecordProof Proof)
     public bool Equals(ProvenRecord? other) => other is not null && Record.Equals(other.Record) && Proof.Equals(other.Proof);
 
     /// <inheritdoc />
-    public override int GetHashCode() => HashCode.Combine(Record, Proof);
+    public override int GetHashCode() => Record.GetHashCode() ^ Proof.GetHashCode();
 }
