@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using PeerPigeon.Cli.Output;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
