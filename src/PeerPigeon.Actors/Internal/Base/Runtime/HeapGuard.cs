@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// peer keeps answering. Thread-safe.
 /// </summary>
 /// <param name="limit">The bytes that the heap may have.</param>
-/// <param name="measure">Returns the size of the heap; with true, after a collection.</param>
+/// <param name="measure">Returns the memory that the heap occupies; with true, the size of its live objects after a collection.</param>
 /// <param name="time">The clock.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore holds no handle unless its wait handle is requested.")]
 internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvider time)
@@ -89,10 +89,13 @@ internal sealed class HeapGuard(long limit, Func<bool, long> measure, TimeProvid
         }
     }
 
+    // The heap's limit applies to committed memory. The runtime keeps empty regions committed, and can then fail to allocate a large object
+    // although most of the heap is free. Only an aggressive collection releases them.
     private static long Measure(bool collects)
     {
-        if (collects)
-            GC.Collect();
+        if (!collects)
+            return Math.Max(GC.GetTotalMemory(forceFullCollection: false), GC.GetGCMemoryInfo().TotalCommittedBytes);
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         return GC.GetTotalMemory(forceFullCollection: false);
     }
 }
