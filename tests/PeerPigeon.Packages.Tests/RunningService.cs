@@ -7,7 +7,7 @@ namespace PeerPigeon.Packages.Tests;
 internal sealed partial class RunningService : IAsyncDisposable
 {
     private const string Listening = "Now listening on: ";
-    private const int Interrupt = 2;
+    private const int SigTerm = 15;
 
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
 
@@ -46,11 +46,11 @@ internal sealed partial class RunningService : IAsyncDisposable
         return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>Stops it as Ctrl+C does.</summary>
+    /// <summary>Stops it as a service manager does. It would ignore SIGINT if the tests run as a background job.</summary>
     /// <returns>Its exit code.</returns>
     public async Task<int> StopAsync()
     {
-        Assert.Equal(0, Kill(_process.Id, Interrupt));
+        Assert.Equal(0, Kill(_process.Id, SigTerm));
         await _process.WaitForExitAsync().WaitAsync(HangGuard);
         return _process.ExitCode;
     }
