@@ -169,7 +169,7 @@ public sealed class OpenApiTests : IAsyncLifetime
         foreach (byte[] jsonOrNot in (byte[][])[[(byte)'1'], [0xff]])
             MeshJson.Add(queued, new QueuedContent(jsonOrNot, PayloadSerializer.NewtonsoftJson));
         Same<QueuedBody>(queued);
-        Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch) { Addressees = [other] }));
+        Same<EnqueuedBody>(MeshJson.Of(new EnqueuedMessage("1", other, DateTimeOffset.UnixEpoch) { Addressees = [other], MayLackAddressees = true }));
         using MeshCommands commands = new(_api.Mesh, TimeProvider.System);
         Same<StatusBody>(commands.Status());
         Same<FleetBody>(commands.Fleet.Table());
