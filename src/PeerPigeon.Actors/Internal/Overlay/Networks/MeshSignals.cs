@@ -61,9 +61,16 @@ internal sealed class MeshSignals(
     public void Send(RosterProtocol.Signal signal)
     {
         if (signal.ThroughMesh)
-            router.Tell(new Unicast(signal.Peer, UnicastKind.Signal, signal.Message.ToJson()) { NeedsSearch = signal.NeedsSearch });
+        {
+            router.Tell(new Unicast(signal.Peer, UnicastKind.Signal, signal.Message.ToJson())
+            {
+                NeedsSearch = signal.NeedsSearch, AwaitsSearch = signal.AwaitsSearch,
+            });
+        }
         else
+        {
             signals.Send(signal.Peer, SignalKind.Answer, signal.Message.ToJson());
+        }
     }
 
     /// <summary>Handles a signal that was routed through members. Its sender is already verified.</summary>

@@ -17,9 +17,12 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
     // A poll can be lost, and a member that receives it before the latest statement does not answer.
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
+    // An answer can take this long on slow lines. A member that has been silent for longer gets a search in the first pass of the next call.
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
+
     private readonly Dictionary<PeerIdentity, int> _seen = [];
     private readonly Queue<PeerId> _unasked = [];
-    private readonly Dictionary<PeerIdentity, TimeSpan> _awaited = [], _askedAt = [];
+    private readonly Dictionary<PeerIdentity, TimeSpan> _awaited = [], _askedAt = [], _silentSince = [];
     private readonly List<IActorRef> _callers = [];
     private RosterMessage.Poll? _poll;
     private TimeSpan _progressAt;
@@ -46,6 +49,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
 
     public void OnSeen(PeerId from, RosterMessage.Seen seen)
     {
+        _silentSince.Remove(from);
         if (_poll is null || seen.Revision > _poll.Revision || seen.Revision <= _seen.GetValueOrDefault(from))
             return;
         (_seen[from], _progressAt) = (seen.Revision, clock.Monotonic);
@@ -93,7 +97,9 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
         {
             _awaited[member] = _askedAt[member] = now;
             _progressAt = _pass == 1 ? now : _progressAt;
-            send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = _pass == SearchingPass });
+            _silentSince.TryAdd(member, now);
+            bool needsSearch = _pass == SearchingPass || (_pass == 1 && now - _silentSince[member] > AnswerTimeout);
+            send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = needsSearch, AwaitsSearch = true });
         }
 
         if (_awaited.Count == 0)

@@ -49,6 +49,9 @@ internal static class RosterProtocol
     {
         /// <inheritdoc cref="Unicast.NeedsSearch" />
         public bool NeedsSearch { get; init; }
+
+        /// <inheritdoc cref="Unicast.AwaitsSearch" />
+        public bool AwaitsSearch { get; init; }
     }
 }
 

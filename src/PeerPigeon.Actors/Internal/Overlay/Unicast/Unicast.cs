@@ -20,6 +20,9 @@ internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int
     /// <summary>Whether the known routes have failed, so that the router should search for another.</summary>
     public bool NeedsSearch { get; init; }
 
+    /// <summary>Whether it waits for the answer to a search that is under way. Without a route, it could cross most of the network in vain.</summary>
+    public bool AwaitsSearch { get; init; }
+
     /// <summary>Whether it shares a link with other bulk data, instead of going first.</summary>
     public bool IsBulk { get; init; }
 

@@ -16,10 +16,8 @@ internal sealed class UnicastSender(
             return;
         if (datagram.NeedsSearch && !routed.IsCongested)
             searches.Search(datagram.To, _searchBudget);
-        if (searches.TrySend(datagram.To) && PayloadToRoute(datagram) is { } payload)
-            routed.Send(frames.Make(Unicast.Subtype, (datagram with { Payload = payload }).Encode(), datagram.To), datagram.Attempt);
-        else
-            mesh.Counters.Drop(DropReason.NoRoute);
+        if (!datagram.AwaitsSearch || !TryDefer(datagram))
+            Route(datagram);
     }
 
     /// <summary>Handles the public command, whose content is already encoded.</summary>
@@ -29,6 +27,16 @@ internal sealed class UnicastSender(
             Send(new Unicast(command.To, UnicastKind.Record, command.Content, command.Way));
         else
             routed.Send(frames.Make(command.Subtype, command.Content, command.To), command.Way);
+    }
+
+    private bool TryDefer(Unicast datagram) => searches.TryDefer(datagram.To, () => Route(datagram));
+
+    private void Route(Unicast datagram)
+    {
+        if (searches.TrySend(datagram.To) && PayloadToRoute(datagram) is { } payload)
+            routed.Send(frames.Make(Unicast.Subtype, (datagram with { Payload = payload }).Encode(), datagram.To), datagram.Attempt);
+        else
+            mesh.Counters.Drop(DropReason.NoRoute);
     }
 
     private RawJson? PayloadToRoute(Unicast datagram) =>

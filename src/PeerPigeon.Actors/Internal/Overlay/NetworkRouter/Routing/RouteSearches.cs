@@ -62,6 +62,16 @@ internal sealed class RouteSearches(
         return true;
     }
 
+    /// <summary>Defers a frame until the member is found, if a search may still be answered. It replaces an earlier deferred frame.</summary>
+    /// <remarks>On slow lines, the answer often takes longer than <c>search-timeout</c>.</remarks>
+    public bool TryDefer(PeerId member, Action send)
+    {
+        if (Find(member) is not { Unanswered: > 0 } backoff || clock.Now >= backoff.SearchedAt + (2 * _settings.SearchTimeout))
+            return false;
+        backoff.Deferred = send;
+        return true;
+    }
+
     /// <summary>Whether two searches in a row have timed out.</summary>
     public bool HasFailed(PeerId member) => Find(member) is { } backoff
         && (backoff.Unanswered > 2 || (backoff.Unanswered == 2 && backoff.SearchedAt + _settings.SearchTimeout <= clock.Now));
@@ -73,6 +83,7 @@ internal sealed class RouteSearches(
         if (Find(found.Peer) is not { } backoff || !backoff.Searches.Contains(found.Search))
             return false;
         (backoff.Unanswered, backoff.HasHeld, backoff.Searches) = (0, false, Array.FindAll(backoff.Searches, search => search != found.Search));
+        backoff.SendDeferred();
         return true;
     }
 
@@ -83,6 +94,7 @@ internal sealed class RouteSearches(
             return;
         bool hasHeld = backoff.HasHeld;
         (backoff.Unanswered, backoff.HasHeld) = (0, false);
+        backoff.SendDeferred();
         if (hasHeld)
             Reachable?.Invoke(member);
     }
@@ -108,5 +120,13 @@ internal sealed class RouteSearches(
         public DateTimeOffset NextProbeAt { get; set; }
 
         public bool HasHeld { get; set; }
+
+        public Action? Deferred { get; set; }
+
+        public void SendDeferred()
+        {
+            (Action? send, Deferred) = (Deferred, null);
+            send?.Invoke();
+        }
     }
 }
