@@ -31,10 +31,11 @@ internal sealed class DatabaseSnapshot : Stream
     public void Revoke(string reason) => _endedBy ??= reason;
 
     /// <summary>Checks the structure of the file, and reports damage. Of a snapshot that includes a log, only that is checked.</summary>
+    /// <remarks>SQLite cannot open a file that was deleted, so that one is checked only by the start after its restore.</remarks>
     public Task CheckAsync(LossReport losses) => Task.Run(() =>
     {
-        if ((_log.Frames.Count > 0 ? _log.HasGap : !IsIntactWithoutLog(_path)) && IsOpen)
-            losses.Add($"'{_path}' is damaged, and so is its backup; restart the peer to salvage the valid rows, and keep earlier backups");
+        if ((_log.Frames.Count > 0 ? _log.HasGap : File.Exists(_path) && !IsIntactWithoutLog(_path)) && IsOpen)
+            losses.Add($"'{_path}' is damaged, also in this backup; restart the peer to salvage the valid rows, and keep earlier backups");
     });
 
     /// <exception cref="IOException">The disk cannot be read, or the snapshot was revoked.</exception>

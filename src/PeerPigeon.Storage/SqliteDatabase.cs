@@ -12,9 +12,7 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
 
     private readonly List<DatabaseSnapshot> _snapshots = [];
     private readonly CommitCount _commits = new(file);
-
-    // On Unix, closing any handle of a file releases the process's locks on it, so this one stays open as long as the connection.
-    private SafeFileHandle? _reader;
+    private readonly OpenFileWatch _watch = new(file);
     private bool _isStamped;
 
     public SqliteConnection Connection => connection;
@@ -26,8 +24,10 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
     public bool HasSnapshot => _snapshots.Exists(snapshot => snapshot.IsOpen);
 
     /// <summary>Runs a transaction, and then a checkpoint if the log is long enough.</summary>
+    /// <exception cref="IOException">The file or its log has been deleted or replaced.</exception>
     public void Write(Action commit)
     {
+        _watch.RequireInPlace();
         if (!_isStamped && !LogStamp.Exists(connection))
             TryCheckpoint();
         else if (!_isStamped)
@@ -66,9 +66,12 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
     /// <exception cref="IOException">The file cannot be opened for reading.</exception>
     public DatabaseSnapshot TakeSnapshot()
     {
-        _reader ??= PrivateFiles.OpenUnlocked(file);
+        SafeFileHandle reader = _watch.Reader;
         _snapshots.RemoveAll(snapshot => !snapshot.IsOpen);
-        _snapshots.Add(new(file, _reader, !HasSnapshot && TryCheckpoint() ? LogFile.None : LogFile.Open(file)));
+        bool isMerged = !HasSnapshot && TryCheckpoint();
+        if (!isMerged)
+            _watch.RequireInPlace();
+        _snapshots.Add(new(file, reader, isMerged ? LogFile.None : LogFile.Open(file)));
         return _snapshots[^1];
     }
 
@@ -79,7 +82,7 @@ internal sealed class SqliteDatabase(SqliteConnection connection, string file) :
             Try(() => LogStamp.Advance(connection));      // closing makes a checkpoint
         HasChanges = false;
         connection.Dispose();
-        _reader?.Dispose();
+        _watch.Dispose();
         _commits.Dispose();
     }
 

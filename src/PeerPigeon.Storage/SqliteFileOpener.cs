@@ -27,7 +27,8 @@ internal static class SqliteFileOpener
             SqliteNative.Require();
             Salvage.Finish(file);
             CheckSharing(file);
-            CheckPresence(file, layout, losses);
+            if (HasVanished(file) || (options.HasExisted && !HasContent(file)))
+                ReportVanished(file, layout, losses);
             AwaitDisk(LogFile.PathOf(file));
             (bool? isOwnLog, bool hasCommits, bool lacksCommits, string? damage) = Inspect(file);
             if (lacksCommits && damage is null)
@@ -172,10 +173,8 @@ internal static class SqliteFileOpener
         !HasContent(file) && (HasContent(LogFile.PathOf(file)) || File.Exists(DiskReserve.PathOf(file)));
 
     // SQLite takes an empty file for a new database, and deletes its log.
-    private static void CheckPresence(string file, SqliteLayout layout, LossReport losses)
+    private static void ReportVanished(string file, SqliteLayout layout, LossReport losses)
     {
-        if (!HasVanished(file))
-            return;
         if (File.Exists(file))
         {
             Salvage.Run(file, layout, "it is empty", losses);

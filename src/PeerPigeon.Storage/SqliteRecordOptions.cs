@@ -45,6 +45,9 @@ public sealed record SqliteRecordOptions
     /// <summary>Whether a record file that another process has open is opened by a later read, instead of failing the start.</summary>
     internal bool MayOpenLater { get; init; }
 
+    /// <summary>Whether an earlier run has created the file, so that a missing one is a loss.</summary>
+    internal bool HasExisted { get; init; }
+
     /// <summary>The time without a commit after which the log is merged into the file.</summary>
     internal TimeSpan IdleDelay { get; init; } = TimeSpan.FromSeconds(3);
 }

@@ -180,6 +180,71 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
         Assert.All([good, bad], shop => Assert.Equal([1], shop.Database.Booked));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Message_to_all_of_an_offline_sender_keeps_its_row_only_if_it_has_missed_a_member(bool hasJoined)
+    {
+        List<Site> shops = [await StartSiteAsync("known")];
+        Site office = await StartSiteAsync("office");
+        office.Send(shops[0].Address, [1]);
+        await UntilEmptyAsync(office);
+        await office.Mesh.DisconnectAsync();
+        if (hasJoined)
+        {
+            shops.Add(await StartSiteAsync("joined"));
+            await UntilAsync(() => shops[1].Mesh.GetMembers().Members.Length == 1);
+        }
+
+        office.Send(To.All, [2]);
+        await UntilStatesAsync(office, Enqueued);
+        await office.Mesh.ConnectAsync();
+        if (hasJoined)
+        {
+            await UntilAsync(() => office.Mesh.GetMembers().Members.Count(member => member.Name is not null) == 2);
+            await UntilStatesAsync(office, Failed);
+            Assert.Empty(shops[1].Database.Booked);
+            await office.OperateAsync((outbox, db) => outbox.RetryAllAsync(db));
+        }
+
+        await UntilEmptyAsync(office);
+        Assert.All(shops, shop => Assert.Single(shop.Database.Booked, 2));
+    }
+
+    [Fact]
+    public async Task Message_to_all_keeps_its_row_if_the_sender_cannot_know_every_member()
+    {
+        Site office = AddSite("office", await NewDatabaseAsync()), shop = AddSite("shop", await NewDatabaseAsync());
+        (office.Machine.Settings["PeerPigeon:NodeType"], shop.Machine.Settings["PeerPigeon:NodeType"]) = ("Server", "Leaf");
+        await Task.WhenAll(office.StartAsync(), shop.StartAsync());
+
+        Guid id = shop.Send(To.All, [1])[0];
+        await UntilStatesAsync(shop, Failed);
+
+        Assert.Equal([1], office.Database.Booked);
+        Assert.Contains("may have other members", (await shop.CheckHealthAsync()).Description, StringComparison.Ordinal);
+        await shop.OperateAsync((outbox, db) => outbox.DiscardAsync(db, id));
+        await UntilEmptyAsync(shop);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("global")]
+    public async Task Row_for_the_global_network_is_saved_only_if_an_option_names_it(string? network)
+    {
+        Site office = AddSite("office", await NewDatabaseAsync());
+        office.Machine.Settings.Remove("PeerPigeon:NetworkName");
+        if (network is not null)
+            office.Machine.Settings["PeerPigeon:NetworkName"] = network;
+        await office.StartAsync();
+
+        Exception? error = Record.Exception(() => office.Send(To.Tag("role", "shop"), [1]));
+
+        Assert.Equal(network is null ? typeof(InvalidOperationException) : null, error?.GetType());
+        Assert.Equal(network, office.Database.Outbox.SingleOrDefault()?.Network);
+        Assert.Equal(network is null, (await office.CheckHealthAsync()).Description!.Contains("StatePath", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Waiting_message_never_expires_and_can_be_discarded_or_cancelled()
     {

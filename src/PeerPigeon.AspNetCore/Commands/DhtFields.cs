@@ -14,7 +14,7 @@ internal static class DhtFields
     /// </summary>
     public static DhtPutOptions PutOptions(CommandFields fields) => new()
     {
-        Space = fields.OptionalText("space") switch
+        Space = fields.WithoutLookalikeOf("space").OptionalText("space") switch
         {
             null => RecordSpace.None,
             "private" => RecordSpace.Private,
@@ -25,7 +25,7 @@ internal static class DhtFields
         },
         Owned = fields.OptionalFlag("owned"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
-        HomeOnly = fields.OptionalFlag("homeOnly"),
+        HomeOnly = fields.WithoutLookalikeOf("homeOnly").OptionalFlag("homeOnly"),
         Readers = ReadersOf(fields),
     };
 
@@ -34,7 +34,7 @@ internal static class DhtFields
     {
         Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
         Frozen = fields.OptionalFlag("frozen"),
-        HomeOnly = fields.OptionalFlag("homeOnly"),
+        HomeOnly = fields.WithoutLookalikeOf("homeOnly").OptionalFlag("homeOnly"),
     };
 
     /// <summary>
@@ -46,7 +46,7 @@ internal static class DhtFields
         DhtGetOptions options = GetOptions(fields);
         if (options.Owner is not null || (DhtKey.TryName(NetworkName.Global, key, out DhtKey? parsed, out _) && parsed.IsOwned))
             return options;
-        string? space = fields.OptionalText("space");
+        string? space = fields.WithoutLookalikeOf("space").OptionalText("space");
         return fields.OptionalFlag("owned") || space is "private" or "frozen"
             ? options with { Owner = self, Frozen = options.Frozen || space == "frozen" }
             : options;

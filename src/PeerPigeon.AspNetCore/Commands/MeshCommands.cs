@@ -66,7 +66,7 @@ internal sealed class MeshCommands : IDisposable
 
     /// <summary>Broadcasts <c>content</c>, to all members or to <c>group</c>.</summary>
     public Task<SentMessage> SendAsync(CommandFields fields, CancellationToken stop) => SendAsync(
-        fields.Text("content"), fields.OptionalFlag("requireEncryption"), stop, fields.WithoutLookalikeOf("group").OptionalText("group"));
+        fields.Text("content"), fields.RequiresEncryption(), stop, fields.WithoutLookalikeOf("group").OptionalText("group"));
 
     /// <summary>Joins a group of PeerPigeon 1.1.3.</summary>
     public JObject AddGroupKey(JToken key)
@@ -155,8 +155,8 @@ internal sealed class MeshCommands : IDisposable
             () => _mesh.SettleAsync(() => _mesh.SetNetworkName(name), status => status.OriginalNetworkName.Value == name, _time, stop), stop);
     }
 
-    public Task<JObject> SetFallbackAsync(bool allow, CancellationToken stop) => ChangeAsync(
-        () => _mesh.SettleAsync(() => _mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, _time, stop), stop);
+    public Task<JObject> SetFallbackAsync(bool allow, CancellationToken stop) =>
+        ChangeAsync(() => _mesh.ChooseFallbackAsync(allow, _time, stop), stop);
 
     public void Dispose() => _changes.Dispose();
 

@@ -7,6 +7,15 @@ internal static class MeshSettling
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
+    /// <summary>Allows or forbids fallback, and completes when the choice is in effect and saved.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.StoreFull"/>: it cannot be saved.</exception>
+    public static async Task ChooseFallbackAsync(this IPeerPigeonMesh mesh, bool allow, TimeProvider time, CancellationToken stop = default)
+    {
+        await mesh.SettleAsync(() => mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, time, stop);
+        if (mesh is PeerPigeonMesh peer)
+            await peer.SaveFallbackChoiceAsync(stop);
+    }
+
     /// <summary>Calls <paramref name="set"/>, and completes when the status shows the change, or after a short timeout.</summary>
     public static async Task SettleAsync(
         this IPeerPigeonMesh mesh, Action set, Func<MeshStatus, bool> shows, TimeProvider time, CancellationToken stop = default)

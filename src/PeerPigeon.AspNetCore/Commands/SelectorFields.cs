@@ -21,10 +21,12 @@ internal static class SelectorFields
         ["copies"] = ["copy"],
         ["remove"] = ["delete"],
         ["space"] = [],
-        ["ifVersion"] = ["ifversion"],
+        ["ifVersion"] = [],
+        ["homeOnly"] = ["onlyhome"],
+        ["requireEncryption"] = ["requireencrypted", "encryptionrequired"],
         ["readers"] = ["readerid"],
-        ["dedupKey"] = ["dedupkey", "dedupekey", "deduplicationkey"],
-        ["acceptDurable"] = ["acceptdurable", "durable"],
+        ["dedupKey"] = ["dedupekey", "deduplicationkey"],
+        ["acceptDurable"] = ["durable"],
     };
 
     /// <summary>If the command lacks the field <paramref name="selector"/>, refuses a field that seems to stand for it.</summary>
@@ -33,6 +35,11 @@ internal static class SelectorFields
         !fields.Has(selector) && fields.FindLookalike(selector) is { } name
             ? throw Bad($"'{Printable.Brief(name)}' is not a field of this call; write '{selector}', or remove it")
             : fields;
+
+    /// <summary>The flag <c>requireEncryption</c> of a message.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
+    public static bool RequiresEncryption(this CommandFields fields) =>
+        fields.WithoutLookalikeOf("requireEncryption").OptionalFlag("requireEncryption");
 
     /// <summary>Refuses an addressee in a broadcast.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
@@ -58,12 +65,12 @@ internal static class SelectorFields
 
     private static bool Resembles(string name, string selector)
     {
-        string letters = string.Concat(name.Where(char.IsLetter)).ToLowerInvariant();
-        return Array.Exists([selector, .. Synonyms[selector]], word => letters == word || letters == word + "s")
-            || (selector.Length > 2 && letters.Length > 2 && letters[0] == selector[0] && NearName.Distance(letters, selector) <= MaxEdits(letters));
+        string letters = string.Concat(name.Where(char.IsLetter)).ToLowerInvariant(), meant = selector.ToLowerInvariant();
+        return Array.Exists([meant, .. Synonyms[selector]], word => letters == word || letters == word + "s")
+            || (meant.Length > 2 && letters.Length > 2 && letters[0] == meant[0] && NearName.Distance(letters, meant) <= MaxEdits(letters));
 
         // Two swapped letters count as two edits.
-        int MaxEdits(string typed) => typed.Order().SequenceEqual(selector.Order()) ? 2 : 1;
+        int MaxEdits(string typed) => typed.Order().SequenceEqual(meant.Order()) ? 2 : 1;
     }
 
     private static MeshException Bad(string message) => new(MeshErrors.BadCommand, message);

@@ -110,9 +110,11 @@ internal sealed partial class NodeApiEndpoints
         new("PUT", "/api/fallback", "Allow or forbid fallback to the global network", async http =>
             await OkAsync(http, await _commands.SetFallbackAsync((await BodyAsync(http)).Flag("allow"), http.RequestAborted)))
         {
+            Description = "Returns when the choice is saved; after 507, it is only in effect. At the next start, the option AllowGlobalFallback "
+                + "overrides it, and a private or managed network uses only that option.",
             Body = typeof(FallbackRequest),
             Responses = [(200, typeof(StatusBody), Json)],
-            Problems = [400],
+            Problems = [400, 507],
         },
         new("POST", "/api/connect", "Connect to a hub", async http =>
             await OkAsync(http, await _commands.ConnectAsync((await BodyAsync(http)).OptionalHub("url"), http.RequestAborted)))

@@ -131,7 +131,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         }
 
         SentDirectMessage direct = await _commands.SendDirectAsync(
-            fields.Peer("to"), fields.Content("content").For(_commands.Mesh), fields.OptionalFlag("requireEncryption"), http.RequestAborted,
+            fields.Peer("to"), fields.Content("content").For(_commands.Mesh), fields.RequiresEncryption(), http.RequestAborted,
             fields.OptionalFlag("allowLegacyEncryption"));
         await Problems.WriteJsonAsync(http, direct.Acknowledged ? StatusCodes.Status200OK : StatusCodes.Status202Accepted, MeshJson.Of(direct));
     }

@@ -167,7 +167,7 @@ internal sealed class JsonCommandLoop : IDisposable
     {
         "send" => MeshJson.Of(await _mesh.SendAsync(fields.WithoutAddressee(), stop)),
         "dm" => MeshJson.Of(await _mesh.SendDirectAsync(
-            fields.Peer("to"), fields.Content("content"), fields.OptionalFlag("requireEncryption"), stop,
+            fields.Peer("to"), fields.Content("content"), fields.RequiresEncryption(), stop,
             fields.OptionalFlag("allowLegacyEncryption"))),
         "groupKey" => _mesh.AddGroupKey(fields.Value("key")),
         "binary" => await _mesh.SendBinaryAsync(fields.Peer("to"), fields.Bytes("base64"), stop),

@@ -37,8 +37,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
 
     public Task<string?> DisconnectAsync() => ChangeAsync(() => mesh.DisconnectAsync());
 
-    public Task<string?> AllowFallbackAsync(bool allow) =>
-        ChangeAsync(() => mesh.SettleAsync(() => mesh.SetAllowGlobalFallback(allow), status => status.AllowGlobalFallback == allow, time));
+    public Task<string?> AllowFallbackAsync(bool allow) => ChangeAsync(() => mesh.ChooseFallbackAsync(allow, time));
 
     /// <summary>Sends a chat message, and updates its delivery state in the feed.</summary>
     /// <param name="feed">The feed that shows the message.</param>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace PeerPigeon.EntityFrameworkCore;
 
-/// <summary>Reports the rows that need an operator. It reads only the table, so every instance gives the same answer.</summary>
+/// <summary>Reports the rows that need an operator. It finds them in the table, so every instance gives the same answer.</summary>
 internal sealed class OutboxHealthCheck<TContext>(MeshOutbox<TContext> outbox, TContext db) : IHealthCheck
     where TContext : DbContext
 {
@@ -23,6 +23,8 @@ internal sealed class OutboxHealthCheck<TContext>(MeshOutbox<TContext> outbox, T
         };
 
         List<string> problems = [];
+        if (outbox.LacksChosenNetwork)
+            problems.Add(MeshOutbox<TContext>.NoChosenNetwork);
         if (failed > 0)
             problems.Add($"{failed} outbox messages have failed; retry or discard them. The first: {await FirstErrorAsync(OutboxState.Failed)}");
         if (failing > 0)

@@ -15,6 +15,9 @@ internal sealed class OutboxRelay(
     /// <summary>A receiver remembers only the state of an outcome, and repeats that if its receipt has not arrived.</summary>
     public const string UnknownReason = "the reason has not reached this peer; a retry shows it again";
 
+    private const string MissedMember = $"{MeshErrors.UnknownPeer}: its addressees have handled it, but the selection may have other "
+        + "members (see log event 1718); retry it to reach those that this peer knows now, or discard it";
+
     private const int MaxBatches = 256;
     private const long MaxBytes = 16 * 1024 * 1024;
 
@@ -130,7 +133,8 @@ internal sealed class OutboxRelay(
         // After a switch, the answers came from the queue of another network, which knows none of these messages.
         if (mesh.OriginalNetworkName != network)
             return true;
-        List<Guid> handled = [.. found.Where(one => one.Message?.State == QueueState.Handled).Select(one => one.Row.Id)];
+        List<Guid> handled =
+            [.. found.Where(one => one.Message is { State: QueueState.Handled, MayHaveMissedMember: false }).Select(one => one.Row.Id)];
         await table.DeleteAsync(handled, cancel);
         await DiscardAsync(table, found.Where(one => one.Message?.State == QueueState.Cancelled).Select(one => one.Row), cancel);
         await UpdateAsync(table, [.. found.Select(one => ChangeOf(one.Row, one.Message)).OfType<RowChange>()], cancel);
@@ -144,6 +148,8 @@ internal sealed class OutboxRelay(
     {
         (OutboxState.Enqueued, null or { State: QueueState.Expired } or { State: QueueState.Rejected, Reason: DurableOutbox.OwnCopyDamaged }) =>
             new(row, OutboxState.Pending, row.MessageId),
+        (_, { State: QueueState.Handled, MayHaveMissedMember: true }) when row.Error != MissedMember =>
+            new(row, OutboxState.Failed, row.MessageId, MissedMember),
         (OutboxState.Enqueued, { State: QueueState.Rejected }) => Fail(row, MeshErrors.Rejected, message),
         (OutboxState.Enqueued, { State: QueueState.Dead }) => Fail(row, MeshErrors.Dead, message),
         (OutboxState.Enqueued, { State: QueueState.Waiting }) when FailureOf(message) is var error && error != row.Error =>

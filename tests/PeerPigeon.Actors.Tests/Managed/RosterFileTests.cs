@@ -88,6 +88,24 @@ public sealed class RosterFileTests : IDisposable
         Assert.Equal("keys", File.ReadAllText(Assert.Single(Directory.GetFiles(_directory, "roster.log.before-*"))));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Empty_or_missing_log_of_a_member_is_reported(bool isMissing)
+    {
+        MeshRoster.CreateNetwork(new() { StatePath = _directory, NetworkName = "chain", Name = "office", SignalingUrl = new("ws://hub.test") });
+        RosterFiles files = new(_directory);
+        Assert.NotEmpty(files.ReadLog());
+        Assert.Null(files.Warning);
+
+        File.WriteAllText(Log, "");
+        if (isMissing)
+            File.Delete(Log);
+
+        Assert.Empty(files.ReadLog());
+        Assert.Contains("empty or missing", files.Warning, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Log_of_a_later_version_is_refused()
     {

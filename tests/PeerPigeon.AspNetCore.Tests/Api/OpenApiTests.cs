@@ -55,7 +55,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/storage/{name}", "post", "200 400 403 404 409 413 503 504 507")]
     [InlineData("/api/storage/{name}", "delete", "200 400 403 409 412 504 507")]
     [InlineData("/api/network", "put", "200 400 409 413")]
-    [InlineData("/api/fallback", "put", "200 400 413")]
+    [InlineData("/api/fallback", "put", "200 400 413 507")]
     [InlineData("/api/connect", "post", "200 400 409 413 503")]
     [InlineData("/api/disconnect", "post", "200")]
     [InlineData("/api/events", "get", "200 503")]

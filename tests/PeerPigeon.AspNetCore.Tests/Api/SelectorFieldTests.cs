@@ -28,6 +28,11 @@ public sealed class SelectorFieldTests
             ("PUT", $"dht/salary?reader={peers.Second.PeerId}", "1", "'reader'"),
             ("DELETE", $"storage/plan?Owner={peers.Second.PeerId}", null, "'Owner'"),
             ("DELETE", "storage/plan?Space=shared", null, "'Space'"),
+            ("PUT", "dht/salary?Space=private", "1", "'Space'"),
+            ("PUT", "dht/salary?home_only", "1", "'home_only'"),
+            ("GET", "dht/salary?homeOnyl", null, "'homeOnyl'"),
+            ("POST", "messages", """{"content":"secret","requireEncription":true}""", "'requireEncription'"),
+            ("POST", "messages", $$"""{"content":1,"to":"{{peers.Second.PeerId}}","RequireEncryption":true}""", "'RequireEncryption'"),
             ("PUT", "storage/plan?copy=1", "1", "'copy'"),
             ("POST", "sets/staff?delete", "1", "'delete'"),
         ];

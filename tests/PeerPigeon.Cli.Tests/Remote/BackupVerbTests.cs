@@ -202,6 +202,35 @@ public sealed class BackupVerbTests : IDisposable
         Assert.Empty(MeshOf(host).GetStatus().StorageLosses);
     }
 
+    [UnixTheory("the deletion of an open file")]
+    [InlineData("documents.db", false)]
+    [InlineData("documents.db", true)]
+    [InlineData("documents.db-wal", false)]
+    public async Task Peer_refuses_writes_to_a_deleted_file_and_the_remedy_keeps_the_earlier_ones(string name, bool isReplaced)
+    {
+        (string file, bool needsBackup) = (Path.Combine(State, name), name == "documents.db");
+        Assert.Equal(0, await CountWaitingAsync(State));
+        File.Copy(Path.Combine(State, "documents.db"), PathOf("older.db"));
+        File.SetLastWriteTimeUtc(PathOf("older.db"), DateTime.UnixEpoch);
+        await using (ApiHost host = await StartAsync(State))
+        {
+            await SellAsync(MeshOf(host), 3);
+            File.Delete(file);
+            if (isReplaced)
+                File.Move(PathOf("older.db"), file);
+
+            MeshException refused = await Assert.ThrowsAsync<MeshException>(() => SellAsync(MeshOf(host), 1));
+            Assert.Contains(needsBackup ? "back up this peer" : "stop this peer", refused.Message, StringComparison.Ordinal);
+            Assert.Equal("failing", (string?)(await host.SendAsync("GET", "/health/ready", 503)).Body["storage"]!["status"]);
+            if (needsBackup)
+                await RunAsync(0, host, "backup", Backup);
+        }
+
+        if (needsBackup)
+            await RunAsync(0, null, "restore", Backup, "--state", State);
+        Assert.Equal(3, await CountWaitingAsync(State));
+    }
+
     [Fact]
     public async Task Loss_is_reported_everywhere_until_it_is_cleared_and_spares_the_earlier_backup()
     {

@@ -177,6 +177,9 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
 
     /// <summary>When the sender learned the outcome; null while it is waiting.</summary>
     public DateTimeOffset? FinishedAt { get; init; }
+
+    /// <inheritdoc cref="FanOutSender.MayHaveMissedMember" />
+    internal bool MayHaveMissedMember { get; init; }
 }
 
 /// <summary>The durable messages that a peer stores. Each list starts with the largest user.</summary>

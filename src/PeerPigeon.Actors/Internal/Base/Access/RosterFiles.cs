@@ -19,7 +19,7 @@ internal sealed class RosterFiles(string directory) : IRosterStore
     private long _length;
     private ReadOnlyMemory<byte> _uncopied;      // the damaged end of the log, until it has a copy
 
-    /// <summary>Set if <see cref="ReadLog"/> has found damage.</summary>
+    /// <summary>Set if <see cref="ReadLog"/> has found damage, or no records for a member.</summary>
     public string? Warning { get; private set; }
 
     /// <summary>The length of the records that were read or have been appended. Any thread may read it.</summary>
@@ -66,7 +66,12 @@ internal sealed class RosterFiles(string directory) : IRosterStore
         List<ReadOnlyMemory<byte>> records = Split(all, out int position);
         (_length, _uncopied) = (position, all[position..]);
         if (_uncopied.IsEmpty)
+        {
+            // The profile keeps its invitation until the log has the admission.
+            if (records.Count == 0 && ReadProfile() is { } profile && SavedProfile.Parse(profile).Invitation is null)
+                Warning = $"'{_log}' is empty or missing, so this peer is not a member until another one has sent it the roster";
             return records;
+        }
 
         // A crash or a full disk during a write leaves such an end too, but that cannot be told from damage.
         string fate;

@@ -44,6 +44,9 @@ public sealed class PeerState : IDisposable
     /// <summary>Whether the preferences are damaged or missing, and no run has saved new ones. The last network is then unknown.</summary>
     internal bool HasLostPreferences { get; private set; }
 
+    /// <summary>Whether an earlier mesh has created its databases here. If none is left, the other files may have been copied or prepared.</summary>
+    internal bool HadDatabases { get; private set; }
+
     private static string AccessRemedy => $"check its permissions: the account '{Environment.UserName}' must be able to change the state directory"
         + (OperatingSystem.IsWindows() ? @" (icacls DIR /grant ""ACCOUNT:(OI)(CI)M"", then icacls DIR\* /reset)" : " and its files");
 
@@ -64,7 +67,9 @@ public sealed class PeerState : IDisposable
             key = LoadOrCreate(Path.Combine(full, KeyFileName));
             var state = new PeerState(lockFile, key, full);
             // Every version saves its preferences before it creates a database. A database alone may have been copied into a new directory.
-            state.LoadPreferences(hadKey, hasRun: (hadKey || hadLock) && BackupArchive.Databases.Any(name => File.Exists(Path.Combine(full, name))));
+            bool hasRun = (hadKey || hadLock) && BackupArchive.Databases.Any(name => File.Exists(Path.Combine(full, name)));
+            state.LoadPreferences(hadKey, hasRun);
+            state.HadDatabases = hasRun && !state.Preferences.Ids.IsEmpty;
             if (!hadKey && state.Preferences.Ids is [var former, ..])
             {
                 state.Warning = $"'{Path.Combine(full, KeyFileName)}' was missing, so this peer has a new key, and cannot read the private documents "

@@ -38,6 +38,9 @@ internal sealed class PreferenceWriter
     /// <summary>The current preferences, including unsaved changes.</summary>
     public PeerPreferences Preferences => Volatile.Read(ref _preferences);
 
+    /// <summary>Whether the file has the current choice about fallback.</summary>
+    public bool IsFallbackChoiceSaved => _state.Preferences.AllowGlobalFallback == Preferences.AllowGlobalFallback;
+
     /// <summary>Records the application's choice about fallback.</summary>
     public void OnFallbackChosen(bool allow) => Change(before => before.WithFallback(allow));
 

@@ -79,7 +79,7 @@ internal sealed class StateStores(
 
         if (name == RosterFiles.ProfileName && managed is not null
             && (content is null || !RawJson.TryParse(content, ProtocolLimits.Default, out _, out _)))
-            documents.Losses.Add($"'{path}' is damaged or missing, and so is its backup; take that file from an earlier backup before this peer restarts");
+            documents.Losses.Add($"'{path}' is damaged or missing, also in this backup; take it from an earlier one before this peer restarts");
         return content;
     }
 
@@ -92,7 +92,7 @@ internal sealed class StateStores(
         if (intact >= stored && !lacksRecords)
             return log?[..intact];
         documents.Losses.Add(
-            $"'{Path.Combine(directory, RosterFiles.LogName)}' is damaged or missing, and so is its backup; restart this peer while another "
+            $"'{Path.Combine(directory, RosterFiles.LogName)}' is damaged or missing, also in this backup; restart this peer while another "
             + "member is running, or take that file from an earlier backup");
         return log;
     }

@@ -141,6 +141,9 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Whether the application has explicitly allowed or forbidden fallback.</summary>
     internal bool IsFallbackChosen { get; set; }
 
+    /// <summary>Whether the options or a managed network's profile name the home network.</summary>
+    internal bool IsNetworkConfigured { get; init; } = true;
+
     internal Task<IActorRef> Actor => _calls.WhenStarted();
 
     /// <summary>The error of the last record or document write; null if both succeeded, or without a state directory.</summary>
@@ -226,6 +229,22 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         _preferenceWriter?.OnFallbackChosen(allow);
         lock (_gate)
             _calls.Tell(new MeshProtocol.AllowFallback(allow) { Number = _view.Overlay.AddPendingChange(before => before.With(allow)) });
+    }
+
+    /// <summary>Waits until the last choice about fallback is on the disk, if this peer has a state directory.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.StoreFull"/>: it cannot be written.</exception>
+    internal async Task SaveFallbackChoiceAsync(CancellationToken cancellationToken)
+    {
+        if (_preferenceWriter is null)
+            return;
+        await _preferenceWriter.FlushAsync().WaitAsync(cancellationToken);
+        if (!_preferenceWriter.IsFallbackChoiceSaved)
+        {
+            throw new MeshException(
+                MeshErrors.StoreFull,
+                $"the choice is in effect, but a restart may undo it, because {PeerState.PreferencesFileName} cannot be written; free disk space "
+                + "or check the permissions, and repeat the call");
+        }
     }
 
     /// <inheritdoc />

@@ -80,7 +80,8 @@ internal sealed class MeshHost
 
         Mesh = new(_view, _keeper)
         {
-            IsFallbackChosen = options.GivenAllowGlobalFallback is not null || state?.Preferences.AllowGlobalFallback is not null
+            IsFallbackChosen = options.GivenAllowGlobalFallback is not null || state?.Preferences.AllowGlobalFallback is not null,
+            IsNetworkConfigured = options.GivenNetworkName is not null,
         };
     }
 
@@ -188,7 +189,11 @@ internal sealed class MeshHost
                     MeshLog.StateExposed.To(log, directory);
                 _records = await SqliteRecordStorage.OpenAsync(
                     Path.Combine(directory, SqliteRecordStorage.FileName),
-                    new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, ClockMayBeAhead = true, MayOpenLater = true },
+                    new()
+                    {
+                        Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, ClockMayBeAhead = true, MayOpenLater = true,
+                        HasExisted = _state!.HadDatabases,
+                    },
                     TimeProvider.System.GetUtcNow());
                 if (_records.Fault is { } inUse)
                     MeshLog.RecordsInUse.To(log, inUse);
@@ -196,7 +201,7 @@ internal sealed class MeshHost
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
                 _documents.RefuseIndex = _view.Heap is { } heap ? heap.RefuseIndex : null;
-                _view.Stores = new(directory, _state!, RosterFiles!, _view.Managed, _records, _documents, TimeProvider.System);
+                _view.Stores = new(directory, _state, RosterFiles!, _view.Managed, _records, _documents, TimeProvider.System);
                 foreach (string loss in _view.Stores.Losses)
                     MeshLog.RecordsDamaged.To(log, $"{loss} (reported until pigeon store clear-losses)");
                 _lanFile = settings.Lan is null ? null : new(

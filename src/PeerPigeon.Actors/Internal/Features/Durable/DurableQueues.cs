@@ -217,7 +217,10 @@ internal sealed class DurableQueues
                 GetMessage m when FindIncoming(m.MessageId) is { } message => _incoming.Describe(message),
                 GetContent m when FindIncoming(m.MessageId) is { } message => _incoming.GetContent(message),
                 ListQueue m => _reports.List(m.Query),
-                GetMessage m => _reports.Get(m.MessageId),
+                GetMessage m => _reports.Get(m.MessageId) with
+                {
+                    MayHaveMissedMember = _fanOuts.MayHaveMissedMember(_reports.FindFanOut(m.MessageId)),
+                },
                 GetContent m => _reports.GetContent(m.MessageId),
                 _ => _monitor.Measure(),
             };

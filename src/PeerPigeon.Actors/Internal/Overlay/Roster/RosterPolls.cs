@@ -99,7 +99,7 @@ internal sealed class RosterPolls(ManagedNetwork network, OverlayView view, Acti
             _progressAt = _pass == 1 ? now : _progressAt;
             _silentSince.TryAdd(member, now);
             bool needsSearch = _pass == SearchingPass || (_pass == 1 && now - _silentSince[member] > AnswerTimeout);
-            send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = needsSearch, AwaitsSearch = true });
+            send(new(member, _poll!, ThroughMesh: true) { NeedsSearch = needsSearch, AwaitsSearch = needsSearch || _pass > 1 });
         }
 
         if (_awaited.Count == 0)

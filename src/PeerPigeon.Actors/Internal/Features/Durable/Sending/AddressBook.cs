@@ -156,6 +156,9 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             && to.Matches(id, name: null, Present.GetValueOrDefault(id)?.Profile is { } profile ? profile.Tags : TagsOf(known?.Tags), roles);
     }
 
+    /// <summary>Whether the tags of a managed network's member are stored. Unlike the member table, they are part of a backup.</summary>
+    public bool HasTagsOf(PeerId member) => Find($"{member}")?.Tags is not null;
+
     /// <summary>The id that a name is pinned to. The application uses the name, so it is added even if the table is full.</summary>
     public PeerId? FindPin(string name)
     {

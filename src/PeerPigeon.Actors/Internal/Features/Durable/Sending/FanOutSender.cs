@@ -35,6 +35,23 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         }
     }
 
+    /// <summary>Whether a handled message that was enqueued in doubt has missed a member, or that is still unknown.</summary>
+    public bool MayHaveMissedMember(FanOut? fanOut)
+    {
+        if (fanOut is not { MayLackAddressees: true, State: QueueState.Handled })
+            return false;
+        HashSet<PeerIdentity> reached = [.. fanOut.Addressees, .. fanOut.Parts.Select(part => part.Key.To)];
+        try
+        {
+            return FindDoubt(fanOut.To, fanOut.Topic) is not null || addresses.ResolveAll(fanOut.To, acceptsChange: false)
+                .Any(member => !reached.Contains(member.Id) && MayReceive(member.Id, fanOut.Topic));
+        }
+        catch (MeshException error) when (error.Code is MeshErrors.UnknownPeer or MeshErrors.NameChanged)
+        {
+            return error.Code == MeshErrors.NameChanged;
+        }
+    }
+
     private void Store(Enqueue call, Action<object> reply)
     {
         string topic = call.Payload.Topic;
@@ -51,7 +68,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         (PeerId Id, string Key)[] allowed = [.. found.Where(member => MayReceive(member.Id, topic)).Select(outbox.Successions.Redirect)];
         if (allowed.Length == 0)
             throw context.Managed!.Access.DenyAddressee(found[0].Id, topic)!;
-        string? doubt = FindDoubt(call.To);
+        string? doubt = FindDoubt(call.To, topic);
         FanOut fanOut = new(context.Journal.NewRow(), outbox.NextId(To.Any, call.Lifetime), call.To.AsWorkQueue(), topic)
         {
             From = context.Self, Addressees = [.. allowed.Select(member => member.Id)], KeyHash = keyHash, EnqueuedAt = context.Now,
@@ -92,7 +109,7 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
     }
 
     /// <summary>Why the selection may have members that this peer does not know; null if there is no sign of that.</summary>
-    private string? FindDoubt(To to)
+    private string? FindDoubt(To to, string topic)
     {
         if (to.IsSingle)
             return null;
@@ -103,7 +120,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         if (context.Managed?.Roster is not { } roster)
             return AreMembersArriving ? "its member list is still arriving" : null;
         bool hasUnknownTags = to.ToSelector().Tag is not null && roster.Members.Any(member =>
-            !context.Members.IsPresent(member.Id) && !context.Mesh.Ports.Members.In(context.Network).ContainsKey(member.Id));
+            !context.Members.IsPresent(member.Id) && !context.Mesh.Ports.Members.In(context.Network).ContainsKey(member.Id)
+            && !addresses.HasTagsOf(member.Id) && MayReceive(member.Id, topic));
         return hasUnknownTags ? "it has never seen the tags of some members, so select them by role" : null;
     }
 
