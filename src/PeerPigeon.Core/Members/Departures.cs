@@ -19,11 +19,23 @@ internal sealed class Departures(int capacity)
     /// <summary>The last announcement that a departed member signed, if it is remembered.</summary>
     public MemberAnnouncement? AnnouncementOf(RingPosition position) => _byPosition.GetValueOrDefault(position)?.Announcement;
 
-    public void Add(RingPosition position, KnownMember last, MemberAnnouncement? announcement = null)
+    /// <summary>A notice that a departed member signed in a later incarnation, which it has to exceed; absent if there is none.</summary>
+    public RawJson FindLaterNotice(RingPosition position, long incarnation) => _byPosition.GetValueOrDefault(position) switch
+    {
+        { LeaveNotice.IsAbsent: false } departure when departure.Last.Incarnation > incarnation => departure.LeaveNotice,
+        { Announcement: { } signed } when signed.Notice.Incarnation > incarnation => signed.Frame,
+        _ => default,
+    };
+
+    /// <param name="position">The member's position.</param>
+    /// <param name="last">Its last known version.</param>
+    /// <param name="announcement">Its last announcement.</param>
+    /// <param name="leaveNotice">The frame in which it has left. It is kept only if no announcement has that incarnation.</param>
+    public void Add(RingPosition position, KnownMember last, MemberAnnouncement? announcement = null, RawJson leaveNotice = default)
     {
         if (!_byPosition.ContainsKey(position))
             _inOrder.Add(position);
-        _byPosition[position] = new(last, announcement);
+        _byPosition[position] = new(last, announcement, announcement?.Notice.Incarnation == last.Incarnation ? default : leaveNotice);
         if (_inOrder.Count > capacity)
             Remove(_inOrder[0]);
     }
@@ -56,7 +68,7 @@ internal sealed class Departures(int capacity)
             departure.NextReportAt = now + SuspicionInterval;
             suspects.Add(new(departure.Last.Id, theirs.Incarnation, Math.Max(1, theirs.Sequence))
             {
-                Superseding = departure.Announcement is { } signed && signed.Notice.Incarnation > theirs.Incarnation ? signed.Frame : default,
+                Superseding = FindLaterNotice(RingPosition.OfPeer(theirs.Id), theirs.Incarnation),
             });
         }
 
@@ -64,11 +76,13 @@ internal sealed class Departures(int capacity)
     }
 
     /// <summary>The tombstone of one member.</summary>
-    private sealed class Departure(KnownMember last, MemberAnnouncement? announcement)
+    private sealed class Departure(KnownMember last, MemberAnnouncement? announcement, RawJson leaveNotice)
     {
         public KnownMember Last => last;
 
         public MemberAnnouncement? Announcement => announcement;
+
+        public RawJson LeaveNotice => leaveNotice;
 
         public DateTimeOffset NextReportAt { get; set; } = DateTimeOffset.MinValue;
     }

@@ -82,7 +82,10 @@ public sealed class MemberView
 
     /// <summary>Applies a leave notice. An unverified notice removes only an unverified member.</summary>
     /// <returns>Whether it was remembered.</returns>
-    public bool Gone(PeerId peer, MemberNotice.Gone notice, bool isProven)
+    public bool Gone(PeerId peer, MemberNotice.Gone notice, bool isProven) => Gone(peer, notice, isProven, frame: default);
+
+    /// <summary>The same, with the notice's signed frame for <see cref="FindLaterNotice"/>.</summary>
+    internal bool Gone(PeerId peer, MemberNotice.Gone notice, bool isProven, RawJson frame)
     {
         ArgumentNullException.ThrowIfNull(notice);
         RingPosition position = RingPosition.OfPeer(peer);
@@ -90,7 +93,7 @@ public sealed class MemberView
             return Changed(_unproven.RemoveAll(other => other.Position == position && notice.IsNewerThan(other.Known)) > 0);
         if (!IsNews(position, notice))
             return false;
-        _departures.Add(position, new(peer, notice.Incarnation, notice.Sequence), LastAnnouncementOf(position));
+        _departures.Add(position, new(peer, notice.Incarnation, notice.Sequence), LastAnnouncementOf(position), frame);
         return Changed(_ring.Find(position) is { } held && _ring.Remove(held));
     }
 
@@ -247,8 +250,13 @@ public sealed class MemberView
     public ImmutableArray<HandedAnnouncement> LackedBy(PeerId neighbour, ImmutableArray<KnownMember> known, DateTimeOffset now) =>
         MemberExchange.LackedBy(neighbour, known, _ring, _rules, now);
 
-    /// <summary>The last verified announcement of a member that is here or has departed.</summary>
-    internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) =>
+    /// <summary>A notice that a member signed in a later incarnation, which it has to exceed; absent if there is none.</summary>
+    internal RawJson FindLaterNotice(RingPosition position, long incarnation) => _ring.Find(position)?.Announcement is { } held
+        ? held.Notice.Incarnation > incarnation ? held.Frame : default
+        : _departures.FindLaterNotice(position, incarnation);
+
+    // The last verified announcement of a member that is here or has departed.
+    private MemberAnnouncement? LastAnnouncementOf(RingPosition position) =>
         _ring.Find(position)?.Announcement ?? _departures.AnnouncementOf(position);
 
     private static bool Confirms(MemberNotice notice, MemberEntry held) => !held.IsConfirmed && notice is MemberNotice.Alive

@@ -39,6 +39,39 @@ public sealed class ClockSetBackTests : MessagingSpec
         Assert.Equal((1, "edge"), (received, Ask(office, To.Name("edge"))));
     }
 
+    // The delays cover the time between the opening of a link and the first announcement on it.
+    [Theory, InlineData(NodeType.Leaf), InlineData(NodeType.Member)]
+    public void It_is_listed_by_a_peer_that_has_only_the_leave_notice_of_its_former_run(NodeType type)
+    {
+        TestPeer[] offices = [AddStored("office-1", NodeType.Server), AddStored("office-2", NodeType.Server)];
+        TestPeer edge = AddStored("edge", type);
+        for (var step = 0; step < 10; step++)
+        {
+            Restart(TimeSpan.FromDays(2000));
+            Array.ForEach(offices, office => office.Crash());
+            Pass(2);
+            Array.ForEach(offices, office => office.Start());
+            while (edge.Mesh.GetPeers().Count < offices.Length)
+                Pass(0.002);
+            Pass(step * 0.05);
+
+            Restart(TimeSpan.Zero);
+
+            Assert.All(offices, office => Assert.Contains(office.Mesh.GetMembers().Members, member => member.Name == "edge"));
+        }
+
+        TestPeer AddStored(string name, NodeType nodeType) => Add(name, mesh => (mesh.NodeType, mesh.StatePath) = (nodeType, name));
+
+        void Restart(TimeSpan clockOffset)
+        {
+            edge.Leave();
+            Pass(0.1);
+            edge.ClockOffset = clockOffset;
+            edge.Start();
+            Pass(30);
+        }
+    }
+
     [Theory, InlineData(NodeType.Leaf), InlineData(NodeType.Member)]
     public void Its_new_encryption_key_replaces_the_one_that_its_backup_lacks(NodeType type)
     {

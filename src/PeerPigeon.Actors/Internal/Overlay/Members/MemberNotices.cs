@@ -51,6 +51,10 @@ internal sealed class MemberNotices(
             return true;
         switch (notice)
         {
+            case MemberNotice.Alive or MemberNotice.Gone when received.Frame.From.SameBytes(mesh.Self):
+                if (!own.IsEarlierIncarnation(notice) && Verify(received) == true)
+                    own.Supersede(notice);
+                break;
             case MemberNotice.Alive alive:
                 OnAlive(received, alive);
                 break;
@@ -71,19 +75,12 @@ internal sealed class MemberNotices(
     private void OnAlive(Notice received, MemberNotice.Alive alive)
     {
         GossipFrame frame = received.Frame;
-        if (frame.From.SameBytes(mesh.Self))
-        {
-            if (!own.IsEarlierIncarnation(alive) && Verify(received) == true)
-                own.Supersede(alive);
-            return;
-        }
-
         RingPosition position = RingPosition.OfPeer(frame.From);
         if (!members.View.IsNews(position, alive))
         {
-            if (frame.From.SameBytes(received.Via) && members.View.LastAnnouncementOf(position) is { } last
-                && last.Notice.Incarnation > alive.Incarnation && links.Find(received.Via) is { } link && link.Budget.TryTake(clock.Now))
-                link.Transfer.Send([new(last.Frame, Left: 1)]);      // so that the neighbour can exceed its former incarnation
+            if (frame.From.SameBytes(received.Via) && members.View.FindLaterNotice(position, alive.Incarnation) is { IsAbsent: false } later
+                && links.Find(received.Via) is { } link && link.Budget.TryTake(clock.Now))
+                link.Transfer.Send([new(later, Left: 1)]);      // so that the neighbour can exceed its former incarnation
             return;
         }
 
@@ -174,7 +171,7 @@ internal sealed class MemberNotices(
         if (!members.View.IsNews(RingPosition.OfPeer(peer), gone) || Verify(received) is not { } isProven)
             return;
         own.OnRingChanged(peer);
-        if (!members.View.Gone(peer, gone, isProven))
+        if (!members.View.Gone(peer, gone, isProven, received.Frame.ToJson()))
             return;
         members.AddGone([peer]);
         leaves.OnGone([peer]);
@@ -221,10 +218,10 @@ internal sealed class MemberNotices(
         if (!suspect.Superseding.IsAbsent
             && DataFrameCodec.TryDecode(suspect.Superseding.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
             && frame.Gossip is { Subtype: Subtypes.Member, Signature: not null } gossip && gossip.From.SameBytes(mesh.Self)
-            && MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive alive
-            && !own.IsEarlierIncarnation(alive) && mesh.Ports.Verifier.IsVerified(gossip))
+            && MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive or MemberNotice.Gone
+            && !own.IsEarlierIncarnation(notice) && mesh.Ports.Verifier.IsVerified(gossip))
         {
-            own.Supersede(alive);
+            own.Supersede(notice);
         }
     }
 

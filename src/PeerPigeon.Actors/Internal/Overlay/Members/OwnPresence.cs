@@ -183,18 +183,18 @@ internal sealed class OwnPresence(
             _plan.HeardStranger(estimate, clock.Now);
     }
 
-    /// <summary>Whether an announcement with our id has an earlier incarnation.</summary>
-    public bool IsEarlierIncarnation(MemberNotice.Alive alive) => alive.Incarnation < _incarnation;
+    /// <summary>Whether a notice with our id has an earlier incarnation.</summary>
+    public bool IsEarlierIncarnation(MemberNotice notice) => notice.Incarnation < _incarnation;
 
     /// <summary>
     /// Raises our incarnation above that of an earlier run whose clock was ahead. Otherwise other peers would ignore our announcements.
     /// </summary>
     /// <returns>Whether a new announcement is needed.</returns>
-    public bool Supersede(MemberNotice.Alive alive)
+    public bool Supersede(MemberNotice notice)
     {
-        if (IsAway || (alive.Incarnation == _incarnation && alive.Sequence <= _sequence))
+        if (IsAway || (notice.Incarnation == _incarnation && notice.Sequence <= _sequence))
             return false;
-        StartIncarnation(alive.Incarnation + 1);
+        StartIncarnation(notice.Incarnation + 1);
         _plan.Refute(isOld: false, clock.Now);
         return true;
     }
