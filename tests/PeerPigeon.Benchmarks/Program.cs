@@ -20,6 +20,13 @@ if (args is ["--queue-client", var queue, var server, var side, var directory])
     await QueueClient.RunAsync(queue, server, isReceiver: side == QueueClient.Receiver, directory);
     return 0;
 }
+
+if (args is ["--line-client", var hub, var member, var statePath])
+{
+    await LineClient.RunAsync(hub, member, statePath);
+    return 0;
+}
+
 if (args is ["--cluster-node", var name, var seed, var address, var state])
 {
     await ClusterNode.RunAsync(name, seed, address, state);

@@ -64,7 +64,7 @@ internal sealed class DurableBenchmark(SectionRun run) : IAsyncDisposable
             (Batched, Mesh, mesh), (Batched, Flushed, flushed), (Batched, Nats, many),
             (Work, Mesh, mesh), (Work, Flushed, flushed), (Work, Nats, many),
         ];
-        ResultTable table = run.AddTable("Handled messages/s", (Mesh, OnePending), (Mesh, Nats));
+        ResultTable table = run.AddTable("Handled messages/s", (Mesh, OnePending), (Mesh, Nats), (Flushed, Nats));
         double[] rates = [.. cells.Select(_ => 200.0)];
         // The warm-up rounds also find the number of messages that takes each product two seconds.
         for (int round = run.Quick ? 0 : -4; round <= run.Rounds; round++)

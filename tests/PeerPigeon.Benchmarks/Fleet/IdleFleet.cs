@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using PeerPigeon.Lab.Machines;
 using PeerPigeon.Lab.Routers;
 
@@ -28,14 +27,14 @@ internal sealed class IdleFleet(CancellationToken stop) : IAsyncDisposable
 
     public async Task MeasureAsync(TimeSpan window, ResultTable table)
     {
-        (long Bytes, TimeSpan Cpu)[] before = [.. _peers.Select(one => (CountIpBytes(one.Peer), one.Peer.Process.Cpu))];
+        (long Bytes, TimeSpan Cpu)[] before = [.. _peers.Select(one => (Testbed.CountIpBytes(one.Peer.Process), one.Peer.Process.Cpu))];
         var watch = Stopwatch.StartNew();
         await Task.Delay(window, stop);
         TimeSpan took = watch.Elapsed;
         foreach ((int index, (bool isServer, TestbedPeer peer)) in _peers.Index())
         {
             string row = isServer ? "Server" : "Leaf";
-            table.Add(row, "MB a day", (CountIpBytes(peer) - before[index].Bytes) / 1e6 / took.TotalDays);
+            table.Add(row, "MB a day", (Testbed.CountIpBytes(peer.Process) - before[index].Bytes) / 1e6 / took.TotalDays);
             table.Add(row, "Share of a core, %", 100 * ((peer.Process.Cpu - before[index].Cpu) / took));
             table.Add(row, "Resident memory, MB", peer.Process.Memory / 1e6);
             if (!isServer && (await peer.CommandAsync("peers"))!.Count(link => (string?)link["path"] == "direct") != Servers)
@@ -44,15 +43,4 @@ internal sealed class IdleFleet(CancellationToken stop) : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _testbed.DisposeAsync();
-
-    // The counters of the process's network namespace: a line of names, and a line of values.
-    private static long CountIpBytes(TestbedPeer peer)
-    {
-        string[][] lines =
-        [
-            .. File.ReadLines($"/proc/{peer.Process.Id}/net/netstat").Select(line => line.Split(' ')).Where(fields => fields[0] == "IpExt:"),
-        ];
-        return lines[0].Zip(lines[1]).Where(field => field.First is "InOctets" or "OutOctets")
-            .Sum(field => long.Parse(field.Second, CultureInfo.InvariantCulture));
-    }
 }

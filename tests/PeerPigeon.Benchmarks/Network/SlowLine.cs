@@ -25,9 +25,7 @@ internal sealed class SlowLine(Testbed testbed, int megabits, int rttMillis, int
 
     public async Task StartAsync()
     {
-        // The bottleneck is on the backbone. On the sender's own interface it would block the socket instead of dropping packets.
-        string limit = $"tbf rate {megabits}mbit burst {Math.Max(3_200, megabits * 1_000)} latency {Math.Max(MinBufferMillis, rttMillis)}ms";
-        await NetworkTool.RunAsync("tc", ["-n", LabNamespaces.Backbone], [$"qdisc add dev {RouterCommands.Port(_to.Router!)} root {limit}"]);
+        await Testbed.LimitRateToAsync(_to, megabits * 1_000, Math.Max(MinBufferMillis, rttMillis));
         (_sender, _receiver) = testbed.StartPair(_from, _to);
         await Task.WhenAll(_sender.NextAsync("member-joined"), _receiver.NextAsync("member-joined"));
     }

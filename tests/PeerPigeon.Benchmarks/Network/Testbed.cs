@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
@@ -20,6 +21,25 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
     private readonly List<IAsyncDisposable> _processes = [];
     private LabMachines? _lab;
     private LabMachine? _hub;
+
+    /// <summary>The IPv4 bytes that a process's machine has sent and received.</summary>
+    public static long CountIpBytes(ChildProcess process)
+    {
+        // A line of names, and a line of values.
+        string[][] lines =
+        [
+            .. File.ReadLines($"/proc/{process.Id}/net/netstat").Select(line => line.Split(' ')).Where(fields => fields[0] == "IpExt:"),
+        ];
+        return lines[0].Zip(lines[1]).Where(field => field.First is "InOctets" or "OutOctets")
+            .Sum(field => long.Parse(field.Second, CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Limits the traffic to a machine, on the backbone. A limit at the sender would block its socket instead of dropping packets.</summary>
+    public static async Task LimitRateToAsync(LabMachine machine, int kilobits, int bufferMillis)
+    {
+        string limit = $"tbf rate {kilobits}kbit burst {Math.Max(3_200, kilobits)} latency {bufferMillis}ms";
+        await NetworkTool.RunAsync("tc", ["-n", LabNamespaces.Backbone], [$"qdisc add dev {RouterCommands.Port(machine.Router!)} root {limit}"]);
+    }
 
     public LabRouter AddRouter(RouterKind kind, IpFamilies families = IpFamilies.IPv4)
     {
@@ -60,6 +80,14 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
         return start;
     }
 
+    /// <summary>Runs a program on a machine until the testbed is disposed.</summary>
+    public ChildProcess Start(LabMachine machine, ProcessStartInfo start, Action<string>? onOutput = null)
+    {
+        ChildProcess process = Tool.Start(On(machine, start), onOutput);
+        _processes.Add(process);
+        return process;
+    }
+
     /// <summary>The URL at which a machine reaches the hub.</summary>
     public string HubUrlFor(LabMachine machine) => $"http://{new IPEndPoint(_lab!.AddressesOf(_hub!.Name, machine.Name).First(), HubPort)}";
 
@@ -93,12 +121,11 @@ internal sealed class Testbed(CancellationToken stop) : IAsyncDisposable
     private async Task StartHubAsync(LabMachine machine)
     {
         TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        ChildProcess process = Tool.Start(On(machine, Tool.Pigeon("hub", "--listen", $"http://[::]:{HubPort}")), line =>
+        ChildProcess process = Start(machine, Tool.Pigeon("hub", "--listen", $"http://[::]:{HubPort}"), line =>
         {
             if (line.StartsWith("""{"event":"ready",""", StringComparison.Ordinal))
                 ready.TrySetResult();
         });
-        _processes.Add(process);
         if (await Task.WhenAny(ready.Task, process.Exited).WaitAsync(stop) != ready.Task)
             throw await Tool.ExitErrorAsync(process);
     }

@@ -13,7 +13,7 @@ internal static class BenchmarkPage
     [
         ServicesBenchmark.Services, DurableBenchmark.Throughput, DurableBenchmark.Backlog, ServicesBenchmark.Remoting, CommandBenchmarks.Gossip,
         CommandBenchmarks.Records, CommandBenchmarks.Hub, DataChannelBenchmark.Section, NatBenchmark.Section, SlowLineBenchmark.Section,
-        FleetBenchmark.Section,
+        ShopLineBenchmark.MixedLoad, ShopLineBenchmark.Bytes, FleetBenchmark.Section,
     ];
 
     /// <summary>Prints each section as it completes, and then writes the page to <paramref name="path"/> unless that is null.</summary>
