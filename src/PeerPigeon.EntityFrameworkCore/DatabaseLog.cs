@@ -6,7 +6,9 @@ namespace PeerPigeon.EntityFrameworkCore;
 internal static partial class DatabaseLog
 {
     /// <summary>The outbox cannot use its database or its mesh.</summary>
-    /// <remarks>Check that the database is up, has room and has the tables. The outbox keeps trying, and loses nothing.</remarks>
+    /// <remarks>
+    /// Follow the remedy in the error, or check that the database is up, has room and has the tables. The outbox keeps trying, and loses nothing.
+    /// </remarks>
     [LoggerMessage(2200, LogLevel.Warning, "The outbox has failed, and tries again in {Delay}")]
     public static partial void OutboxFailed(this ILogger logger, Exception error, TimeSpan delay);
 

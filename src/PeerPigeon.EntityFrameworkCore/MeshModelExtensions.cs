@@ -11,7 +11,7 @@ public static class MeshModelExtensions
     private static readonly ValueConverter<DateTimeOffset, long> UnixMilliseconds =
         new(time => time.ToUnixTimeMilliseconds(), number => DateTimeOffset.FromUnixTimeMilliseconds(number));
 
-    /// <summary>Adds the tables <c>PeerPigeonOutbox</c> and <c>PeerPigeonOutboxLease</c>.</summary>
+    /// <summary>Adds the tables <c>PeerPigeonOutbox</c>, <c>PeerPigeonOutboxLease</c> and <c>PeerPigeonOutboxNetwork</c>.</summary>
     /// <param name="model">The model of the context that saves the messages.</param>
     /// <param name="schema">The schema of the tables, or null for the model's default.</param>
     public static ModelBuilder AddMeshOutbox(this ModelBuilder model, string? schema = null)
@@ -26,6 +26,11 @@ public static class MeshModelExtensions
                 table.Property(row => row.Network).HasMaxLength(NetworkName.MaxLength);
                 table.Property(row => row.CreatedAt).HasConversion(UnixMilliseconds);
                 table.Property(row => row.Options);
+            })
+            .Entity<NetworkRow>(table =>
+            {
+                table.ToTable(NetworkRow.Table, schema).HasKey(row => new { row.Name, row.Kind });
+                table.Property(row => row.Name).HasMaxLength(NetworkName.MaxLength);
             })
             .Entity<LeaseRow>(table =>
             {

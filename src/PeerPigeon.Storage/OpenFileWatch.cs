@@ -57,10 +57,10 @@ internal sealed class OpenFileWatch : IDisposable
     // Unlike File.Exists, this throws for every error except a missing file.
     private static bool Exists(string path) => File.GetLastWriteTimeUtc(path) != DateTime.FromFileTimeUtc(0);
 
-    // .NET does not expose inodes, but one file has one modification time. A network file system may update it between two reads.
+    // .NET does not expose inodes, but one file has one modification time. A network file system or touch may change it between two reads.
     private bool IsFileInPlace()
     {
         DateTime before = File.GetLastWriteTimeUtc(Reader), atPath = File.GetLastWriteTimeUtc(_file);
-        return atPath == before || (atPath > before && atPath <= File.GetLastWriteTimeUtc(Reader));
+        return atPath == before || File.GetLastWriteTimeUtc(Reader) != before;
     }
 }

@@ -47,7 +47,7 @@ internal sealed class RecordFile : IDisposable
         new(SqliteFileOpener.Open(file, Layout, options, losses));
 
     /// <inheritdoc cref="SqliteFileOpener.FindDamage" />
-    public static string? FindDamage(string file) => SqliteFileOpener.FindDamage(file, Layout, static _ => null);
+    public static string? FindDamage(string file, bool hasExisted) => SqliteFileOpener.FindDamage(file, Layout, static _ => null, hasExisted);
 
     /// <summary>Writes all changes in one transaction. Deletions run first, to make room for the inserts.</summary>
     public void Write(IReadOnlyList<RecordChange> changes) => Database.Write(() =>

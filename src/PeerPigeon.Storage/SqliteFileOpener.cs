@@ -75,10 +75,10 @@ internal static class SqliteFileOpener
     /// <returns>What is damaged; null if the file is intact, or has never existed.</returns>
     /// <exception cref="IOException">The disk returns nothing.</exception>
     /// <exception cref="RecordStorageException">The file is in use, or cannot be used; the message says why.</exception>
-    public static string? FindDamage(string file, SqliteLayout layout, Func<SqliteConnection, string?> checkRows)
+    public static string? FindDamage(string file, SqliteLayout layout, Func<SqliteConnection, string?> checkRows, bool hasExisted = false)
     {
         if (!HasContent(file))
-            return HasVanished(file) ? "it is missing or empty" : null;
+            return hasExisted || HasVanished(file) ? "it is missing or empty" : null;
         try
         {
             CheckSharing(file);
@@ -274,7 +274,7 @@ internal static class SqliteFileOpener
         }
     }
 
-    private static void KeepLogOnClose(SqliteConnection connection, bool keep) =>
+    public static void KeepLogOnClose(SqliteConnection connection, bool keep) =>
         SqliteException.ThrowExceptionForRC(raw.sqlite3_db_config(connection.Handle, NoCheckpointOnClose, keep ? 1 : 0, out _), connection.Handle);
 
     // Possible only before the first page is written.

@@ -152,6 +152,64 @@ public sealed class RecoveryTests(Postgres postgres) : DatabaseSpec(postgres)
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Member_that_has_lost_its_state_directory_sends_nothing_until_that_is_back(bool wasPrivate)
+    {
+        Site shop = AddSite("shop", await NewDatabaseAsync());
+        IDictionary<string, string?> settings = shop.Machine.Settings;
+        (string state, string? key) = (settings["PeerPigeon:StatePath"]!, wasPrivate ? Transport.NetworkKey.Create(new Random(1)).ToText() : null);
+        if (wasPrivate)
+            settings["PeerPigeon:NetworkKey"] = key;
+        MeshRoster.CreateNetwork(new()
+        {
+            NetworkName = "chain", NetworkKey = key, Name = "shop", StatePath = state, SignalingUrl = new(settings["PeerPigeon:SignalingUrl"]!),
+        });
+        await shop.StartAsync();
+        shop.Send(shop.Address, [1]);
+        await UntilEmptyAsync(shop);
+        await using Store unsaved = shop.Database.Open();
+        shop.Outbox.Add(unsaved, shop.Address, "sales.a", 2);
+        await UntilAsync(() => shop.Warnings.Any(warning => warning.Text.Contains("would join an unmanaged", StringComparison.Ordinal)));
+        await shop.Machine.StopAsync();
+        await unsaved.SaveChangesAsync();
+
+        settings["PeerPigeon:StatePath"] = $"{state}-empty";
+        await shop.StartAsync();
+        string refusal = Assert.Throws<InvalidOperationException>(() => shop.Send(To.All, [3])).Message;
+        Assert.Contains("managed network 'chain'", refusal, StringComparison.Ordinal);
+        Assert.Contains(refusal, (await shop.CheckHealthAsync()).Description, StringComparison.Ordinal);
+        await UntilAsync(() => shop.Warnings.Any(warning => warning.Text.Contains(refusal, StringComparison.Ordinal)));
+        await shop.Machine.StopAsync();
+        Assert.Equal([1], shop.Database.Booked);
+
+        settings["PeerPigeon:StatePath"] = state;
+        await shop.StartAsync();
+        await UntilEmptyAsync(shop);
+        Assert.Equal([1, 2], shop.Database.Booked);
+    }
+
+    [Fact]
+    public async Task Outbox_of_a_private_network_sends_in_the_open_one_only_after_an_operator_has_allowed_it()
+    {
+        Site shop = AddSite("shop", await NewDatabaseAsync());
+        shop.Machine.Settings["PeerPigeon:NetworkKey"] = Transport.NetworkKey.Create(new Random(1)).ToText();
+        await shop.StartAsync();
+        shop.Send(shop.Address, [1]);
+        await UntilEmptyAsync(shop);
+        await shop.Machine.StopAsync();
+
+        shop.Machine.Settings.Remove("PeerPigeon:NetworkKey");
+        await shop.StartAsync();
+        Assert.Contains("NetworkKey", Assert.Throws<InvalidOperationException>(() => shop.Send(To.All, [2])).Message, StringComparison.Ordinal);
+
+        shop.Database.Execute("""DELETE FROM "PeerPigeonOutboxNetwork" """);
+        shop.Send(shop.Address, [3]);
+        await UntilEmptyAsync(shop);
+        Assert.Equal([1, 3], shop.Database.Booked);
+    }
+
     [Fact]
     public async Task Row_that_is_saved_during_a_fallback_stays_in_the_home_network()
     {

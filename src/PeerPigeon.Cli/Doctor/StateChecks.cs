@@ -40,7 +40,9 @@ internal static class StateChecks
         Finding[] files =
         [
             CheckAccess(path),
-            .. CheckDatabase(Path.Combine(path, SqliteRecordStorage.FileName), RecordFile.FindDamage),
+            .. CheckDatabase(
+                Path.Combine(path, SqliteRecordStorage.FileName),
+                file => RecordFile.FindDamage(file, PeerState.HasCreatedRecords(path, PeerState.FindPreferences(path)))),
             .. CheckDatabase(Path.Combine(path, SqliteDocumentStorage.FileName), DocumentFile.FindDamage),
         ];
         if (DiskSpace.AvailableIn(path) is not { } free)
@@ -90,7 +92,7 @@ internal static class StateChecks
         {
             found.Add(Finding.Ok(Check, $"'{file}' is in use, and was not checked") with { Remedy = "for a running peer, use --node URL" });
         }
-        catch (Exception refused) when (refused is RecordStorageException or IOException)
+        catch (Exception refused) when (refused is RecordStorageException or IOException or UnauthorizedAccessException)
         {
             found.Add(Finding.Error(Check, $"'{file}' cannot be checked", refused.Message));
         }

@@ -45,4 +45,7 @@ public sealed record StoreBounds(int MaxRecords = 65_536, long MaxBytes = 64 << 
     /// <summary>The overhead counted for each record in addition to its key and value.</summary>
     /// <value>Bytes: ids, numbers, signature, and its place in the index.</value>
     public const int PerRecord = 512;
+
+    /// <summary>Whether a full store leaves the sweep to its owner, because the time of a put may be ahead.</summary>
+    internal bool ClockMayBeAhead { get; init; }
 }

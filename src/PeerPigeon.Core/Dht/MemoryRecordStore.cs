@@ -33,7 +33,7 @@ public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Act
         RecordVerdict verdict = rules.Judge(incoming, held, now);
         if (verdict != RecordVerdict.Accept)
             return verdict;
-        if (!HasRoom(incoming, held) && (Sweep(now) == 0 || !HasRoom(incoming, held = Held(incoming.Record.Key))))
+        if (!HasRoom(incoming, held) && (bounds.ClockMayBeAhead || Sweep(now) == 0 || !HasRoom(incoming, held = Held(incoming.Record.Key))))
             return RecordVerdict.Full;
         if (held is not null)
             Drop(held);

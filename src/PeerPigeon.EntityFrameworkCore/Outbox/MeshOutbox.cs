@@ -14,16 +14,14 @@ namespace PeerPigeon.EntityFrameworkCore;
 public sealed class MeshOutbox<TContext>
     where TContext : DbContext
 {
-    internal const string NoChosenNetwork = "the outbox does not send to the public network 'global' by default; check that StatePath is this "
-        + "peer's state directory, or set NetworkName (to 'global' for the public network)";
-
     // Room for the deduplication key and the creation time. The mesh would silently leave them out of full headers.
     private static readonly KeyValuePair<string, string>[] ReservedHeaders = [new("key", new(' ', 125)), new("created", new(' ', 121))];
 
     private readonly MeshSerializer _serializer;
 
-    internal MeshOutbox(IPeerPigeonMesh mesh, MeshSerializer serializer, MeshOutboxOptions options, TimeProvider time) =>
-        (Mesh, _serializer, Options, Time) = (mesh, serializer, options, time);
+    internal MeshOutbox(
+        IPeerPigeonMesh mesh, MeshSerializer serializer, MeshOutboxOptions options, TimeProvider time, OutboxNetworks<TContext> networks) =>
+        (Mesh, _serializer, Options, Time, Networks) = (mesh, serializer, options, time, networks);
 
     internal IPeerPigeonMesh Mesh { get; }
 
@@ -31,8 +29,7 @@ public sealed class MeshOutbox<TContext>
 
     internal TimeProvider Time { get; }
 
-    /// <summary>A member of a managed network starts in "global" if its state directory is missing. Its rows would be sent to strangers.</summary>
-    internal bool LacksChosenNetwork => Mesh is PeerPigeonMesh { IsNetworkConfigured: false, OriginalNetworkName.IsGlobal: true };
+    internal OutboxNetworks<TContext> Networks { get; }
 
     /// <summary>Holds an item while the relay may have new work.</summary>
     internal Channel<bool> Signal { get; } =
@@ -47,7 +44,9 @@ public sealed class MeshOutbox<TContext>
     /// <returns>The <see cref="OutboxMessage.Id"/> of the message.</returns>
     /// <exception cref="MeshException">The topic is not valid, or the value cannot be serialized or is too large.</exception>
     /// <exception cref="ArgumentException">The options have a deduplication key, or more than 126 headers or 16,128 bytes of them.</exception>
-    /// <exception cref="InvalidOperationException">The home network is "global", and no option has chosen that.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The home network is "global", and no option has chosen that; or it is more open than the database remembers it.
+    /// </exception>
     public Guid Add<T>(TContext db, To to, string topic, T value, CallOptions? options = null) =>
         Add(db, StoredAddressee.Format(to, to.IsAll), topic, value, options);
 
@@ -122,14 +121,14 @@ public sealed class MeshOutbox<TContext>
         if (MessageHeaders.Validate([.. options.Headers, .. ReservedHeaders]) is { } error)
             throw new ArgumentException($"with the two headers of the outbox, {error}", nameof(options));
 
-        if (LacksChosenNetwork)
-            throw new InvalidOperationException(NoChosenNetwork);
+        NetworkName home = Mesh.OriginalNetworkName;
+        Networks.Require(home);
 
         TopicPayload payload = Payloads.Create(topic, value, _serializer.Or(options.Serializer));
         OutboxMessage row = new()
         {
             Id = Guid.NewGuid(),
-            Network = Mesh.OriginalNetworkName.WireName,
+            Network = home.WireName,
             Addressee = addressee,
             Topic = Topics.Normalize(topic),
             Payload = payload.Bytes.ToArray(),

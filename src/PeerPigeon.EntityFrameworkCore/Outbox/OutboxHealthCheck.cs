@@ -23,8 +23,8 @@ internal sealed class OutboxHealthCheck<TContext>(MeshOutbox<TContext> outbox, T
         };
 
         List<string> problems = [];
-        if (outbox.LacksChosenNetwork)
-            problems.Add(MeshOutbox<TContext>.NoChosenNetwork);
+        if (outbox.Networks.FindRefusal(outbox.Mesh.OriginalNetworkName) is { } refusal)
+            problems.Add(refusal);
         if (failed > 0)
             problems.Add($"{failed} outbox messages have failed; retry or discard them. The first: {await FirstErrorAsync(OutboxState.Failed)}");
         if (failing > 0)

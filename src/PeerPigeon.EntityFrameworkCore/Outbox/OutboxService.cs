@@ -49,6 +49,8 @@ internal sealed class OutboxService<TContext>(MeshOutbox<TContext> outbox, IServ
         if (_lease?.Network != home)
         {
             await EndRelayAsync();
+            outbox.Networks.Require(home);
+            await outbox.Networks.RememberAsync(db, home, stop);
             if (await db.Set<OutboxMessage>().CountAsync(row => row.Network != home.WireName, stop) is > 0 and var foreign)
                 logger.OutboxOfOtherNetwork(foreign, home.Value);
             _lease = new(home, outbox.Mesh.PeerId, outbox.Options.LeaseTimeout, outbox.Time);

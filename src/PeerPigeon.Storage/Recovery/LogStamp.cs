@@ -11,8 +11,10 @@ namespace PeerPigeon.Storage;
 /// </remarks>
 internal static class LogStamp
 {
+    public const int Bytes = 48;
+
     // Magic, previous number, current number, a nonce (SQLite skips a write that changes nothing), checksum.
-    private const int PreviousAt = 16, CurrentAt = 24, NonceAt = 32, ChecksumAt = 40, Bytes = 48;
+    private const int PreviousAt = 16, CurrentAt = 24, NonceAt = 32, ChecksumAt = 40;
 
     private static ReadOnlySpan<byte> Magic => "peerpigeon-log-1"u8;
 
@@ -23,6 +25,19 @@ internal static class LogStamp
     };
 
     public static bool Exists(SqliteConnection connection) => connection.HasTable(Table.Name);
+
+    /// <summary>The stamp, and its position in the file once the log is merged; nothing at 0 unless the table has exactly one row.</summary>
+    public static (long Offset, byte[] Stamp) Locate(SqliteConnection connection)
+    {
+        if (!Exists(connection))
+            return (0, []);
+        long pageBytes = connection.Pragma("page_size");
+        using SqliteCommand select = connection.Command("SELECT count(*), rootpage, stamp FROM sqlite_schema, log_stamp WHERE name = 'log_stamp'");
+        using SqliteDataReader row = select.ExecuteReader();
+        return row.Read() && row.GetInt64(0) == 1 && row.GetValue(2) is byte[] { Length: Bytes } stamp
+            ? ((row.GetInt64(1) * pageBytes) - Bytes, stamp)
+            : (0, []);
+    }
 
     /// <summary>Begins a log.</summary>
     /// <returns>The nonce of the stamp that it replaces; null if there was none.</returns>

@@ -229,7 +229,7 @@ public sealed class TestWorld : IDisposable
             Signaling = new TestHubConnector(this, peer),
             Links = [links],
             Key = key,
-            Cipher = key is null ? null : new([], save: null, _random.Fork()),
+            Cipher = key is null ? null : new([], save: null, _random.Fork()) { Monotonic = () => Runtime.Scheduler.HighResMonotonicClock },
             Verifier = _keys,
             Managed = managed,
             NewRandom = _random.Fork,

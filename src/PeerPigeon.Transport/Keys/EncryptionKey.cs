@@ -25,6 +25,9 @@ public sealed class EncryptionKey : IDisposable
     /// <summary>When it was made.</summary>
     public DateTimeOffset Created { get; }
 
+    /// <summary>For how long the peer has run while its clock showed this key as two weeks old; null while it is younger.</summary>
+    internal TimeSpan? OldFor { get; set; }
+
     internal ECDiffieHellman Pair { get; }
 
     /// <summary>A new key.</summary>

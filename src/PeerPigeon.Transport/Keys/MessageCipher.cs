@@ -26,12 +26,16 @@ public sealed class MessageCipher : IDisposable
 
     private static readonly TimeSpan ShareLifetime = TimeSpan.FromHours(1);
 
+    // A record lasts a day, so within that time it has either been renewed for a newer key, or has expired.
+    private static readonly TimeSpan MinOldFor = TimeSpan.FromMilliseconds(DhtRecord.LifetimeMs);
+
     private readonly Lock _gate = new();
     private readonly Action<IReadOnlyList<EncryptionKey>>? _save;
     private readonly Random? _random;
     private readonly List<EncryptionKey> _keys;
     private readonly Dictionary<string, SenderContext> _sending = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HpkeContext> _receiving = new(StringComparer.Ordinal);
+    private TimeSpan? _countedAt;
     private bool _disposed;
 
     /// <summary>Creates a cipher with previously saved keys.</summary>
@@ -40,6 +44,9 @@ public sealed class MessageCipher : IDisposable
     /// <param name="random">As for <see cref="EncryptionKey.Create"/>.</param>
     public MessageCipher(IEnumerable<EncryptionKey> keys, Action<IReadOnlyList<EncryptionKey>>? save = null, Random? random = null) =>
         (_keys, _save, _random) = ([.. keys], save, random);
+
+    /// <summary>The monotonic clock, which keeps a wall clock that is ahead from erasing keys. Without it, the caller's time is trusted.</summary>
+    internal Func<TimeSpan>? Monotonic { get; init; }
 
     /// <summary>The key that is to be announced now.</summary>
     public EncryptionKey KeyAt(DateTimeOffset now)
@@ -60,7 +67,9 @@ public sealed class MessageCipher : IDisposable
     {
         lock (_gate)
         {
-            EncryptionKey[] expired = [.. _keys.Where(key => now - key.Created >= 3 * KeyLifetime)];
+            if (CountRunningTime(key => now - key.Created >= 2 * KeyLifetime))
+                Save();
+            EncryptionKey[] expired = [.. _keys.Where(key => now - key.Created >= 3 * KeyLifetime && (Monotonic is null || key.OldFor >= MinOldFor))];
             if (expired.Length == 0)
                 return;
             _keys.RemoveAll(expired.Contains);
@@ -145,12 +154,38 @@ public sealed class MessageCipher : IDisposable
     {
         lock (_gate)
         {
+            if (_keys.Exists(key => key.OldFor < MinOldFor))
+            {
+                CountRunningTime(key => key.OldFor is not null);
+                Save();
+            }
+
             DisposeAndClear(_sending);
             DisposeAndClear(_receiving);
             _keys.ForEach(key => key.Dispose());
             _keys.Clear();
             _disposed = true;
         }
+    }
+
+    // Counting begins a week early, so that with a correct clock it does not delay the erasure. Returns whether a count is due to be saved.
+    private bool CountRunningTime(Func<EncryptionKey, bool> isOld)
+    {
+        if (Monotonic?.Invoke() is not { } time)
+            return false;
+        (TimeSpan elapsed, _countedAt) = (time - (_countedAt ?? time), time);
+        var isDue = false;
+        foreach (EncryptionKey key in _keys)
+        {
+            TimeSpan? before = key.OldFor;
+            if (!isOld(key))
+                key.OldFor = null;
+            else if (before is null || before < MinOldFor)
+                key.OldFor = (before + elapsed) ?? TimeSpan.Zero;
+            isDue |= (long?)before?.TotalHours != (long?)key.OldFor?.TotalHours;
+        }
+
+        return isDue;
     }
 
     private void Save()

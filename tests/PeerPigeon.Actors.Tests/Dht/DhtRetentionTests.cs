@@ -13,7 +13,7 @@ public sealed class DhtRetentionTests : IDisposable
     private readonly MemoryRecordStorage _disk = new();
     private readonly DhtBench _bench;
 
-    public DhtRetentionTests() => _bench = new("dht.shards = 1", _disk);
+    public DhtRetentionTests() => _bench = new("dht.shards = 1, dht.store.records = 16", _disk);
 
     public void Dispose() => _bench.Dispose();
 
@@ -27,6 +27,47 @@ public sealed class DhtRetentionTests : IDisposable
         _bench.Advance(3600);
 
         Assert.Equal(["before", "wrong"], await LabelsAsync());
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(30)]
+    [InlineData(0)]
+    public async Task Full_shard_erases_by_its_clock_only_if_the_members_agree(int? memberDaysBehind)
+    {
+        await StartWithAsync([.. Enumerable.Range(0, 16).Select(number => Stored($"k{number}", secondsAgo: 30 * Day))]);
+        var clock = _bench.Actors.Time.Scheduler;
+        if (memberDaysBehind is { } days)
+            _bench.Actors.Mesh.Clocks.Add(Peer(1), clock.Now.AddDays(-days).ToUnixTimeMilliseconds(), clock.HighResMonotonicClock);
+
+        Probe put = _bench.Put("new", "v");
+
+        Assert.Equal(memberDaysBehind == 0 ? null : MeshErrors.StoreFull, put.All<MeshProtocol.Refused>().SingleOrDefault()?.Code);
+        Assert.Equal(memberDaysBehind == 0 ? 1 : 16, (await LabelsAsync()).Length);
+    }
+
+    [Fact]
+    public async Task Full_shard_that_knows_no_other_clock_believes_that_of_a_publisher()
+    {
+        await StartWithAsync([.. Enumerable.Range(0, 16).Select(number => Stored($"k{number}", secondsAgo: 30 * Day))]);
+
+        _bench.Receive(Peer(1), new RecordMessage.Store(2, [_bench.Record("team:new", "v", Peer(1)).Encode()]));
+
+        Assert.Equal(["new"], await LabelsAsync());
+    }
+
+    [Fact]
+    public void Full_shard_makes_room_as_soon_as_its_running_time_confirms_an_expiry()
+    {
+        for (var number = 0; number < 16; number++)
+            _bench.Ask(new DhtProtocol.Put($"k{number}", RawJson.From(1), new() { TimeToLive = TimeSpan.FromMinutes(1) }));
+        _bench.Actors.Time.Scheduler.WallClockStep = TimeSpan.FromDays(30);
+        _bench.Put("new", "v").Only<MeshProtocol.Refused>();
+        _bench.Actors.Time.Scheduler.WallClockStep = TimeSpan.Zero;
+
+        _bench.Advance(61);
+
+        _bench.Put("new", "v").Only<DhtProtocol.PutDone>();
     }
 
     [Fact]

@@ -42,6 +42,20 @@ public sealed class RecordReadersTests : MessagingSpec
     }
 
     [Fact]
+    public void Record_is_readable_after_the_clocks_were_a_month_ahead()
+    {
+        (TestPeer writer, TestPeer reader) = (Member("writer"), Member("reader"));
+        DhtValue written = Write(writer, reader);
+
+        World.Runtime.Scheduler.WallClockStep = TimeSpan.FromDays(30);
+        Pass(7200);
+        World.Runtime.Scheduler.WallClockStep = TimeSpan.Zero;
+        Pass(600);
+
+        Assert.All([writer, reader], peer => Assert.Equal(("launch", written.Timestamp), Read(peer)));
+    }
+
+    [Fact]
     public void Leaf_that_has_restarted_fetches_the_keys_of_its_readers()
     {
         Member("office", type: NodeType.Server);

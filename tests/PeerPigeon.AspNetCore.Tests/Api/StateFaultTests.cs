@@ -26,9 +26,10 @@ public sealed class StateFaultTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Missing_record_file_is_reported_as_a_loss(bool isManaged)
+    [InlineData(false, "records.db")]
+    [InlineData(true, "records.db")]
+    [InlineData(false, "*.db*")]
+    public async Task Missing_record_file_is_reported_as_a_loss(bool isManaged, string deleted)
     {
         if (isManaged)
             MeshRoster.CreateNetwork(new() { StatePath = _state.FullName, NetworkName = "gaming", Name = "office", LanDiscovery = true });
@@ -38,7 +39,7 @@ public sealed class StateFaultTests : IDisposable
             Assert.Empty(peers.First.GetStatus().StorageLosses);
         }
 
-        File.Delete(Path.Combine(_state.FullName, "records.db"));
+        Array.ForEach(Directory.GetFiles(_state.FullName, deleted), File.Delete);
         await using TwoPeers restarted = await TwoPeers.StartAsync(_state.FullName, first: Offline);
 
         Assert.Contains("records.db' is missing", Assert.Single(restarted.First.GetStatus().StorageLosses), StringComparison.Ordinal);

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors;
 using PeerPigeon.Cli.Doctor;
 
 namespace PeerPigeon.Cli.Tests.Doctor;
@@ -7,6 +8,22 @@ public sealed class StateChecksTests : IDisposable
     private readonly DirectoryInfo _state = Directory.CreateTempSubdirectory("pigeon-doctor-");
 
     public void Dispose() => _state.Delete(recursive: true);
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Missing_record_file_is_an_error_only_if_a_run_has_created_it(bool isSaved, bool hadDocuments)
+    {
+        using (PeerState state = PeerState.Open(_state.FullName))
+            state.Save(state.Preferences.WithId(state.Key.Id) with { HasRecords = isSaved });
+        if (hadDocuments)
+            File.WriteAllText(Path.Combine(_state.FullName, "documents.db.reserve"), "");
+
+        Finding? found = StateChecks.Run(_state.FullName).SingleOrDefault(one => one.Message.Contains("records.db", StringComparison.Ordinal));
+
+        Assert.Equal(isSaved || hadDocuments ? Severity.Error : null, found?.Severity);
+    }
 
     [Theory]
     [InlineData("records.db")]

@@ -19,6 +19,13 @@ internal sealed class MemberClocks
     public void Add(PeerId member, long time, TimeSpan monotonic) =>
         _readings = [.. _readings.Where(one => one.Member != member).TakeLast(Capacity - 1), (member, time - monotonic.TotalMilliseconds)];
 
+    /// <summary>The time that the clocks of most members have reached, in Unix milliseconds; null if none is known.</summary>
+    public long? FindReachedTime(TimeSpan monotonic)
+    {
+        double[] ahead = [.. _readings.Select(one => one.Ahead).Order()];
+        return ahead.Length == 0 ? null : (long)(ahead[(ahead.Length - 1) / 2] + monotonic.TotalMilliseconds);
+    }
+
     /// <summary>How many seconds this peer's clock is ahead, if it differs from those of most members; otherwise null.</summary>
     /// <param name="time">This peer's clock, in Unix milliseconds.</param>
     /// <param name="monotonic">Its monotonic time.</param>

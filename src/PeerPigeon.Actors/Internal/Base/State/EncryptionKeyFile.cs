@@ -8,18 +8,20 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>Stores a peer's message encryption keys in its state directory.</summary>
-/// <remarks><c>{"version":1,"keys":[{"created":MS,"key":"PKCS#8, base64"}]}</c>, the newest last.</remarks>
+/// <remarks><c>{"version":1,"keys":[{"created":MS,"key":"PKCS#8, base64","oldFor":MS}]}</c>, the newest last.</remarks>
 internal static class EncryptionKeyFile
 {
     public const string FileName = "encryption.json";
 
     private const int Version = 1, MaxKeys = 16;
+    private const long MaxMilliseconds = 253_402_300_799_999;
 
     /// <summary>Loads the keys into a cipher that also saves new keys to the directory.</summary>
     /// <param name="directory">The state directory.</param>
+    /// <param name="monotonic">Measures the running time.</param>
     /// <param name="onWriteFailed">Called when a new key cannot be saved. The key is still used, but is lost when the process exits.</param>
     /// <param name="warning">A warning if a damaged file was set aside; otherwise null.</param>
-    public static MessageCipher Open(string directory, Action<Exception> onWriteFailed, out string? warning)
+    public static MessageCipher Open(string directory, Func<TimeSpan> monotonic, Action<Exception> onWriteFailed, out string? warning)
     {
         string file = Path.Combine(directory, FileName);
         warning = null;
@@ -46,7 +48,7 @@ internal static class EncryptionKeyFile
             {
                 onWriteFailed(error);
             }
-        });
+        }) { Monotonic = monotonic };
     }
 
     private static byte[] Encode(IReadOnlyList<EncryptionKey> keys) => Encoding.UTF8.GetBytes(new JObject
@@ -55,6 +57,7 @@ internal static class EncryptionKeyFile
         ["keys"] = new JArray(keys.TakeLast(MaxKeys).Select(key => new JObject
         {
             ["created"] = key.Created.ToUnixTimeMilliseconds(), ["key"] = Convert.ToBase64String(key.Export()),
+            ["oldFor"] = (long?)key.OldFor?.TotalMilliseconds,
         })),
     }.ToString(Formatting.None));
 
@@ -69,9 +72,13 @@ internal static class EncryptionKeyFile
             : throw new FormatException($"keys must be a list of at most {MaxKeys}");
     }
 
-    private static EncryptionKey Read(JToken item) =>
-        item is JObject key && key["key"] is JValue { Value: string text }
-        && key["created"] is JValue { Value: long at and >= 0 and <= 253_402_300_799_999 }
-        ? EncryptionKey.Import(Convert.FromBase64String(text), DateTimeOffset.FromUnixTimeMilliseconds(at))
-        : throw new FormatException("each entry must have a creation time and a base64 PKCS#8 key");
+    private static EncryptionKey Read(JToken item)
+    {
+        if (item is not JObject entry || entry["key"] is not JValue { Value: string text }
+            || entry["created"] is not JValue { Value: long at and >= 0 and <= MaxMilliseconds })
+            throw new FormatException("each entry must have a creation time and a base64 PKCS#8 key");
+        var key = EncryptionKey.Import(Convert.FromBase64String(text), DateTimeOffset.FromUnixTimeMilliseconds(at));
+        key.OldFor = entry["oldFor"] is JValue { Value: long time and >= 0 and <= MaxMilliseconds } ? TimeSpan.FromMilliseconds(time) : null;
+        return key;
+    }
 }

@@ -43,6 +43,9 @@ public sealed record PeerPreferences
     /// <summary>The value last passed to <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/>; null if it was never called.</summary>
     public bool? AllowGlobalFallback { get; private init; }
 
+    /// <summary>Whether a run has created the record file, so that its absence is a loss.</summary>
+    internal bool HasRecords { get; init; }
+
     /// <summary>Records the id that the directory is used with from now on.</summary>
     public PeerPreferences WithId(PeerId id) => this with { Ids = Newest(id, Ids.Where(old => !old.SameBytes(id)), MostFormerIds + 1) };
 
@@ -76,6 +79,8 @@ public sealed record PeerPreferences
             })),
             ["hubs"] = new JArray(Hubs.Select(hub => hub.OriginalString)),
         };
+        if (HasRecords)
+            file["hasRecords"] = true;
         if (AllowGlobalFallback is { } allow)
             file["allowGlobalFallback"] = allow;
         return RawJson.From(file).Utf8;
@@ -97,6 +102,7 @@ public sealed record PeerPreferences
             Ids = List(file, "ids", MostFormerIds + 1, item => PeerId.Parse(Text(item, "ids"))),
             Networks = List(file, "networks", MostNetworks, ReadNetwork),
             Hubs = List(file, "hubs", MostHubs, ReadHub),
+            HasRecords = file["hasRecords"] is JValue { Value: true },
             AllowGlobalFallback = file["allowGlobalFallback"] switch
             {
                 // A changed byte in the field's name leaves valid JSON, which must not enable fallback.

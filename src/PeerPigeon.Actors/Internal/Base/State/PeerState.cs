@@ -44,8 +44,8 @@ public sealed class PeerState : IDisposable
     /// <summary>Whether the preferences are damaged or missing, and no run has saved new ones. The last network is then unknown.</summary>
     internal bool HasLostPreferences { get; private set; }
 
-    /// <summary>Whether an earlier mesh has created its databases here. If none is left, the other files may have been copied or prepared.</summary>
-    internal bool HadDatabases { get; private set; }
+    /// <inheritdoc cref="HasCreatedRecords" />
+    internal bool HadRecords { get; private set; }
 
     private static string AccessRemedy => $"check its permissions: the account '{Environment.UserName}' must be able to change the state directory"
         + (OperatingSystem.IsWindows() ? @" (icacls DIR /grant ""ACCOUNT:(OI)(CI)M"", then icacls DIR\* /reset)" : " and its files");
@@ -69,7 +69,7 @@ public sealed class PeerState : IDisposable
             // Every version saves its preferences before it creates a database. A database alone may have been copied into a new directory.
             bool hasRun = (hadKey || hadLock) && BackupArchive.Databases.Any(name => File.Exists(Path.Combine(full, name)));
             state.LoadPreferences(hadKey, hasRun);
-            state.HadDatabases = hasRun && !state.Preferences.Ids.IsEmpty;
+            state.HadRecords = HasCreatedRecords(full, state.Preferences);
             if (!hadKey && state.Preferences.Ids is [var former, ..])
             {
                 state.Warning = $"'{Path.Combine(full, KeyFileName)}' was missing, so this peer has a new key, and cannot read the private documents "
@@ -153,6 +153,25 @@ public sealed class PeerState : IDisposable
             return null;
         }
     }
+
+    /// <summary>The preferences in a directory, which may be in use; null if they are missing or damaged.</summary>
+    internal static PeerPreferences? FindPreferences(string directory)
+    {
+        try
+        {
+            return PeerPreferences.Decode(StateFiles.Read(Path.Combine(directory, PreferencesFileName)));
+        }
+        catch (Exception error) when (error is FormatException or IOException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether an earlier run has created the record file.</summary>
+    /// <remarks>Versions up to 0.4.0 did not save that, but every mesh creates the record file before the files of its documents.</remarks>
+    internal static bool HasCreatedRecords(string directory, PeerPreferences? saved) => saved is { HasRecords: true }
+        || (saved is { Ids.IsEmpty: false } && BackupArchive.Databases.Append(DiskReserve.PathOf(SqliteDocumentStorage.FileName))
+            .Any(name => File.Exists(Path.Combine(directory, name))));
 
     private static FileStream AcquireLock(string directory)
     {

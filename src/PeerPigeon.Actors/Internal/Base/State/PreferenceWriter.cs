@@ -44,6 +44,14 @@ internal sealed class PreferenceWriter
     /// <summary>Records the application's choice about fallback.</summary>
     public void OnFallbackChosen(bool allow) => Change(before => before.WithFallback(allow));
 
+    /// <summary>Records that the record file exists. It completes as <see cref="FlushAsync"/> does.</summary>
+    public Task SaveHasRecordsAsync()
+    {
+        if (!Preferences.HasRecords)
+            Change(before => before with { HasRecords = true });
+        return FlushAsync();
+    }
+
     /// <summary>Records the network and hub when the mesh connects. For any of the configured hubs, the preferred one is recorded.</summary>
     public void OnStatus(MeshStatusChanged change)
     {

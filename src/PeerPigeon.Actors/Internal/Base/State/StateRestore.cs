@@ -114,21 +114,9 @@ internal static class StateRestore
     // The backup may be older than the choice to disable fallback.
     private static void KeepFallbackDisabled(string directory, string staging)
     {
-        if (ReadPreferences(directory) is { AllowGlobalFallback: false } current && ReadPreferences(staging) is { } restored
-            && current.Ids.Intersect(restored.Ids).Any())
+        if (PeerState.FindPreferences(directory) is { AllowGlobalFallback: false } current
+            && PeerState.FindPreferences(staging) is { } restored && current.Ids.Intersect(restored.Ids).Any())
             StateFiles.Write(Path.Combine(staging, PeerState.PreferencesFileName), restored.WithFallback(allow: false).Encode().Span, replace: true);
-    }
-
-    private static PeerPreferences? ReadPreferences(string directory)
-    {
-        try
-        {
-            return PeerPreferences.Decode(StateFiles.Read(Path.Combine(directory, PeerState.PreferencesFileName)));
-        }
-        catch (Exception error) when (error is FormatException or IOException)
-        {
-            return null;
-        }
     }
 
     private static void CheckKey(string staging)

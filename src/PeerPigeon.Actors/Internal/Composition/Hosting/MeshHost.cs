@@ -92,6 +92,9 @@ internal sealed class MeshHost
 
     private RosterFiles? RosterFiles { get; init; }
 
+    /// <summary>Whether the options of this member of a managed network would, without its state directory, select an unmanaged one.</summary>
+    private bool NamesUnmanagedNetwork { get; init; }
+
     public static MeshHost Create(MeshOptions options)
     {
         options.Validate();
@@ -103,6 +106,7 @@ internal sealed class MeshHost
             EcdsaPeerKey? key = options.PeerId is null ? state?.Key ?? EcdsaPeerKey.Create() : null;
             PeerId self = key?.Id ?? given;
             RosterFiles? files = state is null ? null : new(options.StatePath!);
+            bool isNamed = options.GivenNetworkName is not null && string.IsNullOrWhiteSpace(options.Invitation);
             (ManagedNetwork? managed, options) = files is null
                 ? (null, options)
                 : ManagedSetup.Open(options, files, state!.Key, new EcdsaSignatureVerifier(), new SecureRandom());
@@ -113,7 +117,7 @@ internal sealed class MeshHost
             // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
                 state.Save(state.Preferences.WithId(self));
-            return new(options, self, state, key, choices, managed) { RosterFiles = files };
+            return new(options, self, state, key, choices, managed) { RosterFiles = files, NamesUnmanagedNetwork = isNamed && managed is not null };
         }
         catch
         {
@@ -122,12 +126,12 @@ internal sealed class MeshHost
         }
     }
 
-    private MessageCipher OpenCipher(ILoggingAdapter log)
+    private MessageCipher OpenCipher(ILoggingAdapter log, Func<TimeSpan> monotonic)
     {
         if (_options.StatePath is not { } directory)
-            return new([]);
+            return new([]) { Monotonic = monotonic };
         MessageCipher cipher = EncryptionKeyFile.Open(
-            directory, error => MeshLog.PreferencesNotWritten.To(log, directory, error.Message), out string? damaged);
+            directory, monotonic, error => MeshLog.PreferencesNotWritten.To(log, directory, error.Message), out string? damaged);
         if (damaged is not null)
             MeshLog.StateDamaged.To(log, damaged);
         return cipher;
@@ -181,6 +185,8 @@ internal sealed class MeshHost
             _view.Ports.Bind(settings.Services);
             if (_options.StatePath is null && settings.Services.Expose is [var exposed, ..])
                 MeshLog.ExposedWithoutState.To(log, exposed.Service);
+            if (NamesUnmanagedNetwork)
+                MeshLog.ManagedNetworkNamed.To(log, _options.NetworkName);
             WarnOfFallback(log);
             MeshConnectors connectors = network?.Connect(Mesh.PeerId, usesLan: settings.Lan is not null) ?? await OpenSocketsAsync(system, settings);
             if (_options.StatePath is { } directory)
@@ -192,11 +198,12 @@ internal sealed class MeshHost
                     new()
                     {
                         Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes, ClockMayBeAhead = true, MayOpenLater = true,
-                        HasExisted = _state!.HadDatabases,
+                        HasExisted = _state!.HadRecords,
                     },
                     TimeProvider.System.GetUtcNow());
                 if (_records.Fault is { } inUse)
                     MeshLog.RecordsInUse.To(log, inUse);
+                await _keeper!.SaveHasRecordsAsync();
                 _documents = SqliteDocumentStorage.Of(
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
@@ -214,7 +221,7 @@ internal sealed class MeshHost
                 Mesh.DiskShortage = () => _documents.Shortage;
             }
 
-            _cipher = _key is null ? null : OpenCipher(log);
+            _cipher = _key is null ? null : OpenCipher(log, () => system.Scheduler.HighResMonotonicClock);
             _keyExpiry = TimeProvider.System.CreateTimer(
                 _ => _cipher?.EraseExpired(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, TimeSpan.FromHours(1));
             var ports = new MeshPorts

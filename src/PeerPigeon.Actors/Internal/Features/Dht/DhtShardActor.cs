@@ -64,9 +64,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     {
         // Opening erases the records that have expired by the given time. Pass 1970, so that only SweepClock decides what has expired.
         RecordRules rules = new(_network) { MaxValueBytes = (int)_settings.ValueBytes };
+        StoreBounds bounds = _settings.Store with { ClockMayBeAhead = true };
         ValueTask<IRecordStore> opening = _mesh.Settings.Memory.LimitsRecords && _mesh.Ports.Records is SqliteRecordStorage disk
-            ? disk.OpenWithinBoundsAsync(rules, _settings.Store, _slice, _settings.Shards)
-            : _mesh.Ports.Records.OpenAsync(rules, _settings.Store, DateTimeOffset.UnixEpoch, _slice, _settings.Shards);
+            ? disk.OpenWithinBoundsAsync(rules, bounds, _slice, _settings.Shards)
+            : _mesh.Ports.Records.OpenAsync(rules, bounds, DateTimeOffset.UnixEpoch, _slice, _settings.Shards);
         if (opening.IsCompletedSuccessfully)
             OnOpened(new(opening.Result));
         else
@@ -174,7 +175,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
             Store.Remove(before.Record.Key);
         RecordVerdict verdict = before is null && _mesh.Ports.Heap?.Admits(write.Record.Value.Utf8.Length) == false
             ? RecordVerdict.Full
-            : Store.Put(incoming, now);
+            : Put(incoming, now);
         ProvenRecord? held = Find(write.Record.Key, now);
         if (!verdict.IsHeld())
             _mesh.Counters.Dht.Refuse(verdict);
@@ -199,6 +200,19 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         Context.Parent.Tell(written);
         if (verdict == RecordVerdict.Full)
             Commits.Flush();      // the store may be full of changes that a failing disk rejected, and the disk may have recovered
+    }
+
+    // A full shard cannot wait for the sweep clock, which lags for a day after a start, so the clocks of the members count as evidence too.
+    // Only comparisons of documents report those. Without one, the record has the clock of its publisher.
+    private RecordVerdict Put(ProvenRecord incoming, DateTimeOffset now)
+    {
+        RecordVerdict verdict = Store.Put(incoming, now);
+        if (verdict != RecordVerdict.Full)
+            return verdict;
+        long ofMembers = _mesh.Clocks.FindReachedTime(Monotonic) ?? (incoming.Record.Publisher.SameBytes(_mesh.Self) ? 0 : incoming.Record.Timestamp);
+        long agreed = Math.Min(ofMembers, _sweepClockOfRun!.Confirm(now, Monotonic).ToUnixTimeMilliseconds());
+        long confirmed = Math.Max(agreed, _sweepClock!.Confirm(now, Monotonic).ToUnixTimeMilliseconds());
+        return Store.Sweep(DateTimeOffset.FromUnixTimeMilliseconds(confirmed)) > 0 ? Store.Put(incoming, now) : verdict;
     }
 
     // Signature verification dominates the cost of a write, so skip it if the identical record is already stored.
