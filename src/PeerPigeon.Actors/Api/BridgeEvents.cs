@@ -10,7 +10,7 @@ public abstract record BridgeEvent
     {
     }
 
-    /// <summary>The bridge forwarded a message.</summary>
+    /// <summary>The bridge passed a message to the links of the destination network.</summary>
     /// <param name="From">The source network.</param>
     /// <param name="To">The destination network.</param>
     /// <param name="Trail">The path that the message has taken across bridges.</param>
@@ -21,7 +21,7 @@ public abstract record BridgeEvent
     /// <param name="Reason">Why it was dropped; never <see cref="BridgeVerdict.Relay"/>.</param>
     public sealed record Dropped(NetworkName From, BridgeVerdict Reason) : BridgeEvent;
 
-    /// <summary>The bridge forwarded a message, but publishing it in the destination network failed.</summary>
+    /// <summary>The bridge accepted a message, but publishing it in the destination network failed.</summary>
     /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
     /// <param name="Message">A description of the error and how to fix it.</param>
     public sealed record Failed(string Code, string Message) : BridgeEvent;

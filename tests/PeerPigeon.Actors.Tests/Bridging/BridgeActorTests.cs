@@ -35,6 +35,19 @@ public sealed class BridgeActorTests : IDisposable
         Assert.Equal((B, Subtypes.Chat, "\"hello \\u00e9\""), (told.To, told.Subtype, told.Content.ToString()));
         Assert.Equal((Peer(9), A), (told.Trail.Origin, told.Trail.Network));
         Assert.Empty(_meshA.Messages);
+    }
+
+    [Fact]
+    public void Message_counts_as_relayed_only_when_it_has_been_sent()
+    {
+        Start();
+        Hear(_viewA, A, id: "1");
+        IActorRef first = _meshB.LastSender;
+        Hear(_viewA, A, id: "2");
+
+        _actors.Tell(_meshB.LastSender, new NetworkRouterProtocol.PublishFailed(MeshErrors.OutboxFull, "no link"));
+        Assert.Equal((0L, 1L), (_counters.Of(BridgeVerdict.Relay), _counters.Failed));
+        _actors.Tell(first, new NetworkRouterProtocol.Published(default, B));
         Assert.Equal(1, _counters.Of(BridgeVerdict.Relay));
     }
 

@@ -100,6 +100,8 @@ public sealed class BridgeActor : UntypedActor
     {
         _a.View.Delivered -= _onDelivered;
         _b.View.Delivered -= _onDelivered;
+        if (_toA.Pending + _toB.Pending is > 0 and var pending)
+            MeshLog.BridgeDrops.To(_log, _a.End.Network, _b.End.Network, $"it stopped while {pending} were waiting to be sent");
     }
 
     private void OnReceived(ReceivedFrame received)
@@ -121,9 +123,11 @@ public sealed class BridgeActor : UntypedActor
             return;
         }
 
-        _counters.Count(verdict);
-        destination.Publish(new(relay.To.Network, frame.Subtype, received.Content, relay.Trail));
-        Context.System.EventStream.Publish(new BridgeEvent.Relayed(frame.Network, relay.To.Network, relay.Trail));
+        BridgeEvent.Relayed relayed = new(frame.Network, relay.To.Network, relay.Trail);
+        destination.Pending++;
+        destination.Mesh.Tell(
+            new MeshProtocol.TellOn(relay.To.Network, frame.Subtype, received.Content, relay.Trail),
+            Context.ActorOf(ActorFactory<ReplyActor>.Props(() => new ReplyActor(destination, relayed))));
     }
 
     private void Drop(NetworkName network, BridgeVerdict verdict)
@@ -143,6 +147,10 @@ public sealed class BridgeActor : UntypedActor
         answered.To.Pending--;
         switch (answered.Answer)
         {
+            case NetworkRouterProtocol.Published:
+                _counters.Count(BridgeVerdict.Relay);
+                Context.System.EventStream.Publish(answered.Message);
+                break;
             case NetworkRouterProtocol.PublishFailed m: OnFailed(m.Code, m.Message); break;
             case MeshProtocol.Refused m: OnFailed(m.Code, m.Message); break;
         }
@@ -174,28 +182,23 @@ public sealed class BridgeActor : UntypedActor
 
     private sealed record ReceivedFrame(GossipFrame Frame, RawJson Content, bool Verified, BridgeTrail? Trail);
 
-    private sealed record Answered(Destination To, object Answer);
+    private sealed record Answered(Destination To, BridgeEvent.Relayed Message, object Answer);
 
     /// <summary>One direction. Each has its own limit, so that a slow network does not stop the messages that come from it.</summary>
-    private sealed class Destination
+    private sealed class Destination(BridgeSide side)
     {
-        private readonly IActorRef _mesh, _replies;
-
-        public Destination(BridgeSide side) =>
-            (_mesh, _replies) = (side.Mesh, Context.ActorOf(ActorFactory<RepliesActor>.Props(() => new RepliesActor(this))));
+        public IActorRef Mesh => side.Mesh;
 
         public int Pending { get; set; }
-
-        public void Publish(MeshProtocol.TellOn message)
-        {
-            Pending++;
-            _mesh.Tell(message, _replies);
-        }
     }
 
-    /// <summary>Adds the direction to a mesh's answers, because a refusal does not name its network.</summary>
-    private sealed class RepliesActor(Destination to) : UntypedActor
+    /// <summary>Takes the answer for one message, because answers do not name their message, and can overtake each other.</summary>
+    private sealed class ReplyActor(Destination to, BridgeEvent.Relayed relayed) : UntypedActor
     {
-        protected override void OnReceive(object message) => Context.Parent.Tell(new Answered(to, message));
+        protected override void OnReceive(object message)
+        {
+            Context.Parent.Tell(new Answered(to, relayed, message));
+            Context.Stop(Self);
+        }
     }
 }
