@@ -49,7 +49,7 @@ internal static class MemberSetters
     public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;
 
     // Lines => _lines.AsReadOnly() is found by its name, as Entity Framework finds it.
-    private static FieldInfo? FieldOf(MemberInfo member, bool isCollection) =>
+    public static FieldInfo? FieldOf(MemberInfo member, bool isCollection) =>
         member is not PropertyInfo property ? (FieldInfo)member
         : IsFramework(property.DeclaringType!) ? null
         : ReturnedField(property) ?? (!isCollection ? null : property.DeclaringType!.GetFields(Instance).FirstOrDefault(field =>
