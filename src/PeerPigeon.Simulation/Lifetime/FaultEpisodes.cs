@@ -57,6 +57,8 @@ internal sealed class FaultEpisodes(DeviceFleet fleet, DocumentModel model, Work
         if (!other.Keeps(item))
             return;
         workload.Act(device, item);
+        if (checks.MayArriveExpired(device, item.Bucket) && !fleet.Call(() => ModelChecks.IsConfirmedAsync(device.StorageOf(item), copies: 1)))
+            return;
         fleet.Call(() => device.StorageOf(item).WaitForCopiesAsync(1, DeviceFleet.Minute));
         DeviceFleet.Share([device, other]);
         Replace(device, (device.Peer.Disk.Clear, []));

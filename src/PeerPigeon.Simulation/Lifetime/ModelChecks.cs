@@ -39,6 +39,11 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
             $"device {device} reports {item} as absent while it joins device {host}, which has it");
     }
 
+    /// <summary>Whether a device has written a document that is still valid, and whose time to live is within the error of the clocks.</summary>
+    public bool MayArriveExpired(Device device, string bucket) => device.EntriesOf(bucket).Any(entry => entry.Writer == device.Peer.Id
+        && entry.Causality?.Expires > (fleet.World.Now + device.Peer.ClockSkew).ToUnixTimeMilliseconds()
+        && entry.Causality.Expires - entry.Time <= model.ClockTolerance.TotalMilliseconds);
+
     /// <summary>Waits for copies. The call must succeed if enough devices with a disk are connected, and only if the copies exist.</summary>
     public void CheckCopies(Device device, int copies)
     {
@@ -47,7 +52,8 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         int connected = device.Peer.IsUp ? fleet.Online.Count(other => other != device && other.Peer.HasDisk && other.Keeps(bucket)) : 0;
         fleet.Log(device, $"waits for {copies} copies: {isConfirmed}");
         ViolationException.ThrowUnless(
-            isConfirmed || connected < copies, CopiesExist, $"device {device} gets no confirmation of {copies} copies from {connected} devices");
+            isConfirmed || connected < copies || MayArriveExpired(device, bucket), CopiesExist,
+            $"device {device} gets no confirmation of {copies} copies from {connected} devices");
         long purgeable = fleet.World.Now.AddDays(-365).ToUnixTimeMilliseconds();      // other devices may have forgotten earlier deletions
         HashSet<ulong> own = [.. device.EntriesOf(bucket).Where(entry => entry.Writer == device.Peer.Id && entry.Causality is { Expires: 0 })
             .Where(entry => entry.Kind != Protocol.DocumentKind.Note)      // notes may be local
@@ -111,7 +117,7 @@ internal sealed class ModelChecks(DeviceFleet fleet, DocumentModel model, Worklo
         }
     }
 
-    private static async Task<bool> IsConfirmedAsync(IMeshStorage storage, int copies)
+    public static async Task<bool> IsConfirmedAsync(IMeshStorage storage, int copies)
     {
         try
         {

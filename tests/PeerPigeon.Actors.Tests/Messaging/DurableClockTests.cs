@@ -1,3 +1,5 @@
+using PeerPigeon.TestKit;
+
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Clocks that are wrong for a while. The small window leaves most messages on the disk.</summary>
@@ -87,6 +89,49 @@ public sealed class DurableClockTests() : DurableSpec("peerpigeon.storage.queue-
         Office.ClockOffset = TimeSpan.Zero;
 
         Assert.True(Enqueue(1, to: to, options: once).IsDuplicate);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Copies_that_the_addressee_would_skip_as_expired_are_not_confirmed(bool isCorrected)
+    {
+        Edge.Leave();
+        Office.ClockOffset = TimeSpan.FromDays(-365 * 20);
+        Restart(Office);
+        for (var i = 0; i < 5; i++)
+            Enqueue(i);
+        if (isCorrected)
+            Office.ClockOffset = TimeSpan.Zero;
+
+        Assert.Contains("correct the clock", Fails(MeshErrors.NotAcknowledged, () => AwaitCopies(1)).Message, StringComparison.Ordinal);
+        Edge.Start();
+        AwaitCopies(1);
+    }
+
+    [Fact]
+    public void Copies_count_once_the_clock_of_their_custodian_is_corrected()
+    {
+        Edge.Leave();
+        Carrier.ClockOffset = TimeSpan.FromDays(2);
+        Enqueue(1);
+        Fails(MeshErrors.NotAcknowledged, () => AwaitCopies(1));
+
+        Carrier.ClockOffset = TimeSpan.Zero;
+
+        AwaitCopies(1);
+    }
+
+    [Fact]
+    public void Document_that_its_holder_hides_as_expired_is_not_confirmed()
+    {
+        Edge.Leave();
+        Office.Leave();
+        TestPeer till = AddWithDisk("till");
+        till.ClockOffset = TimeSpan.FromDays(-365 * 20);
+        Restart(till);
+        Pass(15);
+        World.Run(() => till.Mesh.Storage.StoreAsync("offer", 1, new() { Space = DocumentSpace.Shared, TimeToLive = TimeSpan.FromDays(1) }));
+
+        Fails(MeshErrors.NotAcknowledged, () => World.Run(() => till.Mesh.Storage.WaitForCopiesAsync(1, TimeSpan.FromSeconds(30))));
     }
 
     [Fact]

@@ -37,6 +37,11 @@ internal sealed class CopyQueries
     /// <summary>Whether a version needs a copy. It does until a second clock shows its expiry, because the local one may be ahead.</summary>
     public bool NeedsCopy(EntryHead head) => !head.IsExpired || _agreed.OtherClocks.All(now => now < head.Causality!.Expires);
 
+    /// <summary>Whether the other members' clocks are ahead by more than the time to live of a version, so that they have never shown it.</summary>
+    public bool IsExpiredOnArrival(EntryHead head) =>
+        head is { Kind: DocumentKind.Document, IsExpired: false, Causality.Expires: > 0 and var expires }
+        && _agreed.OfOthers is { } others && others >= expires && others - _context.Mesh.Stamp(_context.Clock.Now) >= expires - head.Time;
+
     /// <summary>Asks for the current versions of the first places, as many as fit into a request.</summary>
     /// <param name="member">The member.</param>
     /// <param name="places">The places.</param>

@@ -50,8 +50,11 @@ internal sealed class WriteConfirmations(
         _waits.Add(wait);
         Clock.Once(wait.Copies, within, () => End(wait, new MeshProtocol.Refused(
             MeshErrors.NotAcknowledged,
-            $"{wait.Copies.Count(copy => copy.Value.Remaining.Count == 0 && copy.Value.ConfirmedAt is not null && IsPresent(copy.Key))} of {members} "
-            + $"other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
+            wait.HasExpiredCopy
+            ? "a document has already expired by the clocks of the other members, which are ahead by more than its time to live; correct the "
+                + "clock, and write it again. The other writes are kept and continue to replicate"
+            : $"{wait.Copies.Count(copy => copy.Value.Remaining.Count == 0 && copy.Value.ConfirmedAt is not null && IsPresent(copy.Key))} of "
+            + $"{members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
             + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate")));
         AskAll(wait);
     }
@@ -141,6 +144,10 @@ internal sealed class WriteConfirmations(
             return;
         }
 
+        ulong[] usable = Array.FindAll(report.Places, place => !table.Entries.At(place).Any(queries.IsExpiredOnArrival));
+        wait.HasExpiredCopy |= usable.Length < report.Places.Length;
+        report = report with { Places = usable };
+
         // An older member that restarts has a new incarnation, and may have a new disk. If that is unknown, its answer holds only for this wait.
         long epoch = report.Epoch ?? Memory.Members.FirstOrDefault(known => known.Id.SameBytes(member))?.Incarnation ?? -wait.HalfTime.UtcTicks;
         bool hasLost = copy.Epoch is not null && copy.Epoch != epoch;
@@ -179,6 +186,8 @@ internal sealed class WriteConfirmations(
         public long LastWrite => lastWrite;
 
         public Func<EntryHead, bool>? Others => others;
+
+        public bool HasExpiredCopy { get; set; }
 
         public int Round { get; set; }
 

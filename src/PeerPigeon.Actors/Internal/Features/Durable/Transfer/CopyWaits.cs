@@ -32,6 +32,7 @@ internal sealed class CopyWaits
         }
 
         _waits.Add(wait);
+        wait.Flows.ForEach(flow => _forwarder.FindFlow(flow.Key)?.RecheckExpiredCopies(flow.Last));
         Deposit(wait);
         _context.Clock.Once(wait, within, () => End(wait, TimedOut(wait, within)));
         Review();
@@ -79,12 +80,16 @@ internal sealed class CopyWaits
                 + "custodians; wait until a worker has handled it, or enqueue to a name. The messages are kept");
         }
 
-        (PeerId to, int copies) = wait.Flows.Select(flow => (flow.Key.To, Copies: CopiesOf(flow.Key, flow.Last))).MinBy(flow => flow.Copies);
+        (FlowKey key, QueueItem last) = wait.Flows.MinBy(flow => CopiesOf(flow.Key, flow.Last));
+        string cause = _forwarder.FindFlow(key)?.HasExpiredCopies(last) == true
+            ? "a custodian's copies count as expired, because its clock is ahead or they were enqueued with a clock that was behind; correct the "
+                + "clock, and keep this peer running until they are delivered"
+            : $"only the addressee and up to {QueueMembers.Custodians} custodians can confirm, which need a state directory and room, "
+                + "and are not leaves";
         return new(
             MeshErrors.NotAcknowledged,
-            $"{copies} of {wait.Members} other members confirmed storing the durable messages for {_context.View.LabelOf(to)} within "
-            + $"{within.TotalSeconds:0.###} s; only the addressee and up to {QueueMembers.Custodians} custodians can confirm, which need a state "
-            + "directory and room, and are not leaves. The messages are kept");
+            $"{CopiesOf(key, last)} of {wait.Members} other members confirmed storing the durable messages for {_context.View.LabelOf(key.To)} "
+            + $"within {within.TotalSeconds:0.###} s; {cause}. The messages are kept");
     }
 
     private void End(Wait wait, MeshProtocol.Refused? refused)

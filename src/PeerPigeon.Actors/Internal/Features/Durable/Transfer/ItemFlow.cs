@@ -153,11 +153,17 @@ internal sealed class ItemFlow(QueueContext context, Forwarder forwarder, FlowKe
     /// <summary>How many other members have confirmed an item.</summary>
     public int CopiesOf(QueueItem item) =>
         (key.To != context.Self && _direct?.Has(item) == true ? 1 : 0)
-        + (IsDeposited(item) ? _custodians.Count(custodian => custodian.Has(item)) : 0);
+        + (IsDeposited(item) ? _custodians.Count(custodian => custodian.Has(item) && !custodian.HasExpired(item)) : 0);
 
     /// <summary>How many other members have confirmed every item up to this one, after <see cref="DepositAll"/>.</summary>
     public int CopiesUpTo(QueueItem last) =>
-        _custodians.Append(key.To == context.Self ? null : _direct).Count(transfer => transfer?.HasAllUpTo(last) == true);
+        _custodians.Append(key.To == context.Self ? null : _direct)
+            .Count(transfer => transfer?.HasAllUpTo(last) == true && !transfer.HasExpiredUpTo(last));
+
+    public bool HasExpiredCopies(QueueItem last) => _custodians.Exists(custodian => custodian.HasExpiredUpTo(last));
+
+    /// <summary>Asks the custodians with expired copies again, because their clocks may have been corrected.</summary>
+    public void RecheckExpiredCopies(QueueItem last) => _custodians.FindAll(custodian => custodian.HasExpiredUpTo(last)).ForEach(Resend);
 
     /// <summary>Gives the custodians all items now, because the application waits for copies.</summary>
     public void DepositAll()

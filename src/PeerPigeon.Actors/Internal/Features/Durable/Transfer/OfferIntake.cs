@@ -14,6 +14,9 @@ internal sealed class OfferIntake(
     QueueContext context, HeldItems held, DurableInbox inbox, PredecessorMessages predecessor, DurableOutbox outbox, WorkDispatcher dispatcher,
     Func<PeerId, bool> isBlocked)
 {
+    // With a smaller difference between the clocks, a message that has expired here is about to expire at its sender too.
+    private const long MaxSkew = 5 * TimeSpan.MillisecondsPerMinute;
+
     private readonly TwoGenerationDictionary<(PeerIdentity Member, FlowKey Flow), Round> _rounds = new(16_384);
 
     public void OnOffer(PeerId member, QueuePacket.Offer offer, TimeSpan age, QueueSessions.Channel? channel)
@@ -48,11 +51,14 @@ internal sealed class OfferIntake(
         if (isNext)
             round!.Next = result is OfferAnswer.Full or OfferAnswer.Later ? -1 : round.Next + 1;
         (long id, long index, ItemKey item, bool mayDefer) = (offer.Round, offer.Index, offer.Key, offer.MayDefer);
+        bool isExpiredCopy = IsExpiredCopy(offer);
         context.Journal.AfterCommit(() =>
         {
             (OfferAnswer answer, QueueState state) = result is OfferAnswer.Stored or OfferAnswer.Done or OfferAnswer.Deferred
                 ? Confirm(member, item, result, mayDefer)
                 : (result, default);
+            if (isExpiredCopy && answer == OfferAnswer.Stored)
+                state = QueueState.Expired;
             context.Send(member, new QueuePacket.Answer(id, index, answer, state), channel);
         });
     }
@@ -84,6 +90,10 @@ internal sealed class OfferIntake(
         : key.To != context.Self ? (held.IsStored(key) ? OfferAnswer.Stored : OfferAnswer.Full, default)
         : key.Kind == ItemKind.Receipt ? (OfferAnswer.Done, default)
         : inbox.Confirm(member, key, result, mayDefer);
+
+    // An addressee whose clock agrees with this one will skip the copy. It is kept all the same, because this clock may be the wrong one.
+    private bool IsExpiredCopy(QueuePacket.Offer offer) => offer.Key is { IsNotice: false, Id.Expires: var expires } && offer.Key.To != context.Self
+        && expires <= context.Now && context.Now - expires + offer.TimeLeft.TotalMilliseconds > MaxSkew;
 
     private sealed record Round(long Id, long Failures)
     {

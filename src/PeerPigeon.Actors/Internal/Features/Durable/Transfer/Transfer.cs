@@ -16,6 +16,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     private static readonly TimeSpan MaxRetry = TimeSpan.FromHours(1), FirstCheck = TimeSpan.FromMinutes(10), MaxCheck = TimeSpan.FromHours(12);
 
     private readonly SortedSet<QueueItem> _missing = new(QueueItem.InOrder);
+    private readonly SortedSet<DurableId> _expired = new(DurableId.BySequence);      // own messages, by the clock of this custodian
     private readonly Queue<(QueueItem Item, bool NeedsOffer)> _unsent = [];
     private readonly Queue<QueueItem> _wanted = [];
     private readonly Queue<(QueueItem Item, int Bytes)> _pending = [];      // without bytes, it was an offer
@@ -56,10 +57,16 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
     public bool HasAllUpTo(QueueItem last) => IsAfter(_missing.Min, last) && IsAfter(_deferred.First, last)
         && flow.Tail?.Rows.After(_readUpTo).Take(1).All(unread => unread > last.Position) != false;
 
+    /// <summary>Whether a custodian has a copy that the addressee would skip as expired.</summary>
+    public bool HasExpired(QueueItem item) => _expired.Contains(item.Key.Id);
+
+    public bool HasExpiredUpTo(QueueItem last) => _expired.Min is { } first && DurableId.BySequence.Compare(first, last.Key.Id) <= 0;
+
     /// <summary>Starts with these items, and forgets what the member has confirmed.</summary>
     public void Start(IEnumerable<QueueItem> items, TimeSpan delay = default)
     {
         _missing.Clear();
+        _expired.Clear();
         _deferred.TakeAll();
         _missing.UnionWith(items);
         (_failingSince, _readUpTo) = (null, default);
@@ -101,6 +108,7 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
 
     public void Remove(QueueItem item)
     {
+        _expired.Remove(item.Key.Id);
         if (_missing.Remove(item) && flow.Tail is not null)
             PumpSoon();
         if (_deferred.Remove(item))
@@ -179,6 +187,9 @@ internal sealed class Transfer(QueueContext context, Forwarder forwarder, ItemFl
                 if (IsDirect && sent.Item.Terms.HasFlag(DeliveryTerms.TimeLimit))
                     context.CheckTimeLimits(target);
                 (_failingSince, _storedAt, _quietSince) = (null, Now, Now);
+                if (!IsDirect && !flow.Key.IsNotices && flow.Key.From == context.Self && _missing.Contains(sent.Item)
+                    && (answer.State == QueueState.Expired || sent.Item.Key.Id.Expires <= context.Now))
+                    _expired.Add(sent.Item.Key.Id);
                 if (_missing.Remove(sent.Item))
                     flow.OnStored(this, sent.Item);
                 break;
