@@ -28,6 +28,8 @@ public sealed class SessionCodecTests
         (new SessionMessage.SubscriptionList([("a", 2, TimeSpan.FromMilliseconds(3))]), "0D0101610203"),
         (new SessionMessage.Positions([(9, 4)]), "0E010904"),
         (new SessionMessage.GroupMessage(7, "g", 2, TimeSpan.Zero, Payload), "0F070167020001610170017337"),
+        (new SessionMessage.GroupProof(7, new byte[] { 9 }), "17070109"),
+        (new SessionMessage.GroupMessage(7, "g", 2, TimeSpan.Zero, Payload) { Proof = new byte[] { 9 } }, "180109070167020001610170017337"),
         (new SessionMessage.GroupReceipt(7, GroupOutcome.Taken, (TimeSpan.FromMilliseconds(3), 8)), "1007010308"),
     ];
 

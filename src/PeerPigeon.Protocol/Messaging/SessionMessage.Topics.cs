@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
@@ -126,14 +127,40 @@ internal abstract partial record SessionMessage
     /// <remarks><paramref name="Missed"/> counts the publications that the client has dropped for the group since its last message.</remarks>
     public sealed record GroupMessage(long Id, string Group, long Missed, TimeSpan Age, TopicPayload Payload) : SessionMessage
     {
+        /// <summary>If the client only passes the message on, the <see cref="GroupProof"/> of its publisher; otherwise empty.</summary>
+        public ReadOnlyMemory<byte> Proof { get; init; }
+
+        public static GroupMessage Read(
+            ref BinaryFieldReader fields, ReadOnlyMemory<byte> proof, ImmutableSortedDictionary<string, string> headers) =>
+            new(fields.ReadNumber(), fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue), fields.ReadTime(),
+                TopicPayload.Read(ref fields).With(headers)) { Proof = proof };
+
         public override void Write(ArrayBufferWriter<byte> output)
         {
-            WriteType(output, 15, Payload);
+            WriteType(output, Proof.IsEmpty ? 15 : 24, Payload);
+            if (!Proof.IsEmpty)
+                output.WriteBlock(Proof.Span);
             output.WriteNumber(Id);
             output.WriteText(Group);
             output.WriteNumber(Missed);
             output.WriteTime(Age);
             Payload.Write(output);
+        }
+    }
+
+    /// <summary>The client's signature of an unread <see cref="GroupMessage"/>, with which the server can pass it to another member.</summary>
+    /// <remarks>An empty proof means that the client is leaving, and takes no earlier message back.</remarks>
+    public sealed record GroupProof(long Id, ReadOnlyMemory<byte> Proof) : SessionMessage
+    {
+        public const int MaxProofBytes = 1024;
+
+        public static byte[] ReadProof(ref BinaryFieldReader fields) => fields.ReadBytes(fields.ReadNumber(MaxProofBytes)).ToArray();
+
+        public override void Write(ArrayBufferWriter<byte> output)
+        {
+            output.WriteNumber(23);
+            output.WriteNumber(Id);
+            output.WriteBlock(Proof.Span);
         }
     }
 

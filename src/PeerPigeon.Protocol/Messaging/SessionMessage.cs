@@ -70,15 +70,15 @@ internal abstract partial record SessionMessage
             12 => new ListSubscriptions(fields.ReadNumber(), fields.ReadNumber()),
             13 => SubscriptionList.Read(ref fields),
             14 => Positions.Read(ref fields),
-            15 => new GroupMessage(
-                fields.ReadNumber(), fields.ReadText(Topics.MaxBytes), fields.ReadNumber(int.MaxValue), fields.ReadTime(),
-                TopicPayload.Read(ref fields).With(headers)),
+            15 => GroupMessage.Read(ref fields, proof: default, headers),
             16 => GroupReceipt.Read(ref fields),
             17 => new QueueData(fields.ReadTime(), fields.Remaining.ToArray()),
             18 => new TunnelConnect(fields.ReadNumber(), fields.ReadText(Topics.MaxBytes)),
             19 => new TunnelCredit(fields.ReadNumber(), fields.ReadCount()),
             20 => new TunnelFinish(fields.ReadNumber()),
             21 => new TunnelReset(fields.ReadNumber(), fields.ReadText(TunnelReset.MaxTextBytes), fields.ReadText(TunnelReset.MaxTextBytes)),
+            23 => new GroupProof(fields.ReadNumber(), GroupProof.ReadProof(ref fields)),
+            24 => GroupMessage.Read(ref fields, GroupProof.ReadProof(ref fields), headers),
             _ => null,
         };
         TopicPayload? payload = (message as Publish)?.Payload ?? (message as Request)?.Payload ?? (message as GroupMessage)?.Payload;

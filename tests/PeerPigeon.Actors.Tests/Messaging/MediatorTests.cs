@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Routing;
+using Akka.Streams;
 using Akka.Streams.Dsl;
 using PeerPigeon.TestKit;
 using static PeerPigeon.Actors.MeshPubSub;
@@ -242,23 +243,53 @@ public sealed class MediatorTests : MessagingSpec
         Assert.Empty(((PeerPigeonMesh)_office.Mesh).View.Endpoints.Current.Endpoints);
     }
 
-    [Fact]
-    public void Source_confirms_a_durable_message_after_a_sequential_stage_and_warns_about_buffers()
+    [Theory, InlineData("each"), InlineData("awaited"), InlineData("after awaiting"), InlineData("long"), InlineData("killable")]
+    public void Source_confirms_only_the_durable_messages_that_a_sequential_stream_has_processed(string shape)
+    {
+        var source = _edge.PubSub.Source<int>("n").Select(message => message.Value);
+        _ = (shape switch
+        {
+            "awaited" => source.SelectAsync(1, async value => FailAtTwo(await SlowlyAsync(value))),
+            "after awaiting" => source.SelectAsync(1, SlowlyAsync),
+            "long" => source.SelectAsync(1, SlowlyAsync).SelectMany(value => Enumerable.Repeat(1, 5000).Append(value)),
+            "killable" => source.Via(KillSwitches.Single<int>()).Via(KillSwitches.Shared("all").Flow<int>())
+                .Via(CancellationToken.None.AsFlow<int>()),
+            _ => source.Where(value => value > 0).Take(5),
+        }).RunForeach(value => FailAtTwo(value), World.System);
+
+        Assert.Equal([QueueState.Handled, QueueState.Waiting], EnqueueTwo());
+
+        static int FailAtTwo(int value) => value == 2 ? throw new FormatException() : value;
+    }
+
+    [Theory, InlineData("Grouped"), InlineData("Buffer"), InlineData("Async"), InlineData("SelectAsync"), InlineData("SelectAsyncUnordered")]
+    public void Stream_that_buffers_leaves_durable_messages_for_a_handler(string stage)
     {
         Listener log = new();
         World.System.EventStream.Subscribe(log, typeof(Warning));
-        _ = _edge.PubSub.Source<int>("n").SelectAsync(1, async message =>
+        var source = _edge.PubSub.Source<int>("n").Select(message => message.Value);
+        _ = (stage switch
         {
-            await Delay(1);
-            return message.Value == 1 ? 0 : throw new FormatException();
+            "Grouped" => source.Grouped(10).Select(values => values.Sum()),
+            "Buffer" => source.Buffer(10, OverflowStrategy.Backpressure),
+            "Async" => source.Async(),
+            "SelectAsync" => source.SelectAsync(4, SlowlyAsync),
+            _ => source.SelectAsync(1, SlowlyAsync).SelectAsyncUnordered(1, SlowlyAsync),
         }).RunWith(Sink.Ignore<int>(), World.System);
 
-        EnqueuedMessage[] sent =
-            [.. Enumerable.Range(1, 2).Select(i => World.Run(() => _office.Mesh.EnqueueAsync(_edge.Id, "n", i, TimeSpan.FromDays(1))))];
-        Pass(10);
+        Assert.Equal([QueueState.Waiting, QueueState.Waiting], EnqueueTwo());
+        Assert.Single(log.Messages, line => $"{line}".Contains($"stage {stage} ", StringComparison.Ordinal));
+        List<int> handled = Serve(_edge, "n");
+        Pass(5);
+        Assert.Equal([1, 2], handled);
+    }
 
-        Assert.Equal([QueueState.Handled, QueueState.Waiting], sent.Select(one => World.Run(() => _office.Mesh.Queue.GetAsync(one.MessageId)).State));
-        Assert.Single(log.Messages, line => $"{line}".Contains("in its buffers", StringComparison.Ordinal));
+    [Fact]
+    public void Stream_that_buffers_gets_durable_messages_if_it_asks_for_them()
+    {
+        _ = _edge.PubSub.Source<int>("n", new() { AcceptDurable = true }).Grouped(10).RunForeach(_ => { }, World.System);
+
+        Assert.Equal([QueueState.Handled, QueueState.Handled], EnqueueTwo());
     }
 
     [Fact]
@@ -274,6 +305,20 @@ public sealed class MediatorTests : MessagingSpec
         List<TopicMessage<int>> received = Subscribe<int>(_office, "n");
         Pass(120);
         Assert.Equal([1, 2, 3], received.Select(message => message.Value));
+    }
+
+    private async Task<int> SlowlyAsync(int value)
+    {
+        await Delay(1);
+        return value;
+    }
+
+    private QueueState[] EnqueueTwo()
+    {
+        EnqueuedMessage[] sent =
+            [.. Enumerable.Range(1, 2).Select(i => World.Run(() => _office.Mesh.EnqueueAsync(_edge.Id, "n", i, TimeSpan.FromDays(1))))];
+        Pass(10);
+        return Array.ConvertAll(sent, one => World.Run(() => _office.Mesh.Queue.GetAsync(one.MessageId)).State);
     }
 
     private T Call<T>(TestPeer peer, object command) => World.Run(() => peer.PubSub.Mediator.Ask<T>(command, Timeout.InfiniteTimeSpan));

@@ -1,4 +1,5 @@
 using Akka.Event;
+using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
@@ -165,6 +166,84 @@ public sealed class SubscriptionGroupTests : MessagingSpec
         _first.Leave();
 
         AssertEachOnce(100, first);
+    }
+
+    [Theory, InlineData("leaves"), InlineData("restarts"), InlineData("crashes")]
+    public void Unread_messages_survive_a_rolling_restart_after_their_publisher_has_gone(string publisher)
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 1000);
+        Pass(5);
+        int count = publisher == "crashes" ? 3 : 100;
+        Publish(_publisher, "jobs", Enumerable.Range(0, count));
+        if (publisher == "crashes")
+        {
+            Pass(2);
+            _publisher.Crash();
+        }
+        else
+        {
+            _publisher.Leave();
+        }
+
+        if (publisher == "restarts")
+            _publisher.Start();
+        List<TopicMessage<int>> second = Subscribe<int>(_second, "jobs", Workers, secondsEach: 1000), plain = Subscribe<int>(_second, "jobs");
+        Pass(60);
+
+        Assert.InRange(SecondsOf(_first.Leave), 0, 10);      // without the 20 s for its own reader
+        _first.Start();
+        List<TopicMessage<int>> third = Subscribe<int>(_first, "jobs", Workers);
+        Pass(5);
+        _second.Leave();
+        Pass(5);
+
+        AssertEachOnce(count, first, second, third);
+        Assert.All(second.Concat(third), message => Assert.Equal((first[0].From, "publisher"), (message.From, message.FromName)));
+        Assert.Empty(plain);
+    }
+
+    [Theory, InlineData(false, false), InlineData(true, false), InlineData(true, true)]
+    public void Loop_that_is_cancelled_at_a_stop_passes_on_the_messages_of_a_publisher_that_has_gone(bool isLeaf, bool hasCrashed)
+    {
+        Add("server", mesh => mesh.NodeType = NodeType.Server);
+        TestPeer worker = isLeaf ? Add("leaf", mesh => mesh.NodeType = NodeType.Leaf) : _first;
+        IAsyncEnumerator<TopicMessage<string>> loop = worker.Mesh.SubscribeAsync<string>("jobs", Workers).GetAsyncEnumerator();
+        Pass(15);
+        CallOptions options = new() { Headers = new Dictionary<string, string> { ["Tenant"] = "north" } };
+        World.Run(() => _publisher.Mesh.PublishAsync("jobs", "job", options));
+        Pass(hasCrashed ? 3 : 0);
+        if (hasCrashed)
+            _publisher.Crash();
+        else
+            _publisher.Leave();
+        List<TopicMessage<string>> second = Subscribe<string>(_second, "jobs", Workers);
+        Pass(hasCrashed ? 45 : 5);
+
+        World.Run(() => loop.DisposeAsync().AsTask());
+        worker.Leave();
+        Pass(5);
+
+        Assert.Equal("north", Assert.Single(second).Headers["Tenant"]);
+    }
+
+    [Fact]
+    public void Proof_is_accepted_once_and_only_for_its_own_message()
+    {
+        _ = _first.Mesh.SubscribeAsync<int>("jobs", Workers).GetAsyncEnumerator();
+        Pass(5);
+        Publish(_publisher, "jobs", 1);
+        Pass(2);
+        long missed = 0;
+        UnreadMessage unread = ((Subscription)((PeerPigeonMesh)_first.Mesh).View.Endpoints.Current.Endpoints[0]).TryTake(ref missed)!.Unread!;
+        SessionMessage.GroupMessage message = new(1, unread.Group, 0, TimeSpan.Zero, unread.Payload) { Proof = unread.Proof };
+        GroupProofs proofs = unread.Network.Proofs;
+
+        Assert.Null(proofs.TryAccept(message with { Group = "others" }));
+        Assert.Null(proofs.TryAccept(message with { Payload = unread.Payload with { Bytes = "2"u8.ToArray() } }));
+        Assert.Null(proofs.TryAccept(message with { Payload = unread.Payload.With(MessageHeaders.None.Add("a", "b")) }));
+        Assert.Null(proofs.TryAccept(message with { Proof = message.Proof[..^1] }));
+        Assert.Equal("publisher", proofs.TryAccept(message)?.Publisher.Name);
+        Assert.Null(proofs.TryAccept(message));
     }
 
     [Fact]

@@ -131,7 +131,8 @@ public sealed record ReceiveOptions
     /// Whether durable messages are delivered here. The default is true, but a subscription with <see cref="IsMonitor"/> set never gets them, and
     /// one with a wildcard leaves them to handlers during its first 30 seconds.
     /// </summary>
-    public bool AcceptDurable { get; init; } = true;
+    /// <remarks>A <see cref="MeshPubSub.Source{T}"/> whose stream may buffer gets them only if this is set explicitly.</remarks>
+    public bool AcceptDurable { get; init => (field, IsDurableChosen) = (value, true); } = true;
 
     /// <summary>As <see cref="CallOptions.MaxAttempts"/>, for the durable messages that are delivered here. The lower limit applies.</summary>
     public int? MaxAttempts { get; init => field = CheckAttempts(value); }
@@ -158,6 +159,9 @@ public sealed record ReceiveOptions
     /// subscription to <c>&gt;</c> does. A subscription in a <see cref="Group"/> never does.
     /// </summary>
     public bool? IsMonitor { get; init; }
+
+    /// <summary>Whether the application has set <see cref="AcceptDurable"/>.</summary>
+    internal bool IsDurableChosen { get; private init; }
 
     /// <summary>Whether a handler's requests start in the order of their arrival. It must then return its task quickly.</summary>
     internal bool StartsInline { get; init; }

@@ -40,11 +40,12 @@ public sealed partial class MeshPubSub
     /// Emits the messages of a topic on demand. Each materialization is a subscription, which skips ahead if the stream falls too far behind.
     /// </summary>
     /// <remarks>
-    /// Demand for the next element confirms a durable message, so process it before the first stage that buffers, such as <c>Async</c>,
-    /// <c>Grouped</c> or a parallel <c>SelectAsync</c>.
+    /// Demand for the next element confirms a durable message, so a stream that may buffer, as with <c>Async</c>, <c>Grouped</c> or a
+    /// parallel <c>SelectAsync</c>, gets none unless <see cref="ReceiveOptions.AcceptDurable"/> is set explicitly.
     /// </remarks>
     public Source<TopicMessage<T>, NotUsed> Source<T>(string topic, ReceiveOptions? options = null) =>
-        Akka.Streams.Dsl.Source.FromGraph(new TopicSourceStage<T>(_mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default)));
+        Akka.Streams.Dsl.Source.FromGraph(
+            new TopicSourceStage<T>((SubscriptionReader<T>)_mesh.SubscribeAsync<T>(topic, options ?? ReceiveOptions.Default)));
 
     /// <summary>
     /// Publishes each element, in order. It backpressures while the connections to all subscribers are behind, and during a fallback.

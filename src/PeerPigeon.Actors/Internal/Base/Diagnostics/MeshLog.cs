@@ -290,6 +290,12 @@ public static class MeshLog
         new(1706, nameof(NamedMemberLeft)), LogLevel.InfoLevel,
         "Member {Peer} has left '{Network}'");
 
+    /// <summary><c>WaitUntilKnownAsync</c> has returned, although some members cannot confirm; logged once for each cause.</summary>
+    /// <remarks>Give the publishers a name or a tag and select them, and upgrade members of version 0.3.0.</remarks>
+    public static readonly LogLine SubscriptionsUnconfirmed = new(
+        new(1707, nameof(SubscriptionsUnconfirmed)), LogLevel.WarningLevel,
+        "Some members may not know this peer's subscriptions yet, and will replay only their last 1 MiB of publications: {Reason}");
+
     /// <summary>A durable message expired, was rejected, or was lost with its sender's disk.</summary>
     /// <remarks>Fix the reported cause, and enqueue the message again if it is still needed.</remarks>
     public static readonly LogLine DurableMessageFailed = new(
@@ -324,11 +330,11 @@ public static class MeshLog
         new(1718, nameof(AddresseesUncertain)), LogLevel.WarningLevel,
         "Durable message {MessageId} goes only to the members that this peer knows, and there may be others: {Reason}");
 
-    /// <summary>An Akka.Streams source has emitted a durable message; logged once for each stream.</summary>
-    /// <remarks>Process it before the first buffer, or receive it with a handler and turn off <c>AcceptDurable</c> for the source.</remarks>
+    /// <summary>Durable messages wait, because their only receiver is a stream that may buffer; logged once for each pattern.</summary>
+    /// <remarks>Receive them with a handler, or remove the stage. To accept the risk, set <c>AcceptDurable</c> for the source.</remarks>
     public static readonly LogLine SourceConfirmsOnDemand = new(
         new(1719, nameof(SourceConfirmsOnDemand)), LogLevel.WarningLevel,
-        "A stream takes durable messages of '{Topic}', and confirms each by demanding the next, so it loses those in its buffers if it fails");
+        "Durable messages of '{Topic}' wait, because the stream's stage {Stage} could confirm them before they are processed; use a handler, or set ReceiveOptions.AcceptDurable = true to accept that");
 
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>
@@ -358,7 +364,7 @@ public static class MeshLog
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
     /// <summary>A property is computed from a private field that is not sent; logged once for each type.</summary>
-    /// <remarks>The value is sent all the same. If the receiver does not need it, mark it with JsonIgnore.</remarks>
+    /// <remarks>A value that is shown to change is refused. If the receiver does not need the field, mark it with JsonIgnore.</remarks>
     public static readonly LogLine FieldNotSent = new(
         new(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
         "Type {Type} computes {Property} from the private field {Field}, which is not sent, so the receiver can get another value; add a setter");
@@ -429,6 +435,7 @@ public static class MeshLog
         BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
+        SubscriptionsUnconfirmed,
         DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,

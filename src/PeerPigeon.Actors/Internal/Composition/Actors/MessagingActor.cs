@@ -79,6 +79,8 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
             case INetworkCall m: OnCall(m); break;
             case UnicastReceived m: m.Inbound?.Release(); Find(m.Network)?.OnPacket(m); break;
             case IncomingMessages.Handled m: m.Server.OnHandled(m); break;
+            case UnreadMessage.PassOn m when Find(m.Message.Network.Name) is { } network: network.PassOn(m); break;
+            case UnreadMessage.PassOn m: m.Fail(OutgoingRequests.LeftNetwork(m.Message.Network.Name)); break;
             case QueueSessions.ICommand m: Find(m.Network)?.Queues.On(m); break;
             case SessionProtocol.TunnelWritten m: m.Session.Tunnels.OnWritten(m.Tunnel); break;
             case OnDemandProtocol.LinksChanged m: Find(m.Network)?.OnLinks(m); break;

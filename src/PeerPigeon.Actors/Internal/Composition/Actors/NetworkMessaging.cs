@@ -127,6 +127,12 @@ internal sealed class NetworkMessaging
         _network.Journal.Groups.ReviewDenied((group, topic) => _directory.MembersOfGroup(group, topic).Length > 0);
     }
 
+    public void PassOn(UnreadMessage.PassOn command)
+    {
+        OnEndpointsChanged();       // the command may have overtaken that notification
+        _publisher.PassOn(command.Message, command.Pattern);
+    }
+
     public void Cancel(OutgoingCall call) => _requests.Cancel(call);
 
     /// <summary>The last step before this peer leaves: it accepts no more sessions, and closes its tunnels behind their messages.</summary>
@@ -135,6 +141,8 @@ internal sealed class NetworkMessaging
         _network.IsLeaving = true;
         _endpoints.OnLeaving();
         _publisher.Review();
+        foreach (MemberQueue member in _directory.Members)
+            member.SendProofs();
         Sessions.FinishTunnels();
     }
 
@@ -143,6 +151,7 @@ internal sealed class NetworkMessaging
         _requests.Review();
         _lookups.Review();
         _publisher.Review();
+        _endpoints.ReviewOrphans();
         _confirmations.Review();
         _tunnels.Review();
     }

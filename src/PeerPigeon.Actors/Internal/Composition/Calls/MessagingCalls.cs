@@ -80,6 +80,9 @@ internal sealed class MessagingCalls
     public Task WaitUntilKnownAsync(To members, CancellationToken cancellationToken) =>
         CallAsync(new ConfirmProfile(members, CallOptions.Default.Timeout), CallOptions.Default, cancellationToken).AsTask();
 
+    public Task LearnMembersAsync(To members, CancellationToken cancellationToken) =>
+        CallAsync(new ConfirmProfile(members, CallOptions.Default.Timeout) { IsInternal = true }, CallOptions.Default, cancellationToken).AsTask();
+
     public async Task<PeerId> ResolveAsync(To member, CancellationToken cancellationToken) =>
         member.MemberId ?? await FindAsync(member, cancellationToken);
 

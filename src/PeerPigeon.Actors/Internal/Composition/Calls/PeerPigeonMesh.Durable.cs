@@ -107,7 +107,7 @@ public sealed partial class PeerPigeonMesh
             return;
         try
         {
-            await _messaging.WaitUntilKnownAsync(members, cancellationToken);
+            await _messaging.LearnMembersAsync(members, cancellationToken);
         }
         catch (MeshException)
         {

@@ -1,11 +1,12 @@
 using Akka.Streams;
+using Akka.Streams.Implementation.Fusing;
 using Akka.Streams.Stage;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Emits the messages of a subscription on demand.</summary>
 /// <remarks><c>Source.From</c> resumes on the thread pool, which would take a test out of virtual time.</remarks>
-internal sealed class TopicSourceStage<T>(IAsyncEnumerable<TopicMessage<T>> messages) : GraphStage<SourceShape<TopicMessage<T>>>
+internal sealed class TopicSourceStage<T>(SubscriptionReader<T> messages) : GraphStage<SourceShape<TopicMessage<T>>>
 {
     public override SourceShape<TopicMessage<T>> Shape { get; } = new(new("MeshTopic.out"));
 
@@ -13,41 +14,51 @@ internal sealed class TopicSourceStage<T>(IAsyncEnumerable<TopicMessage<T>> mess
 
     private sealed class Logic : OutGraphStageLogic
     {
-        private readonly IAsyncEnumerable<TopicMessage<T>> _messages;
+        private readonly SubscriptionReader<T> _messages;
         private readonly Action<TopicMessage<T>?> _onRead;
+        private readonly Action _confirm;
         private IAsyncEnumerator<TopicMessage<T>>? _reader;
-        private bool _hasWarned;
+        private bool _isDurable;
 
-        public Logic(SourceShape<TopicMessage<T>> shape, IAsyncEnumerable<TopicMessage<T>> messages) : base(shape)
+        public Logic(SourceShape<TopicMessage<T>> shape, SubscriptionReader<T> messages) : base(shape)
         {
             _messages = messages;
             _onRead = GetAsyncCallback<TopicMessage<T>?>(message =>
             {
+                _isDurable = message?.MessageId is not null;
                 if (message is null)
                     CompleteStage();
                 else
-                    Emit(shape.Outlet, message);
+                    Push(shape.Outlet, message);
             });
+            _confirm = GetAsyncCallback(Confirm);
             SetHandler(shape.Outlet, this);
         }
 
-        public override void PreStart() => _reader = _messages.GetAsyncEnumerator();
+        // The interpreter is available in handlers and callbacks, but not in PreStart.
+        public override void PreStart() => GetAsyncCallback(() => { Subscribe(); })();
 
-        public override void OnPull() => _ = ReadAsync(_reader!);
+        public override void OnPull()
+        {
+            if (_isDurable)
+                _confirm();
+            else
+                _ = ReadAsync(Subscribe());
+        }
 
         // Disposal also ends a pending read.
         public override void PostStop() => _ = _reader?.DisposeAsync().AsTask();
 
-        // A stage cannot see what happens downstream: a buffer's demand looks the same as that of a stage that has finished its work.
-        private void Emit(Outlet<TopicMessage<T>> outlet, TopicMessage<T> message)
-        {
-            if (!_hasWarned && message.Handle.Delivery is { } durable)
-            {
-                _hasWarned = true;
-                MeshLog.SourceConfirmsOnDemand.To(durable.Context.Log, message.Topic);
-            }
+        private IAsyncEnumerator<TopicMessage<T>> Subscribe() =>
+            _reader ??= _messages.OpenForStream(StreamBuffers.Find(GraphInterpreter.Current, this));
 
-            Push(outlet, message);
+        // Demand can overtake the later stages, and their failure. The next read confirms the message, so it waits until the stream is at rest.
+        private void Confirm()
+        {
+            if (GraphInterpreter.Current.IsSuspended)
+                _confirm();
+            else
+                _ = ReadAsync(_reader!);
         }
 
         private async Task ReadAsync(IAsyncEnumerator<TopicMessage<T>> reader) => _onRead(await reader.MoveNextAsync() ? reader.Current : null);

@@ -12,6 +12,9 @@ internal sealed record GroupOffer(long Id, GroupQueue Queue, Publication Publica
 
     public int Cost => Publication.Payload.Cost;
 
+    /// <summary>The signature of its publisher, if this peer only passes it on.</summary>
+    public byte[]? Proof { get; init; }
+
     /// <summary>Whether it was published before the group was known, so that it may be older than the group's subscriptions.</summary>
     public bool IsReplay { get; set; }
 

@@ -7,14 +7,15 @@ namespace PeerPigeon.Actors;
 /// The publications that wait for one pattern of a subscription group. Each goes to the member whose readers have the fewest left to take. A member
 /// that has no subscription for a message, or closes it, hands the message back.
 /// </summary>
-internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group, string pattern)
+/// <remarks>Messages that this peer passes on for a publisher that has left have queues of their own, outside its journal.</remarks>
+internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group, string pattern, bool passesOn)
 {
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(7);
 
     private readonly LinkedList<GroupOffer> _waiting = [];
     private readonly Queue<GroupOffer> _parked = [];        // refused by the members that have room, so they must not block the others
     private readonly Dictionary<MemberQueue, Window> _windows = [];
-    private readonly GroupLedger.Account _account = network.Journal.Groups.Of(group, pattern);
+    private readonly GroupLedger.Account _account = passesOn ? new() : network.Journal.Groups.Of(group, pattern);
     private (TimeSpan Since, long Sequence, long Replayed)? _gap;
     private long _bytes;
     private int _outstanding;
@@ -24,6 +25,10 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     public string Group => group;
 
     public bool IsSpent => IsEmpty && (_gap is null || !directory.HasGroup(group));
+
+    /// <summary>Whether messages to pass on wait while this peer is still learning the members of the group.</summary>
+    public bool AwaitsTaker =>
+        passesOn && _waiting.First is { } first && directory.LearnSubscribers(first.Value.Publication.Payload.Topic) == DirectoryState.Pending;
 
     private bool IsEmpty => _waiting.Count + _parked.Count + _outstanding == 0;
 
@@ -124,8 +129,14 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     public void Discard(string reason)
     {
+        if (passesOn && _waiting.Count + _parked.Count is > 0 and var lost)
+            network.Context.ReportLost($"group '{group}'", lost, $"the reader of '{pattern}' left {lost} unread, and no other member took them");
         while (_waiting.Count + _parked.Count > 0)
-            Drop(RemoveOldest(), reason);
+        {
+            GroupOffer offer = RemoveOldest();
+            if (!passesOn)
+                Drop(offer, reason);
+        }
     }
 
     private void Dispatch()
@@ -136,7 +147,7 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
             MemberQueue[] members = directory.MembersOfGroup(group, offer.Publication.Payload.Topic);
             if (Choose(offer, members) is { } member)
                 Assign(RemoveFirst(), member);
-            else if (members.Length > 0 && Array.TrueForAll(members, offer.IsRefusedBy))
+            else if (!passesOn && members.Length > 0 && Array.TrueForAll(members, offer.IsRefusedBy))
                 RemoveFirst();      // their announced patterns are wider than their subscriptions, or those are newer than the message
             else if (network.IsDue(offer.Publication.PublishedAt + settings.BacklogAge) && network.IsDue(_progressAt + settings.BacklogAge))
                 Drop(RemoveFirst(), "no member has taken a message for messaging.backlog-age");
@@ -154,10 +165,10 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
 
     private MemberQueue? Choose(GroupOffer offer, MemberQueue[] members)
     {
-        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member));
+        MemberQueue[] willing = Array.FindAll(members, member => member.IsPresent && !offer.IsRefusedBy(member) && (!passesOn || member.ReadsProofs));
         // A member that does not respond would probably lose the message, so it is used only if all others are the same.
         bool hasHealthy = Array.Exists(willing, member => member.IsHealthy);
-        return willing.Where(member => member.IsHealthy == hasHealthy && (network.IsLeaving || WindowOf(member).HasRoom))
+        return willing.Where(member => member.IsHealthy == hasHealthy && (network.IsLeaving || passesOn || WindowOf(member).HasRoom))
             .MinBy(member => (WindowOf(member).Count, member.Offers.LastIdOf(group), network.TieBreaker(member.Id)));
     }
 

@@ -12,6 +12,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private static readonly TimeSpan MaxReplyMargin = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<long, Request> _running = [];
+    private readonly Dictionary<long, UnreadMessage> _unread = [];
     private readonly ReplyQueue _replies = new(() => network.Now);
     private HandBacks? _handBacks;
     private Subscription[] _listed = [];
@@ -19,11 +20,10 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     private long? _knownVersion;        // of this peer's profile at the client; null if it cannot read a profile
     private long? _awaitedVersion;      // of the profile without handlers, until the client has confirmed it
     private TimeSpan? _lastWorkAt;
-    private int _unsettled;
     private (bool IsReachable, long? Run) _presence;
     private int _departures;        // how often the client has left or restarted; subscriptions read it from their own threads
 
-    public bool IsIdle => _running.Count + _unsettled == 0 && (_awaitedVersion is null || (session.IsConfirmed && _journal is null));
+    public bool IsIdle => _running.Count + _unread.Count == 0 && (_awaitedVersion is null || (session.IsConfirmed && _journal is null));
 
     public long QueuedBytes => _replies.Bytes;
 
@@ -36,7 +36,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
         SessionMessage outcome = handled.Outcome;
         Request? request = null;
         if (outcome is not SessionMessage.Reply reply)
-            _unsettled--;
+            OnSettled((SessionMessage.GroupReceipt)outcome);
         else if (_running.Remove(reply.Id, out request))
             network.Context.Count(MessagingEvent.Served);
         else
@@ -70,7 +70,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     /// <summary>Notices a client that has left or restarted while subscription groups still have its messages.</summary>
     public void ReviewPublisher()
     {
-        if (_unsettled == 0)
+        if (_unread.Count == 0)
             return;
         (bool wasReachable, long? run) = _presence;
         _presence = FindPresence();
@@ -100,15 +100,14 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     {
         switch (message)
         {
-            case SessionMessage.Publish m when IsDenied(m.Payload.Topic):
+            case SessionMessage.Publish m when IsDenied(session.Peer, m.Payload.Topic):
                 endpoints.Subscriptions.OnSkipped(new(m.Payload.Topic, 1) { Scope = (m.After, m.Version, m.Age, m.Age) }, Publisher, sentAt);
-                break;
-            case SessionMessage.GroupMessage m when IsDenied(m.Payload.Topic):
-                Send(new SessionMessage.GroupReceipt(m.Id, GroupOutcome.Refused, null));
                 break;
             case SessionMessage.Publish m: endpoints.Subscriptions.Deliver(m, Publisher, sentAt); break;
             case SessionMessage.Request m: OnRequest(m, sentAt); break;
             case SessionMessage.GroupMessage m: OnGroupMessage(m, sentAt); break;
+            case SessionMessage.GroupProof { Proof.IsEmpty: true }: Interlocked.Increment(ref _departures); break;
+            case SessionMessage.GroupProof m: OnProof(m); break;
             case SessionMessage.Skipped m: endpoints.Subscriptions.OnSkipped(m, Publisher, sentAt); break;
             case SessionMessage.Cancel m: Cancel(m.Id); break;
             case SessionMessage.Greeting m: OnGreeting(m); break;
@@ -129,8 +128,8 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
             network.Context.ReportLost("a subscription group", lost, $"their publisher {Publisher.Label} did not take back {lost} unread ones");
     }
 
-    private bool IsDenied(string topic) =>
-        network.Access?.Deny(session.Peer, Permission.Publish, network.Self, Permission.Subscribe, topic) is not null;
+    private bool IsDenied(PeerId publisher, string topic) =>
+        network.Access?.Deny(publisher, Permission.Publish, network.Self, Permission.Subscribe, topic) is not null;
 
     private MeshException? DenyRequest(string topic) => topic != ServiceNames.Administration
         ? network.Access?.Deny(session.Peer, Permission.Call, network.Self, Permission.Serve, topic)
@@ -187,15 +186,43 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
 
     private void OnGroupMessage(SessionMessage.GroupMessage message, TimeSpan sentAt)
     {
-        if (_unsettled == 0)
+        if (_unread.ContainsKey(message.Id))
+            return;
+        bool isPassedOn = !message.Proof.IsEmpty;
+        GroupProofs.Origin? origin =
+            isPassedOn && network.Allows(session.Peer, Permission.Subscribe, message.Payload.Topic) ? network.Proofs.TryAccept(message) : null;
+        if ((isPassedOn ? origin?.Publisher : Publisher) is not { } publisher || IsDenied(publisher.Id, message.Payload.Topic))
+        {
+            network.Proofs.Release(origin);
+            Send(new SessionMessage.GroupReceipt(message.Id, GroupOutcome.Refused, null));
+            return;
+        }
+
+        if (_unread.Count == 0)
             _presence = FindPresence();
-        (_lastWorkAt, _unsettled) = (session.ActiveAt, _unsettled + 1);
+        _lastWorkAt = session.ActiveAt;
         int departures = _departures;
-        endpoints.Subscriptions.Deliver(message, Publisher, sentAt, Settle, IsOrphaned);
+        UnreadMessage unread = _unread[message.Id] = new(network, message, IsOrphaned) { Origin = origin };
+        endpoints.Subscriptions.Deliver(message, publisher, sentAt, Settle, unread);
 
         void Settle(SessionMessage outcome) => network.Outcomes.Add(new Handled(this, outcome, IsOrphaned()));
 
         bool IsOrphaned() => Volatile.Read(ref _departures) != departures;
+    }
+
+    private void OnProof(SessionMessage.GroupProof message)
+    {
+        _unread.GetValueOrDefault(message.Id)?.Proof ??= message.Proof.ToArray();
+
+        // A leaf notices the crash of a publisher only if it follows that member.
+        if (directory.IsLeaf && !directory.Absent.MayWant)
+            directory.Learn(session.Peer, topic: null);
+    }
+
+    private void OnSettled(SessionMessage.GroupReceipt receipt)
+    {
+        if (_unread.Remove(receipt.Id, out UnreadMessage? unread) && receipt.Outcome != GroupOutcome.Taken)
+            network.Proofs.Release(unread.Origin);
     }
 
     private (bool, long?) FindPresence() => (directory.IsReachable(session.Peer), directory.Find(session.Peer)?.Profile.Run);

@@ -8,10 +8,14 @@ namespace PeerPigeon.Actors;
 /// <remarks>The fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>
 internal sealed class LocalEndpoints(NetworkContext network, MessagingView view, ServiceDirectory directory) : ISessionAcceptor
 {
+    // Members that are stopped together have withdrawn by then, and each reads its own messages.
+    private static readonly TimeSpan PassOnDelay = TimeSpan.FromSeconds(2);
+
     private readonly TunnelAcceptor _tunnels = new(network, view.Endpoints);
     private EndpointRegistry.Snapshot? _snapshot;
     private Endpoint[] _reachable = [];
     private TopicIndex<RequestHandler> _handlers = new([]);
+    private TimeSpan? _stoppingSince;
     private bool _hasWarned;
 
     /// <summary>Null once this peer is leaving. A new caller then fails over before it has sent anything.</summary>
@@ -61,6 +65,15 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
             server.ReviewPublisher();
     }
 
+    /// <summary>While the host stops, gives the messages of publishers that have left to the other members of their groups.</summary>
+    public void ReviewOrphans()
+    {
+        if (!view.Endpoints.IsStopping || !network.IsDue((_stoppingSince ??= network.Now) + PassOnDelay))
+            return;
+        foreach (Subscription subscription in view.Endpoints.Current.Endpoints.OfType<Subscription>())
+            subscription.PassOn(HasTaker);
+    }
+
     public RequestHandler? FindHandler(string topic) => topic == ServiceNames.Administration ? view.Administration
         : topic == ServiceNames.Address ? (network.IsFallback ? null : view.Addresses)
         : _handlers.Match(topic) is [var first, ..] ? first : null;
@@ -69,6 +82,14 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
     {
         foreach (IncomingMessages server in sessions.Select(session => session.Server).OfType<IncomingMessages>())
             server.OnDraining();
+    }
+
+    private bool HasTaker(UnreadMessage unread)
+    {
+        if (unread.Network != network)
+            return false;
+        directory.LearnSubscribers(unread.Payload.Topic);
+        return Array.Exists(directory.MembersOfGroup(unread.Group, unread.Payload.Topic), member => member is { IsHealthy: true, ReadsProofs: true });
     }
 
     private MemberProfile? Describe(long version)

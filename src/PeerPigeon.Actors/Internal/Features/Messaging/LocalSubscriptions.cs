@@ -72,9 +72,9 @@ internal sealed class LocalSubscriptions
     /// <param name="from">Its publisher.</param>
     /// <param name="sentAt">When it was sent.</param>
     /// <param name="report">Receives the receipt, on any thread.</param>
-    /// <param name="isOrphaned">See <see cref="Delivery.IsOrphaned"/>.</param>
+    /// <param name="unread">See <see cref="Delivery.Unread"/>.</param>
     public void Deliver(
-        SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<SessionMessage> report, Func<bool> isOrphaned)
+        SessionMessage.GroupMessage message, RemotePublisher from, TimeSpan sentAt, Action<SessionMessage> report, UnreadMessage unread)
     {
         Subscription[] matching =
             Array.FindAll(_grouped.Match(message.Payload.Topic), one => Topics.Comparer.Equals(one.Options.Group, message.Group));
@@ -87,7 +87,7 @@ internal sealed class LocalSubscriptions
         }
 
         chosen.Add(
-            new(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = Settle, IsOrphaned = isOrphaned }, message.Missed);
+            new(message.Payload, from.Id, from.Name, _network.Name, _network.Context) { Settle = Settle, Unread = unread }, message.Missed);
         if (message.Missed > 0)
             _network.Context.ReportMissed(chosen.Pattern, message.Missed, $"{from.Label} could not pass them to a member of '{message.Group}'");
 

@@ -5,13 +5,21 @@ namespace PeerPigeon.Actors;
 /// <summary>The messages that each <see cref="GroupQueue"/> has assigned to one member, until the member settles them.</summary>
 internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
 {
+    // A signature costs far more than a message, so only those that stay unread get one.
+    private static readonly TimeSpan ProofDelay = TimeSpan.FromSeconds(1);
+
     private readonly Queue<GroupOffer> _unsent = [];
+    private readonly Queue<long> _unsigned = [];
     private readonly SortedDictionary<long, GroupOffer> _sent = [];
     private readonly Dictionary<string, long> _lastIds = new(StringComparer.Ordinal);
+    private bool _hasSaidGoodbye;
 
-    public bool HasUnsent => _unsent.Count > 0;
+    public bool HasUnsent => _unsent.Count > 0 || FindDueProof() is not null || OwesGoodbye;
 
     public bool AwaitsReceipts => _sent.Count > 0;
+
+    // A leaf, or a member with a partial view, may not list this peer, and would hand its messages back to nobody.
+    private bool OwesGoodbye => network.IsLeaving && AwaitsReceipts && !_hasSaidGoodbye && member.ReadsProofs && member.Id != network.Self;
 
     /// <summary>The last message of a group that the member was given, so that idle members take turns.</summary>
     public long LastIdOf(string group) => _lastIds.GetValueOrDefault(group);
@@ -27,11 +35,14 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
     public SessionMessage? Take()
     {
         if (!_unsent.TryDequeue(out GroupOffer? offer))
-            return null;
+            return TakeProof();
+        _hasSaidGoodbye = false;
         _sent.Add(offer.Id, offer);
+        if (offer.Proof is null && member.Id != network.Self)
+            _unsigned.Enqueue(offer.Id);
         (offer.SentAt, offer.SentToVersion, offer.Missed) = (network.Now, member.Profile.Version, offer.Queue.TakeMissed());
         TimeSpan age = offer.IsReplay ? offer.SentAt - offer.Publication.PublishedAt : TimeSpan.Zero;
-        return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Missed, age, offer.Publication.Payload);
+        return new SessionMessage.GroupMessage(offer.Id, offer.Queue.Group, offer.Missed, age, offer.Publication.Payload) { Proof = offer.Proof };
     }
 
     public void OnReceipt(SessionMessage.GroupReceipt receipt)
@@ -56,5 +67,26 @@ internal sealed class MemberOffers(NetworkContext network, MemberQueue member)
         foreach (GroupOffer offer in _sent.Values)
             offer.Queue.OnLost(offer, member);
         _sent.Clear();
+    }
+
+    private SessionMessage.GroupProof? TakeProof()
+    {
+        if (FindDueProof() is { } unread)
+            return new(_unsigned.Dequeue(), network.Proofs.Sign(unread));
+        if (!OwesGoodbye)
+            return null;
+        _hasSaidGoodbye = true;
+        return new(Id: 0, Proof: default);
+    }
+
+    private GroupOffer? FindDueProof()
+    {
+        for (; _unsigned.TryPeek(out long id); _unsigned.Dequeue())
+        {
+            if (member.ReadsProofs && _sent.TryGetValue(id, out GroupOffer? offer))
+                return network.IsLeaving || network.IsDue(offer.SentAt + ProofDelay) ? offer : null;
+        }
+
+        return null;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>Whether it has <see cref="Capabilities.Messaging2"/>.</summary>
     public bool HasMessaging2 { get; set; }
 
+    /// <summary>Whether it reads <see cref="GroupProofs"/>, which came with <see cref="Capabilities.Binary"/>.</summary>
+    public bool ReadsProofs { get; set; }
+
     public AssignedRequests Requests => field ??= new(network, this);
 
     public MemberOffers Offers => field ??= new(network, this);
@@ -129,6 +132,12 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
         Transmit();
     }
 
+    public void SendProofs()
+    {
+        if (Offers is { AwaitsReceipts: true, HasUnsent: true })
+            Transmit();
+    }
+
     /// <summary>Returns whether the member has acknowledged a version of this peer's profile, and otherwise sends it.</summary>
     public bool Confirm(long version)
     {
@@ -221,6 +230,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
             Backlog.StopPacing();
         if (!IsHealthy)
             Offers.ReturnUnsent();
+        SendProofs();
         if (Session is null && (Requests.Load > 0 || !Backlog.IsEmpty || _ownProfile.IsWanted))
             Transmit();
     }

@@ -55,6 +55,9 @@ internal static class MessagingProtocol
     /// <summary>Completes when the selected members have acknowledged this peer's current profile.</summary>
     public sealed class ConfirmProfile(To members, TimeSpan timeout) : NetworkCall<bool>
     {
+        /// <summary>Whether the mesh makes the call only to learn the members.</summary>
+        public bool IsInternal { get; init; }
+
         public To Members => members;
 
         public TimeSpan Timeout => timeout;

@@ -17,6 +17,7 @@ internal sealed class NetworkContext(
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
 
     private TimeSpan _armedFor = TimeSpan.MaxValue;
+    private volatile bool _isStopped;
 
     /// <summary>Raised at the earliest time given to <see cref="WakeAt"/>. Each component then registers its remaining deadlines again.</summary>
     public event Action? Tick;
@@ -56,6 +57,10 @@ internal sealed class NetworkContext(
 
     public PublicationJournal Journal => field ??= endpoints.JournalOf(Name, sessions.Transport.Random);
 
+    public GroupProofs Proofs => field ??= new(this);
+
+    public bool IsStopped => _isStopped;
+
     /// <summary>Whether this peer is sending its last messages before it leaves.</summary>
     public bool IsLeaving { get; set; }
 
@@ -94,7 +99,7 @@ internal sealed class NetworkContext(
     /// <summary>Makes this peer link with these members, because no server carries its traffic.</summary>
     public void Want(MemberSelector members) => network.Owner.Tell(new NetworkProtocol.MembersWanted(members));
 
-    public void Stop() => (Tick, _armedFor) = (null, TimeSpan.MinValue);
+    public void Stop() => (Tick, _armedFor, _isStopped) = (null, TimeSpan.MinValue, true);
 
     private void OnTimer()
     {

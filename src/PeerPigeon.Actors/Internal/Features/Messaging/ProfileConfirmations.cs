@@ -12,6 +12,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
 
     private readonly List<Wait> _waiting = [];
     private readonly SortedDictionary<PeerIdentity, MemberQueue> _unlisted = [];        // members that only publish have no profile
+    private bool _hasWarnedOfV030, _hasWarnedOfView;
 
     public void Start(ConfirmProfile call)
     {
@@ -61,7 +62,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         bool isOverdue = network.IsDue(waiting.ProgressAt + call.Timeout);
         bool knowsAll = isComplete && (!directory.IsPartial || network.IsDue(startedAt + AnnouncementTime));
         if (unconfirmed.Length == 0 && (call.Members.IsSingle ? selected.Length > 0 : knowsAll))
-            call.Result.TrySetResult(true);
+            Complete(call, selected);
         else if (call.Members.IsSingle && call.Members.Matches(network.Self, network.OwnName, MemberProfile.NoTags))
             call.Result.TrySetResult(true);
         else if (network.IsStranded)
@@ -73,6 +74,27 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
         else if (call.Members.IsSingle && selected.Length == 0 && isComplete && (isOverdue || network.IsDue(directory.GraceUntil(startedAt))))
             call.Fail(directory.Errors.Explain(call.Members, topic: null));
         return call.Result.Task.IsCompleted;
+    }
+
+    private void Complete(ConfirmProfile call, MemberFact[] selected)
+    {
+        if (!call.IsInternal && !_hasWarnedOfV030
+            && Array.FindAll(selected, one => !one.Capabilities.Contains(Capabilities.Messaging2)) is [var old, ..])
+        {
+            _hasWarnedOfV030 = true;
+            MeshLog.SubscriptionsUnconfirmed.To(
+                network.Context.Log, $"{MemberLabel.Of(old.Id, old.Profile?.Name)} runs version 0.3.0, which cannot confirm; upgrade it");
+        }
+
+        if (!call.IsInternal && !_hasWarnedOfView && directory.IsPartial && call.Members.ToSelector(topic: null) == MemberSelector.All)
+        {
+            _hasWarnedOfView = true;
+            MeshLog.SubscriptionsUnconfirmed.To(
+                network.Context.Log,
+                $"only {directory.Facts.Length} of about {directory.Estimate - 1} are listed here; name or tag the publishers, and select them");
+        }
+
+        call.Result.TrySetResult(true);
     }
 
     private static MeshException Unconfirmed(MemberFact[] members, TimeSpan timeout) => new(

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// A message that the application has published. It occupies the <see cref="PublishWindow"/> until the first session sends it, so the fastest
 /// subscriber that is not a monitor paces the publisher. The messaging actor owns it once it is sent there.
 /// </summary>
-internal sealed class Publication(TopicPayload payload, PublishWindow window) : MessagingProtocol.INetworkCall
+internal sealed class Publication(TopicPayload payload, PublishWindow? window) : MessagingProtocol.INetworkCall
 {
     private int _holders;
     private bool _isReleased;
@@ -17,7 +17,8 @@ internal sealed class Publication(TopicPayload payload, PublishWindow window) : 
     public TopicPayload Payload => payload;
 
     /// <summary>The task that the publisher awaits; null if the window had room.</summary>
-    public TaskCompletionSource<bool>? Released { get; } = window.Reserve(payload) ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<bool>? Released { get; } =
+        window?.Reserve(payload) != false ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public bool IsReleased => _isReleased;
 
@@ -40,7 +41,7 @@ internal sealed class Publication(TopicPayload payload, PublishWindow window) : 
     {
         if (Interlocked.Exchange(ref _isReleased, true))
             return;
-        window.Release(payload);
+        window?.Release(payload);
         Released?.TrySetResult(true);
     }
 

@@ -151,7 +151,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
     public void UpdateSelf(MemberProfile profile)
     {
-        Set(network.Self, profile, incarnation: 0, hasMessaging2: true);
+        Set(network.Self, profile, incarnation: 0, hasMessaging2: true).ReadsProofs = true;
         Changed?.Invoke();
     }
 
@@ -193,7 +193,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
             if (fact.Profile is not { } profile || network.Sessions.Transport.Managed?.Roster.IsMember(fact.Id) == false || !present.Add(fact.Id))
                 continue;
             MemberQueue member = Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2));
-            member.IsSuspected = fact.IsSuspected;
+            (member.IsSuspected, member.ReadsProofs) = (fact.IsSuspected, fact.Capabilities.Contains(Capabilities.Binary));
         }
 
         foreach (MemberQueue member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())

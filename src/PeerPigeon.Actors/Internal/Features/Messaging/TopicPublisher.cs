@@ -16,15 +16,18 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
 
     private readonly Queue<Publication> _recent = [];
     private readonly Queue<Publication> _unclaimed = [];        // published before the subscribers were known
-    private readonly OrderedDictionary<(string Group, string Pattern), GroupQueue> _groups = [];
+    private readonly OrderedDictionary<(string Group, string Pattern, bool PassesOn), GroupQueue> _groups = [];
     private long _recentBytes;
     private long _lastOffer;
     private long _undelivered;      // published since all members were last known
 
-    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased);
+    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased) && !_groups.Values.Any(group => group.AwaitsTaker);
 
     /// <summary>Whether it keeps publications that a member which is not known yet may subscribe to.</summary>
     public bool HasUndelivered => _undelivered > 0 && _recent.Count > 0;
+
+    // Most subscribers cannot ask such a peer whether it knows them, so its replay has to outlast a late announcement.
+    private bool IsUnlisted => network.Profile is null && directory.IsPartial;
 
     public void Publish(Publication publication)
     {
@@ -53,6 +56,15 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         Trim(publication.PublishedAt);
     }
 
+    /// <summary>Takes the place of the publisher of a group's message, which has left.</summary>
+    public void PassOn(UnreadMessage message, string pattern)
+    {
+        network.Proofs.Release(message.Origin);
+        directory.LearnSubscribers(message.Payload.Topic);
+        GroupQueue queue = QueueOf(message.Group, pattern, passesOn: true);
+        queue.Add(new(++_lastOffer, queue, new(message.Payload, window: null) { PublishedAt = network.Now }) { Proof = message.Proof });
+    }
+
     /// <summary>Sends the recent publications that match the patterns which a member added after a version of its profile.</summary>
     public void Replay(MemberQueue member, long knownVersion)
     {
@@ -68,7 +80,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     public void Review()
     {
         Trim(network.Now);
-        foreach (((string, string) key, GroupQueue group) in _groups.ToArray())
+        foreach (((string, string, bool) key, GroupQueue group) in _groups.ToArray())
         {
             group.Review();
             if (group.IsSpent)
@@ -137,8 +149,9 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         queue.Add(new(++_lastOffer, queue, publication) { IsReplay = isReplay });
     }
 
-    private GroupQueue QueueOf(string group, string pattern) =>
-        _groups.TryGetValue((group, pattern), out GroupQueue? queue) ? queue : _groups[(group, pattern)] = new(network, directory, group, pattern);
+    private GroupQueue QueueOf(string group, string pattern, bool passesOn = false) =>
+        _groups.TryGetValue((group, pattern, passesOn), out GroupQueue? queue) ? queue
+        : _groups[(group, pattern, passesOn)] = new(network, directory, group, pattern, passesOn);
 
     private void Trim(TimeSpan now)
     {
@@ -161,7 +174,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
         // Until the subscribers are known, the replay is their backlog.
         (long maxBytes, TimeSpan maxAge) = _unclaimed.Count > 0 || !directory.IsComplete || directory.Expected.AreReturning
             ? (network.Context.Settings.BacklogBytes, network.Context.Settings.BacklogAge)
-            : (ReplayBytes, ReplayAge);
+            : (ReplayBytes, IsUnlisted && network.Context.Settings.BacklogAge > ReplayAge ? network.Context.Settings.BacklogAge : ReplayAge);
         while (_recent.TryPeek(out Publication? oldest) && (_recentBytes - oldest.Payload.Cost >= maxBytes || oldest.PublishedAt + maxAge <= now))
             _recentBytes -= _recent.Dequeue().Payload.Cost;
         if (_recent.Count > 0)

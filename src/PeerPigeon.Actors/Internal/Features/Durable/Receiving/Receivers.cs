@@ -13,6 +13,7 @@ internal sealed class Receivers
 
     private readonly QueueContext _context;
     private readonly OrderedDictionary<DeliveryAttempt, (string Topic, TimeSpan Since)> _abandoned = [];
+    private readonly HashSet<string> _reportedStreams = new(Topics.Comparer);
     private EndpointRegistry.Snapshot? _snapshot;
     private TopicIndex<Endpoint> _index = new([]);
     private volatile bool _isUsed;
@@ -54,8 +55,14 @@ internal sealed class Receivers
         if (Registry.Context is not { } messaging)
             return RetryAfter(TimeSpan.FromMilliseconds(100));
         Endpoint[] matching = Array.FindAll(_index.Match(topic), endpoint => !isWork || endpoint.SharesWork);
-        if ((Array.Find(matching, endpoint => endpoint is RequestHandler) ?? matching.FirstOrDefault()) is not { } found)
+        if ((Array.Find(matching, endpoint => endpoint is RequestHandler)
+            ?? Array.Find(matching, endpoint => endpoint is not Subscription { BufferingStage: not null })) is not { } found)
+        {
+            if (matching is [Subscription { BufferingStage: { } stage } stream, ..] && _reportedStreams.Add(stream.Pattern))
+                MeshLog.SourceConfirmsOnDemand.To(_context.Log, topic, stage);
             return null;
+        }
+
         TimeSpan since = (_snapshot!.HandlerRemovedAt > found.StartedAt ? _snapshot.HandlerRemovedAt : found.StartedAt) ?? messaging.Now;
         return found is Subscription && Topics.HasWildcard(found.Pattern) && since + WildcardDelay > messaging.Now
             ? RetryAfter(since + WildcardDelay - messaging.Now)

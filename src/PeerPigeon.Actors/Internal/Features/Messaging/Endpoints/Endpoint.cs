@@ -67,8 +67,8 @@ internal sealed record Delivery(TopicPayload Payload, PeerId From, string? FromN
     /// <summary>For a message of a subscription group: reports to the publisher whether it was taken from the queue, or is handed back.</summary>
     public Action<bool>? Settle { get; init; }
 
-    /// <summary>For a message of a subscription group: whether its publisher has left, so that handing it back would lose it.</summary>
-    public Func<bool>? IsOrphaned { get; init; }
+    /// <summary>Set for a message of a subscription group.</summary>
+    public UnreadMessage? Unread { get; init; }
 
     /// <summary>The sender, as logs name it.</summary>
     public string Sender => MemberLabel.Of(From, FromName);

@@ -20,6 +20,9 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     /// <summary>How far it has got in each publisher's sequence. Subscriptions that receive the same messages share it.</summary>
     public PublisherPositions Positions { get; set; } = new();
 
+    /// <summary>For a stream: a stage whose demand would confirm unprocessed durable messages, so that the stream must not get any.</summary>
+    public string? BufferingStage { get; init; }
+
     public override bool SharesWork => Options.Group is not null;
 
     public override TopicInterest Interest => new(Pattern, Version)
@@ -124,16 +127,19 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
                 : (_readable = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    public override void RefuseWaiting() => HandBack(keepsOrphans: true);
+    public override void RefuseWaiting() => HandBack(keepsOrphan: static _ => true);
 
-    /// <summary>Waits until the reader has taken the messages of its group whose publisher has left.</summary>
+    /// <summary>Passes on the messages whose publisher has left, if another member can take them now.</summary>
+    public void PassOn(Func<UnreadMessage, bool> hasTaker) => HandBack(keepsOrphan: unread => unread.Proof is null || !hasTaker(unread));
+
+    /// <summary>Waits until the messages of its group whose publisher has left have been read or passed on.</summary>
     public override async Task DrainAsync()
     {
         if (!SharesWork || FindOrphan()?.Context is not { } context)
             return;
         for (TimeSpan deadline = context.Now + MaxDrainTime; context.Now < deadline && FindOrphan() is not null;)
             await context.DelayAsync(DrainInterval, CancellationToken.None);
-        HandBack(keepsOrphans: false);
+        HandBack(keepsOrphan: null);
     }
 
     public void Close()
@@ -141,7 +147,7 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
         lock (_gate)
         {
             _isClosed = true;
-            HandBack(keepsOrphans: false);
+            HandBack(keepsOrphan: null);
             _durable.ForEach(delivery => delivery.Completion!.TrySetResult(new(0, ReplyStatus.NoHandler)));
             _durable.Clear();
             WakeReader();
@@ -151,10 +157,10 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
     private Delivery? FindOrphan()
     {
         lock (_gate)
-            return _queue.Select(entry => entry.Delivery).FirstOrDefault(delivery => delivery.IsOrphaned?.Invoke() == true);
+            return _queue.Select(entry => entry.Delivery).FirstOrDefault(delivery => delivery.Unread is { IsOrphaned: true });
     }
 
-    private void HandBack(bool keepsOrphans)
+    private void HandBack(Func<UnreadMessage, bool>? keepsOrphan)
     {
         lock (_gate)
         {
@@ -162,15 +168,19 @@ internal sealed class Subscription(string pattern, ReceiveOptions options) : End
             for (int count = SharesWork ? _queue.Count : 0; count > 0; count--)
             {
                 (Delivery Delivery, long) entry = _queue.Dequeue();
-                if (entry.Delivery.Settle is not { } settle || (keepsOrphans && entry.Delivery.IsOrphaned?.Invoke() == true))
+                UnreadMessage? orphan = entry.Delivery.Unread is { IsOrphaned: true } unread ? unread : null;
+                if (entry.Delivery.Settle is not { } settle || (orphan is not null && keepsOrphan?.Invoke(orphan) == true))
                 {
                     _queue.Enqueue(entry);
                     continue;
                 }
 
                 _bytes -= entry.Delivery.Payload.Cost;
-                settle(false);
-                if (entry.Delivery.IsOrphaned?.Invoke() == true)
+
+                // It is reported as taken, because a publisher that only seemed to have left would otherwise send it a second time.
+                bool isPassedOn = orphan?.TryPassOn(Pattern) == true;
+                settle(isPassedOn);
+                if (!isPassedOn && entry.Delivery.Unread is { IsOrphaned: true })
                     (context, lost) = (entry.Delivery.Context, lost + 1);
             }
 
