@@ -25,7 +25,7 @@ internal static class DocumentFields
     public static StoreOptions StoreOptions(CommandFields fields) => new()
     {
         Space = SpaceOf(fields),
-        IfVersion = fields.OptionalText("ifVersion"),
+        IfVersion = fields.WithoutLookalikeOf("ifVersion").OptionalText("ifVersion"),
         TimeToLive = fields.OptionalNumber("ttl", 1, MaxTtlSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
         AsOf = AsOf(fields),
     };
@@ -59,7 +59,7 @@ internal static class DocumentFields
     {
         Owner = fields.WithoutLookalikeOf("owner").OptionalPeer("owner"),
         Space = SpaceOf(fields),
-        IfVersion = fields.OptionalText("ifVersion"),
+        IfVersion = fields.WithoutLookalikeOf("ifVersion").OptionalText("ifVersion"),
     };
 
     /// <summary><c>prefix</c>, <c>owner</c> (a peer id), <c>space</c>, <c>after</c>, <c>limit</c>.</summary>

@@ -89,12 +89,17 @@ internal static class KeyCommand
 
         if (drops && key.WithoutOld(now).MessageKeyCount == key.MessageKeyCount)
             throw new CliException(ExitCodes.UsageError, "pigeon key rotate: the file has no old message keys, so there is nothing to drop");
+        if (!drops && key.MessageKeyCount >= NetworkKey.MaxMessageKeys)
+        {
+            throw new CliException(
+                ExitCodes.UsageError,
+                $"pigeon key rotate: the file has {key.MessageKeyCount} message keys, which is the limit, and stored data may still need the oldest; "
+                + "run pigeon store reencrypt on every member, and then make room with --drop-old");
+        }
+
         NetworkKey changed = drops ? key.WithoutOld(now) : key.Rotate(from);
         Replace(file, Header + changed.ToText());
         int dropped = key.MessageKeyCount - changed.MessageKeyCount;
-        if (!drops && dropped == 0)
-            env.Error.WriteLine(
-                $"pigeon key rotate: the file has room for {key.MessageKeyCount} message keys, so the oldest was dropped; records and documents that were written with it cannot be read any more");
         env.Out.WriteLine(drops
             ? $"{Counted.Of(dropped, "message key")} dropped; give the file to every member again"
             : from <= now

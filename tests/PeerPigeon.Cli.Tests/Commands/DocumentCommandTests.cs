@@ -68,6 +68,8 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     [InlineData("""{"id":1,"cmd":"storePut","name":"x","value":1,"default":true,"ifVersion":""}""", MeshErrors.BadCommand)]
     [InlineData("""{"id":1,"cmd":"storeWatch","bucket":"photos"}""", MeshErrors.BucketNotKept)]
     [InlineData("""{"id":1,"cmd":"storePrune","dryRun":true}""", MeshErrors.NotConnected)]
+    [InlineData("""{"id":1,"cmd":"storePut","name":"x","value":1,"if_version":"0"}""", MeshErrors.BadCommand)]
+    [InlineData("""{"id":1,"cmd":"storeDelete","name":"x","ifversion":"0"}""", MeshErrors.BadCommand)]
     [InlineData("""{"id":1,"cmd":"storeGet"}""", MeshErrors.BadCommand)]
     [InlineData("""{"id":1,"cmd":"storeGet","name":"x","owner":"me"}""", MeshErrors.BadPeerId)]
     [InlineData("""{"id":1,"cmd":"storeList","limit":0}""", MeshErrors.BadCommand)]
