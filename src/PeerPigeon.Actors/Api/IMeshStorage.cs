@@ -152,6 +152,7 @@ public interface IMeshStorage
     Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Removes an owner's documents from all buckets of this peer, and rejects them from now on. Other members keep their copies.</summary>
+    /// <remarks>It also erases the owner's durable messages that wait here, which may be the last copies if the owner is gone.</remarks>
     /// <returns>The number of documents removed.</returns>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadPeerId"/>: the owner is this peer; <see cref="MeshErrors.StoreFull"/>.</exception>
     Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();

@@ -156,6 +156,65 @@ public sealed class LostSenderTests : DurableSpec
         Assert.Equal([2], handled);
     }
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(3600)]
+    public void Message_to_all_for_a_replaced_machine_is_reported_and_follows_its_name(int lifetime)
+    {
+        Serve(Carrier);
+        Edge.Leave();
+        Restart(Office);
+        Pass(300);
+        EnqueuedMessage sent = Enqueue(1, seconds: lifetime, to: To.All);
+        List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
+        Pass(300);
+        Assert.NotNull(((PeerPigeonMesh)Office.Mesh).View.Queue.Warning);
+        Enqueue(2, options: new() { AcceptChangedId = true });
+
+        Assert.Equal(1, World.Run(() => Office.Mesh.Queue.RetryAllAsync(new() { To = To.Name("edge") })));
+        AwaitReceipt(sent);
+
+        Assert.Equal([1, 2], handled.Order());
+    }
+
+    [Fact]
+    public void Message_for_an_id_does_not_hide_later_ones_for_a_replaced_name()
+    {
+        Edge.Leave();
+        EnqueuedMessage byId = Enqueue(1, to: Edge.Id);
+        Enqueue(2);
+        List<int> handled = Serve(AddWithDisk("edge", mesh => mesh.StatePath = "successor"));
+        Pass(300);
+        Assert.Contains("now has another id", ((PeerPigeonMesh)Office.Mesh).View.Queue.Warning, StringComparison.Ordinal);
+        Enqueue(3, options: new() { AcceptChangedId = true });
+
+        World.Run(() => Office.Mesh.Queue.RetryAllAsync(new() { To = To.Name("edge") }));
+        Pass(5);
+
+        Assert.Equal([2, 3], handled.Order());
+        Assert.Equal(QueueState.Dead, Describe(byId).State);
+    }
+
+    [Fact]
+    public void Blocking_a_lost_sender_logs_each_erased_copy()
+    {
+        Listener log = new();
+        World.System.EventStream.SetLogLevel(Akka.Event.LogLevel.WarningLevel);
+        World.System.EventStream.Subscribe(log, typeof(Akka.Event.Warning));
+        Enqueue(1);
+        AwaitCopies(2);
+        Office.Crash();
+        Restart(Edge);
+        Restart(Carrier);
+        Pass(30);
+
+        World.Run(() => Edge.Mesh.Storage.BlockOwnerAsync(Office.Id));
+        World.Run(() => Carrier.Mesh.Storage.BlockOwnerAsync(Office.Id));
+        Pass(5);
+
+        Assert.Equal(2, log.Messages.Count(line => $"{line}".Contains("its copy here was erased", StringComparison.Ordinal)));
+    }
+
     private EnqueuedMessage[] EnqueueAndCrash()
     {
         EnqueuedMessage[] sent = [.. Enumerable.Range(0, 3).Select(value => Enqueue(value))];

@@ -160,6 +160,10 @@ internal sealed class QueueContext
             MeshLog.TimeLimitIgnored.To(Log, View.LabelOf(member));
     }
 
+    /// <summary>Logs a message of a blocked or discarded sender. If that sender is gone, nothing else reports the loss.</summary>
+    public void WarnOfErasure(ItemKey key) => Warn(
+        key.Id, $"its copy here was erased, because its sender {key.From} {(IsDiscarded(key.From) ? "had its messages discarded" : "is blocked")}");
+
     /// <summary>Logs a failed message. The rate is limited, because a whole backlog can expire at once.</summary>
     public void Warn(DurableId id, string reason)
     {

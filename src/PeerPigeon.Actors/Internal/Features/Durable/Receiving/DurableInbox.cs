@@ -381,11 +381,17 @@ internal sealed class DurableInbox
 
     public void DropFrom(PeerId sender)
     {
+        foreach (IncomingMessage kept in Kept.Of(sender))
+            _context.WarnOfErasure(kept.Key);
         Kept.DeleteAllOf(sender);
         if (!Senders.TryGetValue(sender, out SenderInbox? inbox))
             return;
         while (inbox.Messages.FirstOrDefault() is { } message)
+        {
+            _context.WarnOfErasure(message.Key);
             Remove(message);
+        }
+
         RequestResend(sender);
     }
 

@@ -171,6 +171,10 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     /// <summary>The id that a name is pinned to, if it was last seen with that id.</summary>
     public (PeerId Id, string Key)? FindPinned(string name) => Find(name) is { } known && known.Id == known.Pinned ? (known.Id, known.Key) : null;
 
+    /// <summary>The names with which members were seen, also absent ones. A member that was renamed has several.</summary>
+    public ILookup<PeerId, string> FindNames() =>
+        Addresses.Values.Where(address => address.Name is not null).ToLookup(address => address.Id, address => address.Name!);
+
     public PeerId? FindLastSeen(string name) => Find(name)?.Id;
 
     /// <summary>The public key of a member, for a leaf; empty if it is unknown, or if the name has changed its id.</summary>
@@ -247,8 +251,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     private void Save(string name, Address address)
     {
         if (Find(name) is { } former && former.Id != address.Id && former.Id == former.Pinned)
-            SaveItem(ItemOf(former.Id.ToString()), former with { Tags = null });
-        SaveItem(ItemOf(name), address);
+            SaveItem(ItemOf(former.Id.ToString()), former with { Tags = null, Name = null });
+        SaveItem(ItemOf(name), address with { Name = name == address.Id.ToString() ? null : Labels.NormalizeName(name) });
     }
 
     private void SaveItem(string item, Address address)
@@ -257,7 +261,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             return;
         Addresses[item] = address;
         RawJson value = RawJson.From(new JArray(
-            address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsV030, new JValue(address.Tags)));
+            address.Id.ToString(), address.Key, address.HasState, address.Pinned.ToString(), address.IsV030, new JValue(address.Tags),
+            new JValue(address.Name)));
         try
         {
             EntryHead note = writers.Entries.Make(Label, new(writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
@@ -282,6 +287,7 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
                     PeerId.Parse((string)row[0]!), (string)row[1]!, (bool)row[2]!, PeerId.Parse((string)row[3]!), row.Count < 5 || (bool)row[4])
                 {
                     Tags = row.Count > 5 ? (string?)row[5] : null,
+                    Name = row.Count > 6 ? (string?)row[6] : null,
                 };
             }
         }
@@ -300,5 +306,8 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
     {
         /// <summary>One line for each tag, as <c>key=value</c>; null if the member was not seen under this name or id.</summary>
         public string? Tags { get; init; }
+
+        /// <summary>Null in an entry by id, and in one of an earlier version.</summary>
+        public string? Name { get; init; }
     }
 }

@@ -85,12 +85,16 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
             Table.Delete(fanOut);
             reply(DurableOutbox.NotStored(refusal = error));
         });
+        ILookup<PeerId, string> names = addresses.FindNames();
+        DeliveryTerms terms = content.Terms | (call.To.MemberId is null ? DeliveryTerms.ByName : DeliveryTerms.ById);
         foreach ((PeerId id, string key) in allowed)
         {
+            // An absent member may be a machine that has died, and its part needs the name to reach the successor.
+            string name = context.Members.NameOf(id) ?? (names[id].ToArray() is [var only] ? only : "");
             OutgoingMessage part = new(context.Journal.NewRow(), outbox.NextId(id, call.Lifetime), id, topic)
             {
                 From = context.Self, PublicKey = key, EnqueuedAt = context.Now, MaxAttempts = content.MaxAttempts, Size = QueueQuota.Overhead,
-                Name = context.Members.NameOf(id) ?? "", Parent = fanOut, After = outbox.LastWaiting(id), Terms = content.Terms,
+                Name = name, Parent = fanOut, After = outbox.LastWaiting(id), Terms = terms,
             };
             Table.Add(part);
             context.Journal.Save(part);
@@ -160,8 +164,8 @@ internal sealed class FanOutSender(QueueContext context, AddressBook addresses, 
         context.Journal.AfterCommit(() => reply(Describe(earlier)));
     }
 
-    private (PeerId Id, string Key) AddresseeOf(OutgoingMessage part) =>
-        outbox.Successions.Resolve(context.FindFormer(part.Key.To) is { } former ? To.Name(former.Name) : part.To, acceptsChange: false);
+    private (PeerId Id, string Key) AddresseeOf(OutgoingMessage part) => outbox.Successions.FindAccepted(part)
+        ?? outbox.Successions.Resolve(context.FindFormer(part.Key.To) is { } former ? To.Name(former.Name) : part.To, acceptsChange: false);
 
     private byte[] Seal(FanOut fanOut, MessageContent content) =>
         context.Cipher.Seal(fanOut.Key, context.Mesh.Ports.Key!.PublicKey, content.Encode().Span);

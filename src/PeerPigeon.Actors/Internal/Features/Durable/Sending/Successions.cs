@@ -78,13 +78,13 @@ internal sealed class Successions(QueueContext context, DurableOutbox outbox, Ad
 
     /// <summary>In a network without a roster, the id that the application has accepted for the name of a message's addressee.</summary>
     public (PeerId Id, string Key)? FindAccepted(OutgoingMessage message) =>
-        context.Managed is null && message.Terms.HasFlag(DeliveryTerms.ByName) ? addresses.FindPinned(message.Name) : null;
+        context.Managed is null && message.Name.Length > 0 && message.Terms.HasFlag(DeliveryTerms.ByName) ? addresses.FindPinned(message.Name) : null;
 
     /// <summary>In a network without a roster, the queues whose name was last seen with another id.</summary>
     public IEnumerable<AddresseeQueue> FindStranded() => context.Managed is not null ? [] : Table.Addressees
-        .Where(queue => queue is { Key.MemberId: { } id, Value: { Name.Length: > 0, Waiting.Min: { } first } }
-            && first.Terms.HasFlag(DeliveryTerms.ByName) && addresses.FindLastSeen(queue.Value.Name) is { } seen && seen != id
-            && !context.Members.IsPresent(id))
+        .Where(queue => queue is { Key.MemberId: { } id, Value: { Name.Length: > 0, Waiting.Count: > 0 } }
+            && addresses.FindLastSeen(queue.Value.Name) is { } seen && seen != id
+            && !context.Members.IsPresent(id) && queue.Value.Waiting.Any(message => !message.Terms.HasFlag(DeliveryTerms.ById)))
         .Select(queue => queue.Value);
 
     private static (PeerId Id, string Key) KeyOf(RosterEntry member) => (member.Id, member.Admission.Statement.SubjectKeyText);

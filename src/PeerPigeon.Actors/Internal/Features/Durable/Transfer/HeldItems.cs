@@ -115,7 +115,11 @@ internal sealed class HeldItems
     private void RemoveAll(Func<ItemKey, bool> matches)
     {
         while (_items.Values.Where(item => matches(item.Key)).ToArray() is [_, ..] found)
+        {
+            foreach (Held item in found.Where(item => !item.Key.IsNotice))
+                _context.WarnOfErasure(item.Key);
             Array.ForEach(found, Remove);
+        }
     }
 
     private Held? Find(ItemKey key) => _items.GetValueOrDefault(key) ?? (_tails.GetValueOrDefault(key.Flow) is { } tail

@@ -78,7 +78,7 @@ internal enum DeliveryTerms
     /// <summary>The application has addressed it by id, so it does not follow its addressee's name to another machine.</summary>
     ById = 8,
 
-    /// <summary>The application has addressed it by name. Older messages, and those to several members, have neither flag.</summary>
+    /// <summary>The application has addressed it by name, or to every member of a selection. Older messages have neither flag.</summary>
     ByName = 16,
 }
 
