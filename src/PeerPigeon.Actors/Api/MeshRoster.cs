@@ -257,21 +257,8 @@ public sealed partial class MeshRoster
     /// <summary>Completes when this peer's admission no longer meets a condition.</summary>
     internal async Task WaitWhileAsync(Func<Admission, bool> condition, CancellationToken cancellationToken)
     {
-        ManagedNetwork network = Network;
-        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using CancellationTokenRegistration cancelled = cancellationToken.Register(() => done.TrySetCanceled(cancellationToken));
-        await using CancellationTokenRegistration ended = _view.Ending.Ended.Register(() => done.TrySetException(MeshShutdown.HasEnded()));
-        Action review = () => _ = !condition(network.Admission.State) && done.TrySetResult();
-        network.Watch(review);
-        try
-        {
-            review();
-            await done.Task;
-        }
-        finally
-        {
-            network.Unwatch(review);
-        }
+        if (!await Network.Admission.WaitWhileAsync(condition, _view.Ending.Ended, cancellationToken))
+            throw MeshShutdown.HasEnded();
     }
 
     internal static To Single(To member) =>

@@ -46,6 +46,25 @@ internal sealed class OwnAdmission(ManagedNetwork network)
         ? null
         : new(state == MeshRoster.Admission.Waiting ? MeshErrors.NotConnected : MeshErrors.Forbidden, Reason ?? "try again");
 
+    /// <summary>Waits until the state no longer meets a condition. Returns false if the shutdown came first.</summary>
+    public async Task<bool> WaitWhileAsync(Func<MeshRoster.Admission, bool> condition, CancellationToken shutdown, CancellationToken cancel)
+    {
+        TaskCompletionSource<bool> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CancellationTokenRegistration cancelled = cancel.Register(() => done.TrySetCanceled(cancel));
+        await using CancellationTokenRegistration ended = shutdown.Register(() => done.TrySetResult(false));
+        Action review = () => _ = !condition(State) && done.TrySetResult(true);
+        network.Watch(review);
+        try
+        {
+            review();
+            return await done.Task;
+        }
+        finally
+        {
+            network.Unwatch(review);
+        }
+    }
+
     public void OnAccepted() => Set(() => _isAccepted = true);
 
     public void OnRefused(string reason) => Set(() => _refusal = reason);

@@ -95,7 +95,8 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         using CancellationTokenRegistration ending = storage.OnShutdown(feed.Complete);
         try
         {
-            await storage.RequireKeptAsync(stop);
+            if (!await storage.WaitUntilReadableAsync(stop))
+                yield break;
             Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> read = Follow();
             long switches = storage.Switches;
             while (await feed.WaitAsync(stop))

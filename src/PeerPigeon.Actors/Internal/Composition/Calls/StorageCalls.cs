@@ -167,6 +167,15 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
             throw buckets.NotKept(Scope);
     }
 
+    /// <summary>Waits until a subscription can read. It has no deadline, so it outlasts the absence of the admin who has to admit this peer.</summary>
+    /// <returns>False if the host stops first.</returns>
+    internal async Task<bool> WaitUntilReadableAsync(CancellationToken stop)
+    {
+        await RequireKeptAsync(stop);
+        return view.Managed?.Admission is not { State: MeshRoster.Admission.Waiting } admission
+            || await admission.WaitWhileAsync(state => state == MeshRoster.Admission.Waiting, view.Ending.Answers, stop);
+    }
+
     // A subscription begins at the call, not when enumeration starts, or writes in between would be missed.
     private DocumentFeed AddFeed(string prefix)
     {
@@ -184,7 +193,8 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
         using CancellationTokenRegistration ending = OnShutdown(feed.Complete);
         try
         {
-            await RequireKeptAsync(stop);
+            if (!await WaitUntilReadableAsync(stop))
+                yield break;
             while (await feed.WaitAsync(stop))
             {
                 while (feed.TryTake(out DocumentChange? change))
