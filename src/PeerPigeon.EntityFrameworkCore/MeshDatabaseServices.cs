@@ -22,7 +22,7 @@ public static class MeshDatabaseServices
             // The application may have decorated the default mesh.
             return new MeshOutbox<TContext>(
                 options.MeshName == MeshRegistry.DefaultName ? provider.GetRequiredService<IPeerPigeonMesh>() : mesh,
-                mesh.View.Serializer, options, TimeOf(provider), new(mesh, provider.GetRequiredService<IServiceScopeFactory>()));
+                mesh, options, TimeOf(provider), provider.GetRequiredService<IServiceScopeFactory>());
         });
         return services.AddHostedService<OutboxService<TContext>>();
     }

@@ -37,7 +37,15 @@ public sealed class MeshInbox<TContext>
                 + "read and change it only inside the effect");
         }
 
-        return await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => AttemptAsync(db, message, effect, cancel), cancellationToken);
+        try
+        {
+            return await db.Database.CreateExecutionStrategy().ExecuteAsync(cancel => AttemptAsync(db, message, effect, cancel), cancellationToken);
+        }
+        catch (DbUpdateException error) when (error.GetType() == typeof(DbUpdateException) && error.InnerException is { } cause)
+        {
+            // The sender's operator gets only the message, which would refer to the inner exception.
+            throw new DbUpdateException($"the effect cannot be saved: {cause.Message}", cause, error.Entries);
+        }
     }
 
     private async Task<bool> AttemptAsync<T>(TContext db, TopicMessage<T> message, Func<CancellationToken, Task> effect, CancellationToken cancel)

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
@@ -19,9 +20,12 @@ public sealed class MeshOutbox<TContext>
 
     private readonly MeshSerializer _serializer;
 
-    internal MeshOutbox(
-        IPeerPigeonMesh mesh, MeshSerializer serializer, MeshOutboxOptions options, TimeProvider time, OutboxNetworks<TContext> networks) =>
-        (Mesh, _serializer, Options, Time, Networks) = (mesh, serializer, options, time, networks);
+    internal MeshOutbox(IPeerPigeonMesh mesh, PeerPigeonMesh undecorated, MeshOutboxOptions options, TimeProvider time, IServiceScopeFactory scopes)
+    {
+        (Mesh, _serializer, Options, Time) = (mesh, undecorated.View.Serializer, options, time);
+        Networks = new(undecorated, scopes);
+        Monitor = new(undecorated, Networks);
+    }
 
     internal IPeerPigeonMesh Mesh { get; }
 
@@ -30,6 +34,8 @@ public sealed class MeshOutbox<TContext>
     internal TimeProvider Time { get; }
 
     internal OutboxNetworks<TContext> Networks { get; }
+
+    internal OutboxMonitor<TContext> Monitor { get; }
 
     /// <summary>Holds an item while the relay may have new work.</summary>
     internal Channel<bool> Signal { get; } =

@@ -13,6 +13,7 @@ internal sealed class OutboxService<TContext>(MeshOutbox<TContext> outbox, IServ
 {
     private OutboxLease? _lease;
     private OutboxRelay? _relay;
+    private long _checkedAt = outbox.Time.GetTimestamp();
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -26,13 +27,18 @@ internal sealed class OutboxService<TContext>(MeshOutbox<TContext> outbox, IServ
         {
             try
             {
-                if (!await StepAsync(stoppingToken))
+                bool hasMore = await StepAsync(stoppingToken);
+                outbox.Monitor.OnSucceeded();
+                await CheckIfDueAsync(stoppingToken);
+                if (!hasMore)
                     await WaitForWorkAsync(stoppingToken);
             }
             catch (Exception error)
             {
-                if (!stoppingToken.IsCancellationRequested)
-                    logger.OutboxFailed(error, outbox.Options.RetryDelay);
+                if (stoppingToken.IsCancellationRequested)
+                    break;
+                outbox.Monitor.OnFailed(error);
+                logger.OutboxFailed(error, outbox.Options.RetryDelay);
                 await Task.Delay(outbox.Options.RetryDelay, outbox.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -65,6 +71,16 @@ internal sealed class OutboxService<TContext>(MeshOutbox<TContext> outbox, IServ
             return false;
         _relay ??= new(outbox.Mesh, home, outbox.Options, outbox.Time, logger, outbox.Wake);
         return await _relay.StepAsync(table, stop);
+    }
+
+    // The application may have no health check, or nobody may call it.
+    private async Task CheckIfDueAsync(CancellationToken stop)
+    {
+        if (outbox.Time.GetElapsedTime(_checkedAt) < outbox.Options.RetryDelay)
+            return;
+        await using AsyncServiceScope scope = scopes.CreateAsyncScope();
+        await outbox.Monitor.CheckAsync(scope.ServiceProvider.GetRequiredService<TContext>(), stop);
+        _checkedAt = outbox.Time.GetTimestamp();
     }
 
     private async Task WaitForWorkAsync(CancellationToken stop)

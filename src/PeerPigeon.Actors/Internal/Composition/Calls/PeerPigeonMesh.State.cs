@@ -20,6 +20,15 @@ public sealed partial class PeerPigeonMesh
     /// <inheritdoc />
     public IReadOnlyList<MeshStatus.Problem> GetProblems() => _view.Problems?.Read() ?? [];
 
+    /// <summary>Replaces the problems of an application's outbox among those of this peer.</summary>
+    internal void ReportOutbox(Type database, string[] problems)
+    {
+        bool hadProblems = _view.Queue.OutboxProblems.GetValueOrDefault(database) is [_, ..];
+        _view.Queue.OutboxProblems[database] = problems;
+        if (hadProblems != problems.Length > 0)
+            _view.Endpoints.Context?.Mesh.Monitor?.Tell(new MonitorProtocol.Review(), Akka.Actor.ActorRefs.NoSender);
+    }
+
     /// <inheritdoc />
     public IReadOnlyList<MeshMembers.Entry> GetMemberTable() => _view.MemberTable?.Read() ?? [];
 

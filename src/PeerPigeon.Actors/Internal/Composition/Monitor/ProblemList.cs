@@ -44,7 +44,7 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IScheduler sc
             yield return ProblemCodes.From(disk.EndsWith(HeapGuard.Remedy, StringComparison.Ordinal) ? Problem.Memory : Problem.Disk, disk);
         if (view.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
             yield return ProblemCodes.Describe(Problem.DamagedState) with { Detail = loss };
-        foreach (string warning in view.Queue.Warnings)
+        foreach (string warning in view.Queue.Warnings.Concat(view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value)))
             yield return ProblemCodes.From(Problem.Messages, warning);
     }
 

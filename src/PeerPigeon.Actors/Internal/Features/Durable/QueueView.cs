@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 
 namespace PeerPigeon.Actors;
@@ -21,6 +22,9 @@ internal sealed class QueueView
     /// Raised on the storage actor when an own message has a new outcome: its id, and the error that waiting for its receipt gives, if any.
     /// </summary>
     public event Action<string, MeshException?>? Finished;
+
+    /// <summary>The problems of messages that are still in an application's outbox, by the type of its database.</summary>
+    public ConcurrentDictionary<Type, string[]> OutboxProblems { get; } = new();
 
     /// <summary>All <see cref="Warnings"/>; null if there is none.</summary>
     public string? Warning => Warnings is [_, ..] all ? string.Join(". ", all) : null;
