@@ -198,9 +198,7 @@ public sealed class LostSenderTests : DurableSpec
     [Fact]
     public void Blocking_a_lost_sender_logs_each_erased_copy()
     {
-        Listener log = new();
-        World.System.EventStream.SetLogLevel(Akka.Event.LogLevel.WarningLevel);
-        World.System.EventStream.Subscribe(log, typeof(Akka.Event.Warning));
+        Listener log = ListenForWarnings();
         Enqueue(1);
         AwaitCopies(2);
         Office.Crash();
@@ -213,6 +211,27 @@ public sealed class LostSenderTests : DurableSpec
         Pass(5);
 
         Assert.Equal(2, log.Messages.Count(line => $"{line}".Contains("its copy here was erased", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Custodian_logs_the_expiry_of_a_message_whose_sender_is_away()
+    {
+        Listener log = ListenForWarnings();
+        Edge.Leave();
+        Enqueue(1, seconds: 600);
+        AwaitCopies(1);
+        Office.Crash();
+        Pass(1200);
+
+        Assert.Single(log.Messages, line => $"{line}".Contains("its copy here has expired", StringComparison.Ordinal));
+    }
+
+    private Listener ListenForWarnings()
+    {
+        Listener log = new();
+        World.System.EventStream.SetLogLevel(Akka.Event.LogLevel.WarningLevel);
+        World.System.EventStream.Subscribe(log, typeof(Akka.Event.Warning));
+        return log;
     }
 
     private EnqueuedMessage[] EnqueueAndCrash()
