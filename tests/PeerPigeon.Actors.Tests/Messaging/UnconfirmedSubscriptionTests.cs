@@ -5,7 +5,8 @@ using PeerPigeon.TestKit;
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Members that <c>WaitUntilKnownAsync</c> cannot ask. The small views stand for a large network.</summary>
-public sealed class UnconfirmedSubscriptionTests() : MessagingSpec("akka.loglevel = WARNING\npeerpigeon.members { ring = 4, sample = 1 }")
+public abstract class UnconfirmedSubscriptionTests(ulong seed)
+    : MessagingSpec("akka.loglevel = WARNING\npeerpigeon.members { ring = 4, sample = 1 }", seed)
 {
     [Fact, Trait("Category", "Long")]
     public void Unlisted_publisher_that_learns_of_a_subscription_late_still_replays()
@@ -47,4 +48,9 @@ public sealed class UnconfirmedSubscriptionTests() : MessagingSpec("akka.logleve
 
         Assert.Single(log.Messages, line => $"{line}".Contains("cannot confirm", StringComparison.Ordinal));
     }
+
+    public sealed class UsualEstimate() : UnconfirmedSubscriptionTests(seed: 52);
+
+    /// <summary>The subscriber estimates no more members than it lists.</summary>
+    public sealed class LowEstimate() : UnconfirmedSubscriptionTests(seed: 59);
 }

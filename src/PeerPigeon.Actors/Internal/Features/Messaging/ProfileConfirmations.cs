@@ -91,7 +91,7 @@ internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirect
             _hasWarnedOfView = true;
             MeshLog.SubscriptionsUnconfirmed.To(
                 network.Context.Log,
-                $"only {directory.Facts.Length} of about {directory.Estimate - 1} are listed here; name or tag the publishers, and select them");
+                $"only {directory.Facts.Length} members are listed here; name or tag the publishers, and select them");
         }
 
         call.Result.TrySetResult(true);

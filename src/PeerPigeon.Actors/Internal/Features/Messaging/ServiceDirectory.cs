@@ -60,7 +60,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
     public bool IsComplete => _state == DirectoryState.Complete;
 
-    /// <summary>Whether the network has members without a profile that are not among the <see cref="Facts"/>.</summary>
+    /// <summary>Whether the network may have members without a profile that are not among the <see cref="Facts"/>.</summary>
     public bool IsPartial { get; private set; }
 
     public bool IsLeaf => network.Context.Mesh.Settings.NodeType == NodeType.Leaf;
@@ -178,7 +178,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
     public void Update(MembersProtocol.MembersChanged changed)
     {
         (_facts, _state, _coverage) = (changed.Members, changed.Directory, changed.Coverage);
-        (Estimate, IsPartial) = (changed.Estimate, changed.Estimate > _facts.Length + 1);
+        (Estimate, IsPartial) = (changed.Estimate, changed.IsPartial || changed.Estimate > _facts.Length + 1);
         Expected.OnMembers(_facts);
         ApplyFacts();
     }
