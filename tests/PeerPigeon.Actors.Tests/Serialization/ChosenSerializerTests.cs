@@ -101,7 +101,7 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         List<string> warnings = [];
         World.System.EventStream.Subscribe(World.System.ActorOf(Props.Create(() => new Listener(warnings))), typeof(Warning));
 
-        foreach (object value in (object[])[new Till(), new Till(), new Price(2), Sample])
+        foreach (object value in (object[])[new Till().Add(1), new Till().Add(2), new Price(2), Sample])
             World.Run(() => Sender.Mesh.Storage.StoreAsync("value", value));
 
         string warning = Assert.Single(warnings, one => one.Contains("private field", StringComparison.Ordinal));
@@ -121,27 +121,25 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
             Payloads.Deserialize<Deliberate>(Payloads.Serialize(new Deliberate("a", "b", "c"), serializer), serializer));
     }
 
-    [Theory, InlineData("newtonsoft"), InlineData("web")]
-    public void Sender_refuses_a_computed_property_only_if_it_would_change(string name)
-    {
-        MeshSerializer serializer = MeshSerializer.Of(Named(name));
-        Tally<int> tally = new DerivedTally();
-        tally.Add(1);
-
-        Assert.All(
-            (object[])[new Till().Add(1250), new[] { new Box(new Till().Add(1)) }, tally],
-            value => Assert.Contains(
-                "Total would arrive changed", Fails(MeshErrors.BadContent, () => Payloads.Serialize(value, serializer)).Message,
-                StringComparison.Ordinal));
-        Assert.All(
-            (object[])[new Till(), new Price(2.50m), new DerivedTally(), new Parcel { Kilos = 2, Code = "x" }.Touch()],
-            value => Payloads.Serialize(value, serializer));
-        Assert.Equal("stored", Payloads.Deserialize<Till>("""{"Name":"stored","Total":12.5}"""u8.ToArray(), serializer).Name);
-    }
-
     [Fact]
     public void Value_that_would_be_written_without_its_data_is_refused() =>
         Fails(MeshErrors.BadContent, () => Payloads.Serialize(new Opaque("text"), PayloadSerializer.NewtonsoftJson));
+
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Reading_a_value_does_not_change_a_static_list_that_it_returns(string name) =>
+        Assert.Equal([7, 19], Payloads.Deserialize<Tax>("""{"Rates":[5,16]}"""u8.ToArray(), Named(name)).Rates);
+
+    private interface IRated
+    {
+        IReadOnlyList<int> Rates { get; }
+    }
+
+    private sealed class Tax : IRated
+    {
+        private static readonly List<int> All = [7, 19];
+
+        public IReadOnlyList<int> Rates => All;
+    }
 
     private sealed record Account(string User, [property: Stj.JsonIgnore] string? Password, [property: JsonIgnore] string? Pin);
 
@@ -168,48 +166,6 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         public Till Add(long cents)
         {
             _cents += cents;
-            return this;
-        }
-    }
-
-    private class Tally<T>
-    {
-        private readonly List<T> _items = [];
-
-        public string Name { get; set; } = "";
-
-        public int Total => Count();
-
-        public void Add(T item) => _items.Add(item);
-
-        private int Count() => _items.Count;
-    }
-
-    private sealed class DerivedTally : Tally<int>;
-
-    /// <summary>Its computed properties are restored, differ with each read, or depend on data that is left out on purpose.</summary>
-    private sealed class Parcel
-    {
-        [JsonIgnore, Stj.JsonIgnore]
-        private int _changes;
-        private int _grams;
-
-        public int Kilos { get => _grams / 1000; set => _grams = value * 1000; }
-
-        [JsonIgnore, Stj.JsonIgnore]
-        public string? Code { get; set; }
-
-        public int Fee => _grams / 500;
-
-        public string Stamp => $"{_grams} {Guid.NewGuid()}";
-
-        public bool HasCode => Code is not null;
-
-        public bool IsDirty => _changes > 0;
-
-        public Parcel Touch()
-        {
-            _changes++;
             return this;
         }
     }

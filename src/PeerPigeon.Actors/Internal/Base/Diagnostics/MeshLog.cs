@@ -364,7 +364,7 @@ public static class MeshLog
         "{Serializer} does not write {Type} as JSON, so direct messages, records and documents use Newtonsoft.Json and its attributes for it");
 
     /// <summary>A property is computed from a private field that is not sent; logged once for each type.</summary>
-    /// <remarks>A value that is shown to change is refused. If the receiver does not need the field, mark it with JsonIgnore.</remarks>
+    /// <remarks>The value is sent all the same. If the receiver does not need it, mark it with JsonIgnore.</remarks>
     public static readonly LogLine FieldNotSent = new(
         new(1742, nameof(FieldNotSent)), LogLevel.WarningLevel,
         "Type {Type} computes {Property} from the private field {Field}, which is not sent, so the receiver can get another value; add a setter");

@@ -4,7 +4,7 @@ using System.Reflection;
 namespace PeerPigeon.Actors;
 
 /// <summary>Finds properties that are computed from a private field which the receiver cannot restore.</summary>
-/// <remarks><see cref="Find"/> reads the code of accessors, which is good for a warning. A refusal needs <see cref="ComputedValues"/>.</remarks>
+/// <remarks>It reads the code of accessors without following their calls, so its result is good for a warning, but not for a refusal.</remarks>
 internal static class HiddenFields
 {
     private const byte LoadField = 0x7B, LoadFieldAddress = 0x7C, StoreField = 0x7D;
@@ -37,19 +37,10 @@ internal static class HiddenFields
         return null;
     }
 
-    /// <summary>The private fields of a type and its base types that no public property returns, and about which no attribute decides.</summary>
-    public static IEnumerable<FieldInfo> All(Type? type) => type is null || MemberSetters.IsFramework(type) ? []
-        : type.GetFields(BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.DeclaredOnly)
-            .Except(type.GetProperties(MemberSetters.Instance | BindingFlags.DeclaredOnly)
-                .Where(one => one.GetMethod?.IsPublic == true || IsAnnotated(one))
-                .Select(one => MemberSetters.FieldOf(one, isCollection: true)).OfType<FieldInfo>())
-            .Where(field => !IsAnnotated(field) && !field.FieldType.IsAssignableTo(typeof(Delegate)))
-            .Concat(All(type.BaseType));
-
     private static bool IsAnnotated(MemberInfo member) => member.CustomAttributes.Any(data => data.AttributeType.Name switch
     {
         "JsonIgnoreAttribute" or "JsonConverterAttribute" or "JsonObjectAttribute" or "DataContractAttribute" => true,
-        "JsonPropertyAttribute" or "JsonIncludeAttribute" or "NonSerializedAttribute" => member is FieldInfo,
+        "JsonPropertyAttribute" or "JsonIncludeAttribute" => member is FieldInfo,
         _ => false,
     });
 

@@ -30,6 +30,8 @@ internal static class MemberSetters
             return field?.FieldType == TypeOf(member) ? field.SetValue : null;
         if (field is null && IsFramework(member.DeclaringType!) && CollectionTypes.ArgumentOf(TypeOf(member), typeof(ICollection<>)) is null)
             return null;
+        if (field is null && ReturnsStaticMember((PropertyInfo)member))
+            return static (_, _) => { };      // the whole process shares that collection
         if (field is null)
             return (target, items) => CollectionTypes.TryRefill(get(target), items);
         return (target, items) =>
@@ -49,7 +51,7 @@ internal static class MemberSetters
     public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;
 
     // Lines => _lines.AsReadOnly() is found by its name, as Entity Framework finds it.
-    public static FieldInfo? FieldOf(MemberInfo member, bool isCollection) =>
+    private static FieldInfo? FieldOf(MemberInfo member, bool isCollection) =>
         member is not PropertyInfo property ? (FieldInfo)member
         : IsFramework(property.DeclaringType!) ? null
         : ReturnedField(property) ?? (!isCollection ? null : property.DeclaringType!.GetFields(Instance).FirstOrDefault(field =>
@@ -66,6 +68,10 @@ internal static class MemberSetters
             ? property.Module.ResolveField(BinaryPrimitives.ReadInt32LittleEndian(code[2..]), property.DeclaringType!.GenericTypeArguments, null)
             : null;
     }
+
+    // The getter's code is "ldsfld, ret" or "call, ret".
+    private static bool ReturnsStaticMember(PropertyInfo property) => property.GetMethod?.GetMethodBody()?.GetILAsByteArray()
+        is [0x7E or 0x28, _, _, _, _, 0x2A] or [0x00, 0x7E or 0x28, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A];
 
     private static object Convert(object items, Type type)
     {

@@ -95,10 +95,6 @@ internal sealed class PayloadContracts : DefaultContractResolver
             contract.OnSerializingCallbacks.Add((_, _) => throw new JsonSerializationException(LossyValues.HiddenState(type)));
         if (ForeignAttributes.HasAny(type, JsonLibrary.Newtonsoft))
             contract.OnSerializingCallbacks.Add(static (value, _) => MeshSerializer.Current?.Inspect(value.GetType()));
-        IEnumerable<MemberInfo> written = contract.Properties.Where(one => one is { Ignored: false, Readable: true, ShouldSerialize: null })
-            .Select(one => ((Accessor)one.ValueProvider!).Member);
-        if (ComputedValues.For(type, written) is { } computed)
-            contract.OnSerializedCallbacks.Add((value, _) => computed.Check(value));
     }
 
     private void Restore(JsonProperty property, Accessor accessor, bool isPlain)

@@ -82,10 +82,6 @@ internal sealed class SystemTextPayloadSerializer : PayloadSerializer
 
         if (ForeignAttributes.HasAny(type, Library))
             contract.OnSerializing += _ => MeshSerializer.Current?.Inspect(type);
-        IEnumerable<MemberInfo> written = contract.Properties.Where(one => one.Get is not null).Select(one => one.AttributeProvider)
-            .OfType<MemberInfo>().Where(member => !ForeignAttributes.IsOmitted(member, Library));
-        if (!_given.IgnoreReadOnlyProperties && ComputedValues.For(type, written) is { } computed)
-            contract.OnSerialized += computed.Check;
     }
 
     // The application's own choices stay: a setter would make an ignored read-only member visible, for example.
