@@ -221,7 +221,8 @@ public sealed class LostSenderTests : DurableSpec
         Enqueue(1, seconds: 600);
         AwaitCopies(1);
         Office.Crash();
-        Pass(1200);
+        Restart(Carrier);      // an actor reads the log level when it starts
+        Pass(7200);
 
         Assert.Single(log.Messages, line => $"{line}".Contains("its copy here has expired", StringComparison.Ordinal));
     }

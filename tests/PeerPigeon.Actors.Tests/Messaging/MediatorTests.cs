@@ -285,6 +285,19 @@ public sealed class MediatorTests : MessagingSpec
     }
 
     [Fact]
+    public void Stream_whose_stages_cannot_be_judged_gets_durable_messages_with_a_warning()
+    {
+        Listener log = new();
+        World.System.EventStream.Subscribe(log, typeof(Warning));
+        var backoff = RestartSettings.Create(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), randomFactor: 0);
+        var source = _edge.PubSub.Source<int>("n");
+        _ = RestartSource.WithBackoff(() => source, backoff).RunForeach(_ => { }, World.System);
+
+        Assert.Equal([QueueState.Handled, QueueState.Handled], EnqueueTwo());
+        Assert.Single(log.Messages, line => $"{line}".Contains("stage RestartSource ", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Stream_that_buffers_gets_durable_messages_if_it_asks_for_them()
     {
         _ = _edge.PubSub.Source<int>("n", new() { AcceptDurable = true }).Grouped(10).RunForeach(_ => { }, World.System);

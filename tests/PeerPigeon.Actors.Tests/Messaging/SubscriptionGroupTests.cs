@@ -226,6 +226,32 @@ public sealed class SubscriptionGroupTests : MessagingSpec
         Assert.Equal("north", Assert.Single(second).Headers["Tenant"]);
     }
 
+    [Theory, InlineData("disconnect"), InlineData("outage")]
+    public void Unread_messages_are_passed_on_at_a_disconnect_and_through_a_short_outage_of_their_taker(string trouble)
+    {
+        List<TopicMessage<int>> first = Subscribe<int>(_first, "jobs", Workers, secondsEach: 1000);
+        Pass(5);
+        Publish(_publisher, "jobs", Enumerable.Range(0, 100));
+        _publisher.Leave();
+        List<TopicMessage<int>> second = Subscribe<int>(_second, "jobs", Workers);
+        Pass(15);
+
+        if (trouble == "disconnect")
+            World.Run(() => _first.Mesh.DisconnectAsync());
+        else
+            _ = World.Begin(CutOffAsync);
+        _first.Leave();
+        Pass(30);
+
+        AssertEachOnce(100, first, second);
+
+        async Task CutOffAsync()
+        {
+            using (World.Disconnect(_second))
+                await Delay(4);
+        }
+    }
+
     [Fact]
     public void Proof_is_accepted_once_and_only_for_its_own_message()
     {

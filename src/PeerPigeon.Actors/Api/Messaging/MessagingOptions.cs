@@ -131,7 +131,7 @@ public sealed record ReceiveOptions
     /// Whether durable messages are delivered here. The default is true, but a subscription with <see cref="IsMonitor"/> set never gets them, and
     /// one with a wildcard leaves them to handlers during its first 30 seconds.
     /// </summary>
-    /// <remarks>A <see cref="MeshPubSub.Source{T}"/> whose stream may buffer gets them only if this is set explicitly.</remarks>
+    /// <remarks>A <see cref="MeshPubSub.Source{T}"/> whose stream has a buffer gets them only if this is set explicitly.</remarks>
     public bool AcceptDurable { get; init => (field, IsDurableChosen) = (value, true); } = true;
 
     /// <summary>As <see cref="CallOptions.MaxAttempts"/>, for the durable messages that are delivered here. The lower limit applies.</summary>

@@ -40,7 +40,7 @@ public sealed partial class MeshPubSub
     /// Emits the messages of a topic on demand. Each materialization is a subscription, which skips ahead if the stream falls too far behind.
     /// </summary>
     /// <remarks>
-    /// Demand for the next element confirms a durable message, so a stream that may buffer, as with <c>Async</c>, <c>Grouped</c> or a
+    /// Demand for the next element confirms a durable message, so a stream with a buffer, such as <c>Async</c>, <c>Grouped</c> or a
     /// parallel <c>SelectAsync</c>, gets none unless <see cref="ReceiveOptions.AcceptDurable"/> is set explicitly.
     /// </remarks>
     public Source<TopicMessage<T>, NotUsed> Source<T>(string topic, ReceiveOptions? options = null) =>

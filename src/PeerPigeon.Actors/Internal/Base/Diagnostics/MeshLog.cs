@@ -330,11 +330,12 @@ public static class MeshLog
         new(1718, nameof(AddresseesUncertain)), LogLevel.WarningLevel,
         "Durable message {MessageId} goes only to the members that this peer knows, and there may be others: {Reason}");
 
-    /// <summary>Durable messages wait, because their only receiver is a stream that may buffer; logged once for each pattern.</summary>
+    /// <summary>The receiver of durable messages is a stream that has a buffer, or may have one; logged once.</summary>
     /// <remarks>Receive them with a handler, or remove the stage. To accept the risk, set <c>AcceptDurable</c> for the source.</remarks>
     public static readonly LogLine SourceConfirmsOnDemand = new(
         new(1719, nameof(SourceConfirmsOnDemand)), LogLevel.WarningLevel,
-        "Durable messages of '{Topic}' wait, because the stream's stage {Stage} could confirm them before they are processed; use a handler, or set ReceiveOptions.AcceptDurable = true to accept that");
+        "The stream's stage {Stage} would confirm unprocessed durable messages of '{Topic}', {Detail}; use a handler, or set "
+        + "ReceiveOptions.AcceptDurable = true to accept that");
 
     /// <summary>A command to the mediator failed.</summary>
     /// <remarks>Fix the reported cause, and send the command again.</remarks>

@@ -171,7 +171,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
         _clock.Once("flush", FlushTimeout, () =>
         {
             long now = Progress();
-            bool mayDeliver = _networks.Exists(network => network.AwaitsMembers || (hasAwaited && !network.AreQueuesFlushed));
+            bool mayDeliver = _networks.Exists(network => network.AwaitsMembers || network.IsPassingOn || (hasAwaited && !network.AreQueuesFlushed));
             bool hasProgressed = (now != progress || _networks.Exists(network => network.HasLingeringStreams))
                 && _flushes.TrueForAll(flush => flush.ExtendsOnProgress);
             if (_flushes.Count > 0 && round < MaxFlushRounds && (mayDeliver || hasProgressed))

@@ -53,6 +53,9 @@ internal sealed class NetworkMessaging
         && (_directory.Expected.AreReturning
             || (_directory.IsPending && (!_view.Overlay.IsHubLost || _view.Overlay.ExpectsLanPeers || _network.Links.Count > 0)));
 
+    /// <inheritdoc cref="GroupQueue.IsPassingOn" />
+    public bool IsPassingOn => _publisher.IsPassingOn;
+
     public bool AreQueuesFlushed => _directory.Members.All(member => member.IsFlushed) && Queues.IsFlushed && Sessions.IsFlushed
         && !(LosesDocuments && !_directory.Facts.IsEmpty);
 
@@ -140,6 +143,7 @@ internal sealed class NetworkMessaging
     {
         _network.IsLeaving = true;
         _endpoints.OnLeaving();
+        _endpoints.ReviewOrphans();
         _publisher.Review();
         foreach (MemberQueue member in _directory.Members)
             member.SendProofs();

@@ -8,31 +8,37 @@ namespace PeerPigeon.Actors;
 /// <remarks>A buffer's demand looks like any other, so this reads the graph. Many stages are internal, and are identified by name.</remarks>
 internal static class StreamBuffers
 {
-    /// <summary>The name of the first stage behind a source that may hold an element while it demands the next; null if there is none.</summary>
-    public static string? Find(GraphInterpreter stream, GraphStageLogic source)
+    /// <summary>Names the first stage behind a source that holds elements while it demands more, or else the first that cannot be judged.</summary>
+    public static (string? Buffer, string? Unknown) Find(GraphInterpreter stream, GraphStageLogic source)
     {
         GraphAssembly graph = stream.Assembly;
+        HashSet<int> visited = [];      // a graph can have cycles
+        string? unknown = null;
         var hasAwaited = false;
-        for (int owner = Array.IndexOf(stream.Logics, source); Array.IndexOf(graph.OutletOwners, owner) is >= 0 and var connection;)
+        int owner = Array.IndexOf(stream.Logics, source);
+        while (visited.Add(owner) && Array.IndexOf(graph.OutletOwners, owner) is >= 0 and var connection)
         {
             owner = graph.InletOwners[connection];
             if (owner == GraphInterpreter.Boundary)
-                return "Async";
+                return ("Async", null);
             object stage = graph.Stages[owner];
-            string name = stage.GetType().Name.Split('`')[0];
+            string name = stage.GetType().Assembly == typeof(GraphAssembly).Assembly ? stage.GetType().Name.Split('`')[0] : $"{stage.GetType()}";
 
             // SelectAsync demands the next element as soon as it has emitted its result, so no later stage may take time.
-            bool awaits = name is "SelectAsync" or "SelectAsyncUnordered" && ParallelismOf(stage) == 1;
-            if (stage.GetType().Assembly != typeof(GraphAssembly).Assembly
-                || !(IsSynchronous(name) || (!hasAwaited && (awaits || name == "Throttle"))))
-                return name;
+            bool awaits = name is "SelectAsync" or "SelectAsyncUnordered", takesTime = awaits || name == "Throttle";
+            if (IsBuffer(name) || (awaits && ParallelismOf(stage) > 1) || (takesTime && hasAwaited))
+                return (name, null);
+            if (!takesTime && !IsSynchronous(name))
+                unknown ??= name == "SubSink" ? "RestartSource (or another nested stream)" : name;
             hasAwaited |= awaits;
         }
 
-        return null;
+        return (null, unknown);
     }
 
-    private static bool IsSynchronous(string stage) => stage is "Select" or "Where" or "Collect" or "StatefulSelectMany" or "Scan" or "Aggregate"
+    private static bool IsBuffer(string stage) => stage is "Buffer" or "Grouped" or "GroupedWeightedWithin" or "Batch" or "Sliding" or "Delay";
+
+    private static bool IsSynchronous(string stage) => stage is "Select" or "Where" or "Collect" or "StatefulSelectMany" or "Scan" or "Idle"
         or "Take" or "TakeWhile" or "TakeWithin" or "Skip" or "SkipWhile" or "Log" or "Recover" or "SelectError" or "Identity" or "TerminationWatcher"
         or "UniqueKillSwitchStage" or "SharedKillSwitchFlow" or "CancellableKillSwitchStage" or "IgnoreSink" or "OnCompleted"
         or "FirstOrDefault" or "FirstOrDefaultStage";

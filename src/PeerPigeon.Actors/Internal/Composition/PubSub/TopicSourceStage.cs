@@ -18,6 +18,7 @@ internal sealed class TopicSourceStage<T>(SubscriptionReader<T> messages) : Grap
         private readonly Action<TopicMessage<T>?> _onRead;
         private readonly Action _confirm;
         private IAsyncEnumerator<TopicMessage<T>>? _reader;
+        private string? _unknownStage;      // until it has been logged
         private bool _isDurable;
 
         public Logic(SourceShape<TopicMessage<T>> shape, SubscriptionReader<T> messages) : base(shape)
@@ -26,6 +27,12 @@ internal sealed class TopicSourceStage<T>(SubscriptionReader<T> messages) : Grap
             _onRead = GetAsyncCallback<TopicMessage<T>?>(message =>
             {
                 _isDurable = message?.MessageId is not null;
+                if (_unknownStage is not null && message?.Handle.Delivery is { } durable)
+                {
+                    MeshLog.SourceConfirmsOnDemand.To(durable.Context.Log, _unknownStage, message.Topic, "if it holds elements");
+                    _unknownStage = null;
+                }
+
                 if (message is null)
                     CompleteStage();
                 else
@@ -49,8 +56,13 @@ internal sealed class TopicSourceStage<T>(SubscriptionReader<T> messages) : Grap
         // Disposal also ends a pending read.
         public override void PostStop() => _ = _reader?.DisposeAsync().AsTask();
 
-        private IAsyncEnumerator<TopicMessage<T>> Subscribe() =>
-            _reader ??= _messages.OpenForStream(StreamBuffers.Find(GraphInterpreter.Current, this));
+        private IAsyncEnumerator<TopicMessage<T>> Subscribe()
+        {
+            if (_reader is not null)
+                return _reader;
+            (string? buffer, _unknownStage) = _messages.IsDurableChosen ? default : StreamBuffers.Find(GraphInterpreter.Current, this);
+            return _reader = _messages.OpenForStream(buffer);
+        }
 
         // Demand can overtake the later stages, and their failure. The next read confirms the message, so it waits until the stream is at rest.
         private void Confirm()

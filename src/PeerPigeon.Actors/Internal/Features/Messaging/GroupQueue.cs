@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>Messages that this peer passes on for a publisher that has left have queues of their own, outside its journal.</remarks>
 internal sealed class GroupQueue(NetworkContext network, ServiceDirectory directory, string group, string pattern, bool passesOn)
 {
-    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(7);
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(7), PassOnTime = TimeSpan.FromSeconds(20);
 
     private readonly LinkedList<GroupOffer> _waiting = [];
     private readonly Queue<GroupOffer> _parked = [];        // refused by the members that have room, so they must not block the others
@@ -29,6 +29,9 @@ internal sealed class GroupQueue(NetworkContext network, ServiceDirectory direct
     /// <summary>Whether messages to pass on wait while this peer is still learning the members of the group.</summary>
     public bool AwaitsTaker =>
         passesOn && _waiting.First is { } first && directory.LearnSubscribers(first.Value.Publication.Payload.Topic) == DirectoryState.Pending;
+
+    /// <summary>Whether the only copies of messages are on their way, so that a stop should outlast a short outage of their taker.</summary>
+    public bool IsPassingOn => passesOn && !IsEmpty && network.Now < _progressAt + PassOnTime;
 
     private bool IsEmpty => _waiting.Count + _parked.Count + _outstanding == 0;
 

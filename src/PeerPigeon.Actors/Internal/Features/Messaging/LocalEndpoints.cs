@@ -65,10 +65,10 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
             server.ReviewPublisher();
     }
 
-    /// <summary>While the host stops, gives the messages of publishers that have left to the other members of their groups.</summary>
+    /// <summary>At a stop or a disconnect, gives the messages of publishers that have left to the other members of their groups.</summary>
     public void ReviewOrphans()
     {
-        if (!view.Endpoints.IsStopping || !network.IsDue((_stoppingSince ??= network.Now) + PassOnDelay))
+        if (!network.IsLeaving && !(view.Endpoints.IsStopping && network.IsDue((_stoppingSince ??= network.Now) + PassOnDelay)))
             return;
         foreach (Subscription subscription in view.Endpoints.Current.Endpoints.OfType<Subscription>())
             subscription.PassOn(HasTaker);
@@ -89,7 +89,9 @@ internal sealed class LocalEndpoints(NetworkContext network, MessagingView view,
         if (unread.Network != network)
             return false;
         directory.LearnSubscribers(unread.Payload.Topic);
-        return Array.Exists(directory.MembersOfGroup(unread.Group, unread.Payload.Topic), member => member is { IsHealthy: true, ReadsProofs: true });
+        return Array.Exists(
+            directory.MembersOfGroup(unread.Group, unread.Payload.Topic),
+            member => member is { IsHealthy: true, ReadsProofs: true } && member.Id != network.Self);
     }
 
     private MemberProfile? Describe(long version)

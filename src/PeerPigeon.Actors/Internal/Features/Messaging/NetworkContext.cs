@@ -16,6 +16,9 @@ internal sealed class NetworkContext(
     // A tick visits every member and request, so deadlines that are close together share one.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>The <see cref="UnreadMessage.PassOn"/> commands that have not reached the actor yet. A flush waits for them.</summary>
+    internal int QueuedPassOns;
+
     private TimeSpan _armedFor = TimeSpan.MaxValue;
     private volatile bool _isStopped;
 

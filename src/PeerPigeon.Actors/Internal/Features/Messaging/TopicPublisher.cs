@@ -21,7 +21,11 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     private long _lastOffer;
     private long _undelivered;      // published since all members were last known
 
-    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased) && !_groups.Values.Any(group => group.AwaitsTaker);
+    public bool IsFlushed => _unclaimed.All(publication => publication.IsReleased) && Volatile.Read(ref network.QueuedPassOns) == 0
+        && !_groups.Values.Any(group => group.AwaitsTaker);
+
+    /// <inheritdoc cref="GroupQueue.IsPassingOn" />
+    public bool IsPassingOn => _groups.Values.Any(group => group.IsPassingOn);
 
     /// <summary>Whether it keeps publications that a member which is not known yet may subscribe to.</summary>
     public bool HasUndelivered => _undelivered > 0 && _recent.Count > 0;
@@ -59,6 +63,7 @@ internal sealed class TopicPublisher(NetworkContext network, ServiceDirectory di
     /// <summary>Takes the place of the publisher of a group's message, which has left.</summary>
     public void PassOn(UnreadMessage message, string pattern)
     {
+        Interlocked.Decrement(ref message.Network.QueuedPassOns);
         network.Proofs.Release(message.Origin);
         directory.LearnSubscribers(message.Payload.Topic);
         GroupQueue queue = QueueOf(message.Group, pattern, passesOn: true);

@@ -27,6 +27,7 @@ internal sealed class UnreadMessage(NetworkContext network, SessionMessage.Group
     {
         if (_proof is null || network.IsStopped)
             return false;
+        Interlocked.Increment(ref network.QueuedPassOns);
         network.Outcomes.Add(new PassOn(this, pattern));
         return true;
     }

@@ -59,7 +59,7 @@ internal sealed class Receivers
             ?? Array.Find(matching, endpoint => endpoint is not Subscription { BufferingStage: not null })) is not { } found)
         {
             if (matching is [Subscription { BufferingStage: { } stage } stream, ..] && _reportedStreams.Add(stream.Pattern))
-                MeshLog.SourceConfirmsOnDemand.To(_context.Log, topic, stage);
+                MeshLog.SourceConfirmsOnDemand.To(_context.Log, stage, topic, "so they wait");
             return null;
         }
 
