@@ -151,6 +151,18 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    public void Server_without_a_hub_does_not_keep_offering_links_to_the_leaf_of_another()
+    {
+        Open(shops: 2);
+        World.Hub.Crash();
+        using IDisposable blocked = World.Links.Partition([Shops[0].Id], [Offices[1].Id]);
+        Pass(300);
+
+        Assert.InRange(KilobytesOf(() => Pass(600)), 0, 100);
+        AssertServed();
+    }
+
+    [Fact]
     public void Hub_returns_after_a_power_cut()
     {
         Open(shops: 10);

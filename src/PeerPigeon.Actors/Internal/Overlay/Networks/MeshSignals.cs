@@ -40,7 +40,14 @@ internal sealed class MeshSignals(
     {
         if (!_isNeeded || !topology.IsInOverlay || topology.State.Links.Count >= topology.Rules.MinPeers)
             return;
-        MemberFact[] others = [.. _members.Where(member => !member.IsSuspected && !topology.IsLinked(member.Id))];
+
+        // A leaf finds its own uplinks. It would refuse the offer, be forgotten, and be introduced again at once.
+        bool mayUseLeaves = mesh.Settings.NodeType == NodeType.Leaf;
+        MemberFact[] others =
+        [
+            .. _members.Where(member => !member.IsSuspected && !topology.IsLinked(member.Id))
+                .Where(member => mayUseLeaves || !member.Capabilities.Contains(Capabilities.Leaf)),
+        ];
         random.Shuffle(others);
         foreach (MemberFact member in others.Take(MaxIntroduced))
             signals.Discover(member.Id, member.Capabilities);
