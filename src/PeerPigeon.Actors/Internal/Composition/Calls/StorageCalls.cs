@@ -167,7 +167,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
             throw buckets.NotKept(Scope);
     }
 
-    /// <summary>Waits until a subscription can read. It has no deadline, so it outlasts the absence of the admin who has to admit this peer.</summary>
+    /// <summary>Waits until a subscription can read. It has no deadline, so it outlasts a late admission.</summary>
     /// <returns>False if the host stops first.</returns>
     internal async Task<bool> WaitUntilReadableAsync(CancellationToken stop)
     {
