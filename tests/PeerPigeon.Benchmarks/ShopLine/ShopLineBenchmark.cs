@@ -13,9 +13,9 @@ internal static class ShopLineBenchmark
         "Mixed load",
         $"""
         A leaf behind a NAT uploads to its server in four ways at once, for {BusySeconds} s: durable messages and documents of
-        {LineClient.ItemBytes / 1000} kB, a file and a byte stream, all of random bytes. Meanwhile it makes one small request after another. Its uplink
-        has {SlowKilobits} kbit/s, a round trip of {ShopLine.RttMillis} ms and a buffer of {ShopLine.BufferMillis} ms. Only payload that has reached the
-        application counts. Each round starts new processes, with default settings.
+        {LineClient.ItemBytes / 1000} kB, a file and a byte stream, all of random bytes. Meanwhile it makes one small request after another. Its
+        uplink has {SlowKilobits} kbit/s, a round trip of {ShopLine.RttMillis} ms and a buffer of {ShopLine.BufferMillis} ms. Only payload that has
+        reached the application counts. Each round starts new processes, with default settings.
         """,
         MeasureMixedLoadAsync);
 
@@ -23,10 +23,10 @@ internal static class ShopLineBenchmark
         "bytes",
         "Bytes on the line",
         $"""
-        A leaf sends values to its server in an open network, one at a time, over an open WebRTC link with {FastKilobits / 1000} Mbit/s and a round trip
-        of {ShopLine.RttMillis} ms. Its IP bytes in both directions are counted until 1.5 s after the last value has arrived, so they include
-        headers, encryption, acknowledgements and receipts. A sale and a price list are JSON, and a photo is random bytes. A round has {Sales} sales, or
-        one of the larger values.
+        A leaf sends values to its server in an open network, one at a time, over an open WebRTC link with {FastKilobits / 1000} Mbit/s and a round
+        trip of {ShopLine.RttMillis} ms. Its IP bytes in both directions are counted until 1.5 s after the last value has arrived, so they include
+        headers, encryption, acknowledgements and receipts. A sale and a price list are JSON, and a photo is random bytes. A round has {Sales} sales,
+        or one of the larger values.
         """,
         MeasureBytesAsync);
 
