@@ -11,7 +11,8 @@ namespace PeerPigeon.Storage;
 /// <param name="connection">The open database.</param>
 /// <param name="file">Its path.</param>
 /// <param name="watch">Owns the handle of the file.</param>
-internal sealed class OverwriteWatch(SqliteConnection connection, string file, OpenFileWatch watch) : IDisposable
+/// <param name="losses">Records the overwrite, because the next start cannot detect a copy that came with its own log.</param>
+internal sealed class OverwriteWatch(SqliteConnection connection, string file, OpenFileWatch watch, LossReport losses) : IDisposable
 {
     public const string Fault = "it or its log was overwritten while in use, as by a copy of a backup; restart this peer to go on with that copy, "
         + "or stop it and restore a backup";
@@ -21,7 +22,12 @@ internal sealed class OverwriteWatch(SqliteConnection connection, string file, O
     private bool _isOverwritten;
 
     /// <summary>Checks both files. Once true, it stays true, because SQLite may have cached pages of the other content.</summary>
-    public bool IsOverwritten() => _isOverwritten = _isOverwritten || HasChanged(_ofFile) || HasChanged(_ofLog);
+    public bool IsOverwritten()
+    {
+        if (!_isOverwritten && (HasChanged(_ofFile) || HasChanged(_ofLog)))
+            OnOverwritten();
+        return _isOverwritten;
+    }
 
     /// <summary>Remembers the file as it is after the start or a checkpoint. The log is about to begin again.</summary>
     /// <param name="isMerged">Whether the file must have the connection's stamp. That finds a copy which was made during the checkpoint.</param>
@@ -32,7 +38,8 @@ internal sealed class OverwriteWatch(SqliteConnection connection, string file, O
         {
             (long offset, byte[] stamp) = LogStamp.Locate(connection);
             _ofFile = Sample.Take(watch.Reader, offset);
-            _isOverwritten |= isMerged && !_ofFile.Bytes.AsSpan().EndsWith(stamp);
+            if (isMerged && !_ofFile.Bytes.AsSpan().EndsWith(stamp))
+                OnOverwritten();
         }
         catch (Exception error) when (error is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -56,6 +63,12 @@ internal sealed class OverwriteWatch(SqliteConnection connection, string file, O
     }
 
     public void Dispose() => _log?.Dispose();
+
+    private void OnOverwritten()
+    {
+        _isOverwritten = true;
+        losses.Add($"another file was copied over '{file}' or its log while it was in use; data that is newer than that copy may be lost");
+    }
 
     private static bool HasChanged(Sample? known)
     {

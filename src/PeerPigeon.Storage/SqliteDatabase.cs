@@ -17,10 +17,10 @@ internal sealed class SqliteDatabase : IDisposable
     private readonly string _file;
     private bool _isStamped;
 
-    public SqliteDatabase(SqliteConnection connection, string file)
+    public SqliteDatabase(SqliteConnection connection, string file, LossReport losses)
     {
         (Connection, _file, _commits, _watch) = (connection, file, new(file), new(file));
-        _overwrites = new(connection, file, _watch);
+        _overwrites = new(connection, file, _watch, losses);
         _overwrites.WatchFile(isMerged: false);
     }
 

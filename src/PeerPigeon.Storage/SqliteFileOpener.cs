@@ -43,7 +43,7 @@ internal static class SqliteFileOpener
             damage ??= isOwnLog == false ? ForeignLog : null;
             try
             {
-                return ConnectOrConfirmDamage(file, layout, options, damage);
+                return ConnectOrConfirmDamage(file, layout, options, losses, damage);
             }
             catch (SqliteException error) when (SqliteFaults.IsDamageAtStart(error))
             {
@@ -51,7 +51,7 @@ internal static class SqliteFileOpener
                 if (isOwnLog is null && hasCommits && damage is null && IsIntactWithoutLog(file))
                     return OpenWithoutForeignLog();
                 Salvage.Run(file, layout, error.Message, losses, usesLog: isOwnLog != false);
-                return Connect(file, layout, options);
+                return Connect(file, layout, options, losses);
             }
         }
         catch (Exception error) when (error is SqliteException or IOException or UnauthorizedAccessException)
@@ -67,7 +67,7 @@ internal static class SqliteFileOpener
                     + $"'{LogFile.PathOf(aside)}'; {layout.Content} that are newer than the file may be lost",
                 mustPersist: true);
             Salvage.SetLogAside(file, aside);
-            return Connect(file, layout, options);
+            return Connect(file, layout, options, losses);
         }
     }
 
@@ -139,13 +139,14 @@ internal static class SqliteFileOpener
     }
 
     // SQLite reports a failed read like damage. It counts as that only if it happens twice, and the system can still read the file.
-    private static SqliteDatabase ConnectOrConfirmDamage(string file, SqliteLayout layout, SqliteRecordOptions options, string? damage)
+    private static SqliteDatabase ConnectOrConfirmDamage(
+        string file, SqliteLayout layout, SqliteRecordOptions options, LossReport losses, string? damage)
     {
         for (var isRetry = false; ; isRetry = true)
         {
             try
             {
-                return Connect(file, layout, options, damage);
+                return Connect(file, layout, options, losses, damage);
             }
             catch (SqliteException error) when (SqliteFaults.IsDamageAtStart(error))
             {
@@ -217,11 +218,11 @@ internal static class SqliteFileOpener
         return version[0];
     }
 
-    private static SqliteDatabase Connect(string file, SqliteLayout layout, SqliteRecordOptions options, string? damage = null)
+    private static SqliteDatabase Connect(string file, SqliteLayout layout, SqliteRecordOptions options, LossReport losses, string? damage = null)
     {
         CreateIfMissing(file);
         bool hasLog = HasContent(LogFile.PathOf(file));
-        SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file);
+        SqliteDatabase database = new(Configure(file, SqliteOpenMode.ReadWrite, Prepare), file, losses);
         CommitCount.Delete(file);
         if (hasLog)
             database.TryCheckpoint(truncate: true);

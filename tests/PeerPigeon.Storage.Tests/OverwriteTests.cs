@@ -43,7 +43,29 @@ public sealed class OverwriteTests : IDisposable
         Assert.Equal(copy, ReadShared(_queue.File));
         Found found = await _queue.ReopenAsync();
         Assert.Equal([1], found.Whole);
-        Assert.Contains("copied over", Assert.Single(found.Losses), StringComparison.Ordinal);
+        Assert.Collection(
+            found.Losses,
+            loss => Assert.Contains("while it was in use", loss, StringComparison.Ordinal),
+            loss => Assert.Contains("the log was moved", loss, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Copy_over_both_the_file_and_its_log_is_reported_by_the_next_start()
+    {
+        await using (SqliteDocumentStorage storage = _queue.Open())
+        {
+            await AddAsync(storage, 1);
+            (byte[] file, byte[] log) = (ReadShared(_queue.File), ReadShared(_queue.Log));
+            await AddAsync(storage, 2);
+            await (await storage.TakeSnapshotAsync()).DisposeAsync();      // makes a checkpoint
+
+            Overwrite(_queue.File, file);
+            Overwrite(_queue.Log, log);
+        }
+
+        Found found = await _queue.ReopenAsync();
+        Assert.Equal([1], found.Whole);
+        Assert.Contains("while it was in use", Assert.Single(found.Losses), StringComparison.Ordinal);
     }
 
     [Fact]
