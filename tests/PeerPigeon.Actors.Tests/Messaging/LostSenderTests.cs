@@ -213,15 +213,22 @@ public sealed class LostSenderTests : DurableSpec
         Assert.Equal(2, log.Messages.Count(line => $"{line}".Contains("its copy here was erased", StringComparison.Ordinal)));
     }
 
-    [Fact]
-    public void Custodian_logs_the_expiry_of_a_message_whose_sender_is_away()
+    [Theory, InlineData(false), InlineData(true)]
+    public void Custodian_logs_the_expiry_of_a_message_whose_sender_is_away_or_has_forgotten_it(bool isRestored)
     {
         Listener log = ListenForWarnings();
+        Action restore = Office.BackUp();
         Edge.Leave();
         Enqueue(1, seconds: 600);
         AwaitCopies(1);
         Office.Crash();
         Restart(Carrier);      // an actor reads the log level when it starts
+        if (isRestored)
+        {
+            restore();
+            Office.Start();
+        }
+
         Pass(7200);
 
         Assert.Single(log.Messages, line => $"{line}".Contains("its copy here has expired", StringComparison.Ordinal));

@@ -252,9 +252,9 @@ internal sealed class HeldItems
         }
         else
         {
-            // Its sender reports the expiry, unless it has lost its disk.
-            if (!item.Key.IsNotice && !_context.Members.IsPresent(item.Key.From))
-                _context.Warn(item.Key.Id, $"its copy here has expired, and its sender {_context.View.LabelOf(item.Key.From)} is away");
+            // Its sender cannot report the expiry if it has lost its disk, or was restored from an older backup.
+            if (!item.Key.IsNotice)
+                _context.Warn(item.Key.Id, $"its copy here has expired without an outcome; its sender is {_context.View.LabelOf(item.Key.From)}");
             Remove(item);
             return;
         }
