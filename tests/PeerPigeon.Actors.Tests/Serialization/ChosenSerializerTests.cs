@@ -129,6 +129,17 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
     public void Reading_a_value_does_not_change_a_static_list_that_it_returns(string name) =>
         Assert.Equal([7, 19], Payloads.Deserialize<Tax>("""{"Rates":[5,16]}"""u8.ToArray(), Named(name)).Rates);
 
+    [Theory, InlineData("newtonsoft"), InlineData("web")]
+    public void Reading_a_value_does_not_change_a_static_collection_that_initializes_it(string name)
+    {
+        Tariff<int> read = Payloads.Deserialize<Tariff<int>>("""{"Rates":[5,16],"Zones":["north"]}"""u8.ToArray(), Named(name));
+
+        Assert.Equal([5, 16], read.Rates);
+        Assert.Contains("NORTH", read.Zones);
+        Assert.Empty(new Tariff<int>().Rates);
+        Assert.Equal(["all"], new Tariff<int>().Zones);
+    }
+
     private interface IRated
     {
         IReadOnlyList<int> Rates { get; }
@@ -139,6 +150,17 @@ public sealed class ChosenSerializerTests() : SerializationSpec("akka.loglevel =
         private static readonly List<int> All = [7, 19];
 
         public IReadOnlyList<int> Rates => All;
+    }
+
+    private sealed class Tariff<T>
+    {
+        private static readonly List<T> NoRates = [];
+
+        public IReadOnlyList<T> Rates { get; } = NoRates;
+
+        public HashSet<string> Zones { get; } = DefaultZones;
+
+        private static HashSet<string> DefaultZones { get; } = new(StringComparer.OrdinalIgnoreCase) { "all" };
     }
 
     private sealed record Account(string User, [property: Stj.JsonIgnore] string? Password, [property: JsonIgnore] string? Pin);

@@ -34,10 +34,16 @@ internal static class MemberSetters
             return static (_, _) => { };      // the whole process shares that collection
         if (field is null)
             return (target, items) => CollectionTypes.TryRefill(get(target), items);
+
+        // Filling a collection in place keeps the views and event handlers that the constructor has attached to it.
+        bool isShared = IsInitializedFromStaticMember(field);
         return (target, items) =>
         {
-            if (!CollectionTypes.TryRefill(field.GetValue(target), items))
-                field.SetValue(target, items is null || field.FieldType.IsInstanceOfType(items) ? items : Convert(items, field.FieldType));
+            if (isShared)
+                items = CollectionTypes.Like(field.GetValue(target), items);
+            else if (CollectionTypes.TryRefill(field.GetValue(target), items))
+                return;
+            field.SetValue(target, items is null || field.FieldType.IsInstanceOfType(items) ? items : Convert(items, field.FieldType));
         };
     }
 
@@ -72,6 +78,35 @@ internal static class MemberSetters
     // The getter's code is "ldsfld, ret" or "call, ret".
     private static bool ReturnsStaticMember(PropertyInfo property) => property.GetMethod?.GetMethodBody()?.GetILAsByteArray()
         is [0x7E or 0x28, _, _, _, _, 0x2A] or [0x00, 0x7E or 0x28, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A];
+
+    // A constructor's code has "ldsfld, stfld", or a call of a property's getter in place of "ldsfld".
+    private static bool IsInitializedFromStaticMember(FieldInfo field)
+    {
+        Type owner = field.DeclaringType!;
+        foreach (ConstructorInfo constructor in owner.GetConstructors(Instance))
+        {
+            for (ReadOnlySpan<byte> code = constructor.GetMethodBody()?.GetILAsByteArray(); !code.IsEmpty; code = code[1..])
+            {
+                if (code is [0x7E or 0x28, _, _, _, _, 0x7D, _, _, _, _, ..] && Resolve(owner, code[6..])?.HasSameMetadataDefinitionAs(field) == true
+                    && Resolve(owner, code[1..]) is FieldInfo or MethodInfo { IsStatic: true, IsSpecialName: true })
+                    return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static MemberInfo? Resolve(Type owner, ReadOnlySpan<byte> token)
+    {
+        try
+        {
+            return owner.Module.ResolveMember(BinaryPrimitives.ReadInt32LittleEndian(token), owner.GenericTypeArguments, null);
+        }
+        catch (ArgumentException)
+        {
+            return null;      // the bytes were operands that only look like an instruction
+        }
+    }
 
     private static object Convert(object items, Type type)
     {
