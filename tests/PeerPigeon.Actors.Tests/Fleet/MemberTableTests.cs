@@ -158,6 +158,34 @@ public sealed class MemberTableTests : ChainSpec
         Assert.Equal(20, AskAll(Office, AllShops).Count);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void Waiting_for_a_shop_after_a_hub_outage_leaves_the_others_their_whole_timeout(bool returns)
+    {
+        Open(shops: 3);
+        List<int>[] handled = [.. Shops[1..].Select(shop => Serve(shop, "count", seconds: 6))];
+        Shops[0].Leave();
+        World.Hub.Crash();
+        Pass(20);
+        World.Hub.Start();
+        World.WaitUntil(() => Office.Mesh.GetStatus().Connected);
+        Pass(1);
+
+        List<MemberReply<string>> replies = [];
+        Task call = World.Begin(async () => replies = await Office.Mesh.AskAllAsync<string>(AllShops, "count", 1).ToListAsync());
+        Pass(1);
+        if (returns)
+        {
+            Start(Shops[0]);
+            Serve(Shops[0], "count");
+        }
+
+        World.WaitUntil(() => call.IsCompleted);
+        Assert.Equal(
+            [returns ? null : MeshErrors.PeerUnreachable, null, null],
+            replies.OrderBy(reply => reply.FromName, StringComparer.Ordinal).Select(reply => reply.Error?.Code));
+        Assert.All(handled, requests => Assert.Single(requests));
+    }
+
     [Fact]
     public void Isolated_shop_lists_its_problems_after_a_grace_period()
     {

@@ -157,20 +157,17 @@ internal sealed class MessagingCalls
         To to, string topic, object? request, CallOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         TopicPayload payload = Payload(topic, request, options);
-        var lookup = new Lookup(to, topic, options.Timeout * 0.75) { IncludesAbsent = options.IncludeAbsent };
+        var lookup = new Lookup(to, topic, options.Timeout * 0.75) { IncludesAbsent = options.IncludeAbsent, IsIncremental = true };
         Found found = await CallAsync(lookup, options, cancellationToken);
-        options = options with { Timeout = options.Timeout - found.Waited };
-        var outcomes = Channel.CreateUnbounded<MemberReply<T>?>();      // one for each member
+        var outcomes = Channel.CreateUnbounded<MemberReply<T>>();      // one for each member
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        CancellationToken stop = abandoned.Token;
         try
         {
-            foreach ((PeerId id, string? name) in found.Members)
-                _ = CollectAsync(id, name);
-            for (var i = 0; i < found.Members.Length; i++)
-            {
-                if (await outcomes.Reader.ReadAsync(cancellationToken) is { } reply)
-                    yield return reply;
-            }
+            Task asking = AskFoundAsync();
+            while (await outcomes.Reader.WaitToReadAsync(cancellationToken) && outcomes.Reader.TryRead(out MemberReply<T>? reply))
+                yield return reply;
+            await asking;
 
             cancellationToken.ThrowIfCancellationRequested();
             foreach (AbsentMember absent in found.Absent)
@@ -181,22 +178,53 @@ internal sealed class MessagingCalls
             abandoned.Cancel();
         }
 
-        async Task CollectAsync(PeerId id, string? name)
+        async Task AskFoundAsync()
         {
-            OutgoingCall call = new(id, payload, options) { Network = lookup.Network };
+            List<Task> calls = [];
             try
             {
-                Send(call);
-                outcomes.Writer.TryWrite(await ReadReplyAsync<T>(call, abandoned.Token));
+                do
+                    calls.AddRange(found.Members.Select(member => CollectAsync(member.Id, member.Name, options.Timeout - found.Waited)));
+                while (found.Next is { } next && await TryFindMoreAsync(next));
+                await Task.WhenAll(calls);
             }
-            catch (MeshException error) when (error.Code == MeshErrors.NoHandler)
+            finally
             {
-                outcomes.Writer.TryWrite(
-                    call.MatchedOnlySummary ? null : new(id, name, default!, DirectoryErrors.Withdrawn(error.Code, id, name, topic)));
+                outcomes.Writer.Complete();
+            }
+        }
+
+        // Requests have been sent, so the call as a whole no longer fails. The last result names the members that are missing.
+        async Task<bool> TryFindMoreAsync(Lookup next)
+        {
+            try
+            {
+                found = await WaitAsync(next.Result, next, stop);
+                return true;
             }
             catch (Exception error) when (error is MeshException or OperationCanceledException)
             {
-                outcomes.Writer.TryWrite(error is MeshException failure ? new(id, name, default!, failure) : null);
+                return false;
+            }
+        }
+
+        async Task CollectAsync(PeerId id, string? name, TimeSpan timeout)
+        {
+            OutgoingCall call = new(id, payload, options with { Timeout = timeout }) { Network = lookup.Network };
+            try
+            {
+                Send(call);
+                outcomes.Writer.TryWrite(await ReadReplyAsync<T>(call, stop));
+            }
+            catch (MeshException error) when (error.Code == MeshErrors.NoHandler)
+            {
+                if (!call.MatchedOnlySummary)
+                    outcomes.Writer.TryWrite(new(id, name, default!, DirectoryErrors.Withdrawn(error.Code, id, name, topic)));
+            }
+            catch (Exception error) when (error is MeshException or OperationCanceledException)
+            {
+                if (error is MeshException failure)
+                    outcomes.Writer.TryWrite(new(id, name, default!, failure));
             }
         }
     }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Answers lookups from the directory, and delays them while it may be incomplete.</summary>
 internal sealed class MemberLookups(NetworkContext network, ServiceDirectory directory)
 {
-    private readonly List<(Lookup Call, TimeSpan StartedAt, bool WasEmpty)> _waiting = [];
+    private readonly List<Waiting> _waiting = [];
 
     public void Start(Lookup call)
     {
@@ -17,7 +17,7 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
             return;
         }
 
-        (Lookup, TimeSpan, bool) lookup = (call, network.Now, directory.Select(call.To, call.Topic).Length == 0);
+        Waiting lookup = new(call, network.Now, directory.Select(call.To, call.Topic).Length == 0);
         if (!TryAnswer(lookup))
             _waiting.Add(lookup);
     }
@@ -26,35 +26,46 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
 
     public void FailAll() => _waiting.ForEach(lookup => lookup.Call.Fail(OutgoingRequests.LeftNetwork(network.Name)));
 
-    private bool TryAnswer((Lookup Call, TimeSpan StartedAt, bool WasEmpty) lookup)
+    private bool TryAnswer(Waiting lookup)
     {
-        (Lookup call, TimeSpan startedAt, bool wasEmpty) = lookup;
+        (Lookup call, TimeSpan startedAt) = (lookup.Call, lookup.StartedAt);
         MemberQueue[] found = directory.Select(call.To, call.Topic);
         bool isAmbiguous = directory.IsAmbiguous(call.To);
         DirectoryState state = directory.Learn(call.To, call.Topic);
 
         // Without a link, a lookup of one member fails at once. A lookup of all members waits, because its result must be complete.
         // Without a server, the roster has to show which members are missing.
-        bool isKnown = call.Topic is not null && directory.Absent.MayWant && !call.To.IsSingle
+        bool usesRoster = call.Topic is not null && directory.Absent.MayWant && !call.To.IsSingle;
+        bool isKnown = usesRoster
             ? !directory.Absent.HasUnknown && (network.IsDue(startedAt + call.Timeout) || !directory.Absent.Await(call.To.ToSelector(call.Topic)))
             : state == DirectoryState.Complete || (state == DirectoryState.Disconnected && call.Topic is null);
         bool isFinal = isAmbiguous || (call.To.IsSingle && found.Length > 0)
-            || (isKnown && (!wasEmpty || network.IsDue(directory.GraceUntil(startedAt))));
+            || (isKnown && (!lookup.WasEmpty || network.IsDue(directory.GraceUntil(startedAt))));
         PeerId[] absent = call.Topic is null || isAmbiguous ? [] : directory.Absent.Find(call.To, call.Topic);
 
         // A leaf cannot tell an absent member from one without the handler, unless it follows both.
-        bool awaitsAbsent = absent.Length > 0 && (!network.IsDue(directory.Expected.ReconnectingUntil)
-            || (directory.IsLeaf && (call.IncludesAbsent || absent.Any(directory.Absent.MayBeRunning))
-                && directory.Learn(call.To, topic: null) == DirectoryState.Pending));
+        bool isLearning = absent.Length > 0 && directory.IsLeaf && (call.IncludesAbsent || absent.Any(directory.Absent.MayBeRunning))
+            && directory.Learn(call.To, topic: null) == DirectoryState.Pending;
 
         // A leaf also has to follow all members to find out whether those that it has never seen are absent.
-        awaitsAbsent |= directory is { IsLeaf: true, Absent: { HasRoster: true, MayWant: false } } && call is { Topic: not null, To.IsSingle: false }
+        isLearning |= directory is { IsLeaf: true, Absent: { HasRoster: true, MayWant: false } } && call is { Topic: not null, To.IsSingle: false }
             && call.To.ToSelector(topic: null).Role is null && (call.IncludesAbsent || directory.Absent.AreAtHub)
             && directory.Learn(MemberSelector.All) == DirectoryState.Pending;
-        if ((!isFinal || awaitsAbsent) && !network.IsStranded && !network.IsDue(startedAt + call.Timeout))
-            return false;
-
+        bool awaitsAbsent = isLearning || (absent.Length > 0 && !network.IsDue(directory.Expected.ReconnectingUntil));
         TimeSpan waited = TimeSpan.FromTicks(Math.Min((network.Now - startedAt).Ticks, call.Timeout.Ticks));
+        if ((!isFinal || awaitsAbsent) && !network.IsStranded && !network.IsDue(startedAt + call.Timeout))
+        {
+            // Once it is known who is missing, waiting for them must not use up the time of the others.
+            if (call.IsIncremental && (usesRoster ? !directory.Absent.HasUnknown : isFinal && !isLearning)
+                && Array.Exists(found, member => !lookup.Reported.Contains(member.Id)))
+            {
+                lookup.Call = new(call.To, call.Topic, call.Timeout) { IncludesAbsent = call.IncludesAbsent, IsIncremental = true };
+                call.Result.TrySetResult(Report() with { Next = lookup.Call });
+            }
+
+            return false;
+        }
+
         if (!isFinal && network.IsStranded)
             call.Fail(MeshShutdown.HasEnded());
         else if (!isFinal && !isKnown && call.Topic is not null)
@@ -62,10 +73,13 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
         else if (isAmbiguous || (call.Topic is null && found.Length != 1))
             call.Fail(directory.Errors.Explain(call.To, call.Topic));
         else
-            call.Result.TrySetResult(new([.. found.Select(member => (member.Id, member.Profile.Name))], waited) { Absent = FindUnasked() });
+            call.Result.TrySetResult(Report());
         return true;
 
-        ImmutableArray<AbsentMember> FindUnasked() => [.. Explain(call, absent).Concat(FindWithdrawn(call, startedAt)).DistinctBy(one => one.Id)];
+        Found Report() => new([.. found.Where(member => lookup.Reported.Add(member.Id)).Select(member => (member.Id, member.Profile.Name))], waited)
+        {
+            Absent = [.. Explain(call, absent).Concat(FindWithdrawn(call, startedAt)).ExceptBy(lookup.Reported, member => (PeerIdentity)member.Id)],
+        };
     }
 
     // A member withdraws its handlers some time before it goes offline, and may add them some time after it is back. If it did so before the
@@ -94,4 +108,15 @@ internal sealed class MemberLookups(NetworkContext network, ServiceDirectory dir
                 member.Id, directory.Absent.NameOf(member.Id),
                 directory.Absent.Explain(member.Id, member.MayRun ? MeshErrors.PeerUnreachable : MeshErrors.UnknownPeer))),
     ];
+
+    private sealed class Waiting(Lookup call, TimeSpan startedAt, bool wasEmpty)
+    {
+        public Lookup Call { get; set; } = call;
+
+        public TimeSpan StartedAt => startedAt;
+
+        public bool WasEmpty => wasEmpty;
+
+        public HashSet<PeerIdentity> Reported { get; } = [];
+    }
 }

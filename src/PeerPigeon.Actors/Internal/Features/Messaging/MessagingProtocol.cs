@@ -49,6 +49,9 @@ internal static class MessagingProtocol
         /// <inheritdoc cref="CallOptions.IncludeAbsent" />
         public bool IncludesAbsent { get; init; }
 
+        /// <summary>Whether the caller follows <see cref="Found.Next"/>.</summary>
+        public bool IsIncremental { get; init; }
+
         public TimeSpan Timeout => timeout;
     }
 
@@ -68,6 +71,9 @@ internal static class MessagingProtocol
     {
         /// <summary>The members that match and cannot be asked.</summary>
         public ImmutableArray<AbsentMember> Absent { get; init; } = [];
+
+        /// <summary>The lookup that goes on waiting for the absent members, and finds only further ones; null if this result is final.</summary>
+        public Lookup? Next { get; init; }
     }
 
     public sealed record AbsentMember(PeerId Id, string? Name, MeshException Error);
