@@ -115,6 +115,24 @@ public sealed class MembersExchangeTests : IDisposable
         Assert.Equal(former.ToJson(), Assert.Single(Assert.Single(Said(link).OfType<LinkControl.Announcements>()).Handed).Frame);
     }
 
+    [Theory, InlineData("nobody", 1), InlineData("a neighbour", 0), InlineData("a suspicion", 0)]
+    public void A_distant_member_that_restarts_with_an_earlier_clock_is_told_unless_it_was_corrected_by(string other, int suspicions)
+    {
+        EcdsaPeerKey key = _bench.Key();
+        GossipFrame former = _bench.Frame(key, Alive(9000, 3));
+        _bench.Receive(former, _near);
+        _bench.Receive(key, new MemberNotice.Gone(9000, 4), via: _near);
+
+        _bench.Receive(key, Alive(1000, 1), via: _near);
+        if (other == "a neighbour")
+            _bench.Receive(key, Alive(9001, 1), via: _near);
+        else if (other == "a suspicion")
+            _bench.Receive(_bench.Key(), new MemberNotice.Suspect(key.Id, 1000, 1) { Superseding = former.ToJson() }, via: _near);
+        _bench.Actors.Time.Advance(TimeSpan.FromSeconds(15));
+
+        Assert.Equal(Enumerable.Repeat(former.ToJson(), suspicions), _bench.SentNotices.OfType<MemberNotice.Suspect>().Select(sent => sent.Superseding));
+    }
+
     [Fact]
     public void A_suspicion_of_a_member_that_restarted_with_an_earlier_clock_carries_its_former_announcement()
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -7,7 +6,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Sends digests of the member list to neighbours in the overlay, and answers theirs with the announcements that they lack.</summary>
 internal sealed class MemberDigests(
-    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, LinkQueues queues, Random random, IActorRef router, IActorClock clock)
+    MeshContext mesh, MemberList members, OwnPresence own, RollCalls rollCalls, Contradictions contradictions, Random random, IActorClock clock)
 {
     private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
 
@@ -48,14 +47,9 @@ internal sealed class MemberDigests(
         (MemberView view, DateTimeOffset now) = (members.View, clock.Now);
         link.AnsweredAt = now;
         if (link.IsQuiet && view.HasManyDeparted(digest.Known))
-        {
             rollCalls.Schedule();
-        }
-        else if (!queues.IsCongested)
-        {
-            foreach (MemberNotice.Suspect suspicion in view.Contradict(digest.Known, now))
-                router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
-        }
+        else
+            contradictions.Send(digest.Known);
 
         ImmutableArray<HandedAnnouncement> missing = view.LackedBy(link.Peer, [.. digest.Known, .. digest.Gone], now);
         link.Transfer.Stop();

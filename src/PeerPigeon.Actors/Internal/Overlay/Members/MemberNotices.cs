@@ -11,7 +11,8 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class MemberNotices(
     MeshContext mesh, MemberList members, OwnPresence own, MemberLinks links, LeafFeeds leaves, RollCalls rollCalls, DirectoryProgress progress,
-    ProfileEncryption profiles, ManagedNetwork? managed, LinkQueues queues, IActorRef router, IActorRef network, IActorClock clock)
+    Contradictions contradictions, ProfileEncryption profiles, ManagedNetwork? managed, LinkQueues queues, IActorRef router, IActorRef network,
+    IActorClock clock)
 {
     // Keeps a long lease from extending the time for which a flooded announcement can be replayed.
     private static readonly TimeSpan MaxTransitTime = TimeSpan.FromMinutes(5);
@@ -78,9 +79,8 @@ internal sealed class MemberNotices(
         RingPosition position = RingPosition.OfPeer(frame.From);
         if (!members.View.IsNews(position, alive))
         {
-            if (frame.From.SameBytes(received.Via) && members.View.FindLaterNotice(position, alive.Incarnation) is { IsAbsent: false } later
-                && links.Find(received.Via) is { } link && link.Budget.TryTake(clock.Now))
-                link.Transfer.Send([new(later, Left: 1)]);      // so that the neighbour can exceed its former incarnation
+            if (members.View.FindLaterNotice(position, alive.Incarnation) is { IsAbsent: false } later)
+                OnEarlierIncarnation(received, alive, later);
             return;
         }
 
@@ -101,6 +101,21 @@ internal sealed class MemberNotices(
 
         if (Verify(received) is { } isProven && (isProven || received.Left is null))
             Accept(new(frame.From, alive, frame.ToJson(), isProven), received, left);
+    }
+
+    // The member may have restarted with an earlier clock. It needs its later notice, so that it can exceed that incarnation.
+    private void OnEarlierIncarnation(Notice received, MemberNotice.Alive alive, RawJson later)
+    {
+        PeerId member = received.Frame.From;
+        if (member.SameBytes(received.Via))
+        {
+            if (links.Find(received.Via) is { } link && link.Budget.TryTake(clock.Now))
+                link.Transfer.Send([new(later, Left: 1)]);
+        }
+        else if (received.Left is null && !members.View.Knows(member) && Verify(received) == true)
+        {
+            contradictions.Schedule(new(member, alive.Incarnation, alive.Sequence));
+        }
     }
 
     // A replay and a slow clock look the same, so the origin does not become a member. Its key still counts: messages to it must be encrypted.
@@ -187,6 +202,8 @@ internal sealed class MemberNotices(
     private void OnSuspicion(Notice received, MemberNotice.Suspect suspect)
     {
         DateTimeOffset now = clock.Now;
+        if (!suspect.Superseding.IsAbsent)
+            contradictions.Cancel(suspect.Peer);
         bool isOwn = suspect.Peer.SameBytes(mesh.Self);
         if (!isOwn && (!members.View.Knows(suspect.Peer) || suspect.Incarnation == 0))      // 0 only requests an announcement
             return;

@@ -69,12 +69,15 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _rollCalls = new(mesh, _members, _own, _queues, random, router, _clock);
         _lost = new(mesh, _members, _rollCalls, random, router, _clock);
         _progress = new(_members, _neighbours, _clock);
-        _digests = new(mesh, _members, _own, _rollCalls, _queues, random, router, _clock);
+        Contradictions contradictions = new(_members, _queues, random, router, _clock);
+        _digests = new(mesh, _members, _own, _rollCalls, contradictions, random, _clock);
         _sync = new(settings, _members, _neighbours, _own, _digests, _progress, _queues, random, _clock);
         _leaves = new(_members, _neighbours, _own, _clock);
         _uplinks = new(mesh, _members, _neighbours, _own, _progress, _clock);
         _timer = new(_members, _own, _lost, _queues, () => TimeoutFactor, OnDue, _clock);
-        _notices = new(mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, profiles, managed, _queues, router, Context.Parent, _clock);
+        _notices = new(
+            mesh, _members, _own, _neighbours, _leaves, _rollCalls, _progress, contradictions, profiles, managed, _queues, router, Context.Parent,
+            _clock);
         _watch = RosterWatch.Start(managed, Self);
         _members.Changed += _sync.OnChanged;
         _progress.Completed += _leaves.OnDirectoryComplete;
