@@ -12,6 +12,8 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LearnedRoutes
 {
+    private static readonly TimeSpan FreshAge = TimeSpan.FromSeconds(10);
+
     private readonly RouteTable _hints;
     private readonly RouteTable _verified;
     private readonly TimeSpan _hintAge;
@@ -170,6 +172,10 @@ public sealed class LearnedRoutes
 
     /// <summary>The next hops of the verified route to <paramref name="target"/>, however old it is.</summary>
     internal IReadOnlyList<PeerId> LastVerifiedHops(PeerId target) => _verified.Find(target)?.Hops ?? [];
+
+    /// <summary>Whether the best route to <paramref name="target"/> was learned moments ago, or has recently worked where another one failed.</summary>
+    internal bool IsFresh(PeerId target, DateTimeOffset now) => (_verified.Find(target) ?? _hints.Find(target)) is { Hops: [var best, ..] } route
+        && (now - route.At <= FreshAge || (route.Proved is { } proved && proved.Hop == best && now - proved.At <= _hintAge));
 
     /// <summary>Whether anything of this peer was ever accepted and is still remembered.</summary>
     public bool Knows(PeerId peer) => IsProven(peer) || _hints.Find(peer) is not null;

@@ -37,6 +37,9 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         _upperLow = (uint)(upper >> 8);
     }
 
+    /// <summary>The first four bytes of the id.</summary>
+    internal uint Prefix => (uint)(_high >> 32);
+
     /// <summary>Parses 40 hexadecimal characters of either case.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out PeerId id)
     {

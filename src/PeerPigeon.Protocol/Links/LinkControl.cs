@@ -9,7 +9,7 @@ public abstract partial record LinkControl
     private static readonly JsonFieldNames Names =
         new("type", "kind", "agent", "capabilities", "links", "maxPeers", "nonce", "reason", "peers", "ids", "hops", "ages", "graft", "origin", "here", "frame",
             "known", "gone", "announcements", "content", "ranges", "stream", "offset", "size", "sha256", "name", "mimeType", "restartable", "continues",
-            "checksum", "more", "directory", "all", "complete", "reply", "members", "version", "selectors");
+            "checksum", "more", "directory", "all", "complete", "reply", "members", "version", "selectors", "rings");
 
     private LinkControl()
     {
@@ -200,6 +200,7 @@ public abstract partial record LinkControl
             "sync" => new Sync(fields.Integer("here", 0)),
             "taken" => new Taken(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "no-way" => new NoWay(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
+            "zone" => ReadZone(ref fields),
             "key-missing" => new KeyMissing(),
             "members" => new KnownMembers(fields.KnownMembers("known"), fields.KnownMembers("gone")) { HasMore = fields.IsTrue("more") },
             "members-hash" => new MembersHash(

@@ -113,7 +113,7 @@ public static class Capabilities
     /// <summary>Its home is "global". Without this, a member of that network may be in fallback, whatever else it declares.</summary>
     internal const string Resident = "resident/1";
 
-    /// <summary>It reads fragments and packed frames on a sealed link, and unsealed offers of durable messages.</summary>
+    /// <summary>It reads fragments and packed frames on a sealed link, unsealed offers of durable messages, and routing zones.</summary>
     internal const string Binary = "binary/1";
 
     internal static readonly JsonFieldNames Known = new(

@@ -22,4 +22,24 @@ public sealed class StaleRouteTests() : FleetSpec(shops: 29, "peerpigeon { membe
         Assert.InRange(SecondsOf(() => Assert.Equal(24, AskAll(Office, To.Tag("role", "shop")).Count(reply => reply.Error is null))), 0, 5);
         Assert.InRange(Total(RoutingEvent.SearchSent) - searches, 0, 2);
     }
+
+    [Fact]
+    public void Messages_after_a_rolling_restart_take_short_paths_without_guesses_or_searches()
+    {
+        foreach (TestPeer shop in Shops)
+        {
+            shop.Leave();
+            shop.Start();
+            Pass(3);
+        }
+
+        Pass(600);
+        (long hops, long misses, long searches) = (Forwarded, Total(RoutingEvent.RouteMissed), Total(RoutingEvent.SearchSent));
+
+        foreach (TestPeer shop in Shops)
+            World.Run(() => Office.Mesh.SendDirectMessageAsync(shop.Id, "hello"));
+
+        Assert.Equal((misses, searches), (Total(RoutingEvent.RouteMissed), Total(RoutingEvent.SearchSent)));
+        Assert.InRange((Forwarded - hops) / (2.0 * Shops.Length), 1, 4);      // a message and its acknowledgement
+    }
 }

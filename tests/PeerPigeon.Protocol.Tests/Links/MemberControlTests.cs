@@ -1,11 +1,16 @@
 namespace PeerPigeon.Protocol.Tests;
 
-/// <summary>The control frames of quiet peers and leaves. The protocol page has their exact bytes.</summary>
+/// <summary>The control frames of quiet peers, leaves and routing zones. The protocol page has their exact bytes.</summary>
 public sealed class MemberControlTests
 {
     public static TheoryData<string> Malformed =>
     [
         """ "kind":"wake" """,
+        """ "kind":"zone","rings":["AAAA"] """,
+        """ "kind":"zone","rings":["!!!!!!"] """,
+        """ "kind":"zone","rings":["AAAAAB"] """,
+        """ "kind":"zone","rings":["AAAAAA","AAAAAA","AAAAAA","AAAAAA","AAAAAA","AAAAAA"] """,
+        $""" "kind":"zone","rings":["{new string('A', 176)}","{new string('A', 176)}"] """,
         """ "kind":"members-hash","directory":-1 """,
         """ "kind":"members-end","complete":true """,
         """ "kind":"departed","peers":["me"] """,

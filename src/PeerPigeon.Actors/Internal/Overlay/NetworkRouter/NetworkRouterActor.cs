@@ -25,6 +25,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly OwnFrames _frames;
     private readonly Neighbours _neighbours = new();
     private readonly RelayCredit _credit;
+    private readonly RoutingZone _zone;
     private readonly KnownRoutes _routes;
     private readonly FrameChecks _checks;
     private readonly BeaconFlood _beacons;
@@ -65,13 +66,14 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
         _memory = memory ?? new(mesh.Settings.Router, _clock.Now);
         _frames = new(mesh, network, _memory, _neighbours, random, _clock);
         _credit = new(mesh.Settings.Topology, _neighbours, Context.Parent);
-        _routes = new(mesh, _neighbours, _clock);
+        LinkQueues queues = mesh.Sending.Queues;
+        _zone = new(mesh.Self, queues, _clock);
+        _routes = new(mesh, _neighbours, _zone, _clock);
         _checks = new(mesh, _memory, _routes);
         _beacons = new(mesh, _neighbours, _frames, MonotonicTime.Of(scheduler), Context.Parent);
         _backpressure = new(mesh.Settings, _neighbours, _clock, peer => MeshLog.PublisherThrottled.To(_log, network, LabelOf(peer)));
         _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
-        LinkQueues queues = mesh.Sending.Queues;
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, queues, random, _clock, Context.Parent);
         _nextHops = new(_neighbours, _routes);
         _routed = new(mesh, _neighbours, _routes, _nextHops, queues, _frames, _clock, Context.Parent);
@@ -130,6 +132,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             case FrameRefused m: _routed.OnRefused(m.Frame, m.Peer); break;
             case Flood m: OnFlood(m); break;
             case ScoringProtocol.Silence m: OnGraylist(m); break;
+            case TakeNotice { Notice: LinkControl.Zone zone } m: _zone.Receive(m.From, zone); break;
             case TakeNotice m when _neighbours.Find(m.From) is { IsGraylisted: true }: _mesh.Counters.Drop(DropReason.Silenced); break;
             case TakeNotice m: _gossip.OnNotice(m.From, m.Notice); break;
             case Wake: _gossip.Resume(); break;
@@ -220,7 +223,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
             switch (change)
             {
                 case LinkChange.Opened: OnAttach(change.Entry); _legacyEncryption.OnAttached(change.Entry.Peer); break;
-                case LinkChange.Identified m when _neighbours.SetCapabilities(m.Entry.Peer, m.Capabilities) is { } link: _gossip.Begin(link); break;
+                case LinkChange.Identified m: OnIdentified(m); break;
                 case LinkChange.Closed: OnDetach(change.Entry); break;
             }
         }
@@ -248,16 +251,24 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
 
     private void OnAttach(LinkEntry attach)
     {
-        ForgetSlot(_neighbours.Remove(attach.Peer));
+        Forget(_neighbours.Remove(attach.Peer));
         _neighbours.Add(new(attach.Peer, attach.Actor, _clock.Now) { IsSealed = attach.IsSealed, Role = attach.Role });
         while (_neighbours.Count > 0 && _waiting.TryTake(out (IPublication Command, IActorRef Asker) first))
             Publish(first.Command, first.Asker);
     }
 
+    private void OnIdentified(LinkChange.Identified link)
+    {
+        if (_neighbours.SetCapabilities(link.Entry.Peer, link.Capabilities) is { } lazy)
+            _gossip.Begin(lazy);
+        if (_neighbours.Find(link.Entry.Peer) is { } neighbour)
+            _zone.Add(neighbour);
+    }
+
     private void OnDetach(LinkEntry detach)
     {
         _broadcasts.Flush();
-        ForgetSlot(_neighbours.Remove(detach.Peer));
+        Forget(_neighbours.Remove(detach.Peer));
         _routes.ForgetNeighbour(detach.Peer);
         _routed.Reroute(detach.Peer);
         _credit.Forget(detach.Peer);
@@ -265,11 +276,12 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
         _backpressure.OnClear(detach.Peer);
     }
 
-    private void ForgetSlot(Neighbour? gone)
+    private void Forget(Neighbour? gone)
     {
         if (gone is null)
             return;
         _backlog.Forget(gone);
+        _zone.Remove(gone);
         if (gone.Slot == LinkSet.None)
             return;
         _gossip.Forget(gone.Slot);

@@ -52,7 +52,7 @@ internal sealed class ControlFrames(
                 end(new(goodbye.Reason, OnPurpose: true, LeftNetwork: goodbye.Reason == LinkReasons.LeftNetwork));
                 break;
             case LinkControl.Have or LinkControl.Want or LinkControl.DontWant or LinkControl.Prune or LinkControl.Graft or LinkControl.Sync
-                or LinkControl.Behind or LinkControl.Skipped or LinkControl.Wake:
+                or LinkControl.Behind or LinkControl.Skipped or LinkControl.Wake or LinkControl.Zone:
                 router.Tell(new NetworkRouterProtocol.TakeNotice(remote.Id, control));
                 break;
         }

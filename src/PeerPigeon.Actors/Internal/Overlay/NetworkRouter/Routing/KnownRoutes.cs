@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The routing table: the next hops to other members, and which members have a key. Both are learned from incoming frames.</summary>
-internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActorClock clock)
+internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, RoutingZone zone, IActorClock clock)
 {
     private readonly LearnedRoutes _routes = new(mesh.Settings.Router.Routes, mesh.Settings.Router.RouteAge, mesh.Settings.Router.VerifiedRouteAge);
     private readonly RateLimit _verifications = new(mesh.Settings.Router.VerificationsPerSecond, mesh.Settings.Router.VerificationsPerSecond);
@@ -15,7 +15,10 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     public ImmutableArray<PeerId> NextHopsTo(PeerId peer)
     {
         ImmutableArray<PeerId> valid = _routes.WaysTo(peer, clock.Now, out int verified);
-        return verified > 0 ? valid : [.. valid.Union(_routes.LastVerifiedHops(peer))];
+        IEnumerable<PeerId> learned = verified > 0 ? valid : valid.Concat(_routes.LastVerifiedHops(peer));
+
+        // A zone is only a neighbour's claim, so a route that has just worked goes first. A search thereby leads around a neighbour that lies.
+        return [.. valid.Take(_routes.IsFresh(peer, clock.Now) ? 1 : 0).Union(zone.NextHopsTo(peer)).Union(learned)];
     }
 
     /// <summary>Classifies the route through this hop for the routing counters.</summary>
@@ -23,8 +26,9 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     {
         int index = _routes.WaysTo(peer, clock.Now, out int verified).IndexOf(hop);
         return hop.SameBytes(peer) ? RoutingEvent.NeighbourUsed
-            : index < 0 ? RoutingEvent.RouteMissed
-            : index < verified ? RoutingEvent.VerifiedUsed : RoutingEvent.HintUsed;
+            : index >= 0 && index < verified ? RoutingEvent.VerifiedUsed
+            : index >= 0 || zone.NextHopsTo(peer).Contains(hop) ? RoutingEvent.HintUsed
+            : RoutingEvent.RouteMissed;
     }
 
     /// <summary>Whether the table has an entry for the peer.</summary>
