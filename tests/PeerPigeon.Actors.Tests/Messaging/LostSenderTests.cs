@@ -217,6 +217,8 @@ public sealed class LostSenderTests : DurableSpec
     public void Custodian_logs_the_expiry_of_a_message_whose_sender_is_away_or_has_forgotten_it(bool isRestored)
     {
         Listener log = ListenForWarnings();
+        World.System.EventStream.SetLogLevel(Akka.Event.LogLevel.InfoLevel);
+        World.System.EventStream.Subscribe(log, typeof(Akka.Event.Info));
         Action restore = Office.BackUp();
         Edge.Leave();
         Enqueue(1, seconds: 600);
@@ -231,7 +233,8 @@ public sealed class LostSenderTests : DurableSpec
 
         Pass(7200);
 
-        Assert.Single(log.Messages, line => $"{line}".Contains("its copy here has expired", StringComparison.Ordinal));
+        object entry = Assert.Single(log.Messages, line => $"{line}".Contains("its copy here has expired", StringComparison.Ordinal));
+        Assert.Equal(!isRestored, entry is Akka.Event.Warning);
     }
 
     private Listener ListenForWarnings()

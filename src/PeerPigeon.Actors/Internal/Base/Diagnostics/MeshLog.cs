@@ -308,6 +308,12 @@ public static class MeshLog
         new(1711, nameof(MessagesInOtherNetwork)), LogLevel.WarningLevel,
         "{Count} durable messages wait in network '{Network}', and are not delivered until this peer returns to it");
 
+    /// <summary>A custodian's copy of a durable message expired before this peer learned the outcome.</summary>
+    /// <remarks>The sender reports a failure, unless it was restored from a backup that lacks the message.</remarks>
+    public static readonly LogLine CopyExpired = new(
+        new(1712, nameof(CopyExpired)), LogLevel.InfoLevel,
+        "Durable message {MessageId} of {Peer} may or may not have been handled, and its copy here has expired");
+
     /// <summary>A handler or subscription has been running with one durable message for five minutes.</summary>
     /// <remarks>If it hangs, cancel the message at its sender or restart this peer. <c>WorkTimeout</c> limits each attempt.</remarks>
     public static readonly LogLine DurableHandlerSlow = new(

@@ -16,7 +16,7 @@ internal sealed class QueueContext
     private static readonly TimeSpan CatchUpPoll = TimeSpan.FromMilliseconds(250), SettleTime = TimeSpan.FromSeconds(2);
 
     private readonly StorageContext _storage;
-    private readonly RateLimit _warnings = new(perSecond: 1, burst: 100);
+    private readonly RateLimit _warnings = new(perSecond: 1, burst: 100), _expiredCopies = new(perSecond: 1, burst: 100);
     private readonly HashSet<PeerIdentity> _warnedOfTimeLimit = [];
     private readonly long _startOffset;
     private int _suppressed;
@@ -163,6 +163,15 @@ internal sealed class QueueContext
     /// <summary>Logs a message of a blocked or discarded sender. If that sender is gone, nothing else reports the loss.</summary>
     public void WarnOfErasure(ItemKey key) => Warn(
         key.Id, $"its copy here was erased, because its sender {key.From} {(IsDiscarded(key.From) ? "had its messages discarded" : "is blocked")}");
+
+    /// <summary>Logs that a custodian's copy has expired. It warns only if the sender, which knows the outcome, cannot report a failure.</summary>
+    public void LogExpiredCopy(ItemKey key)
+    {
+        if (!Members.IsPresent(key.From))
+            Warn(key.Id, $"its copy here has expired; it may have been handled, but its sender {View.LabelOf(key.From)} is away");
+        else if (_expiredCopies.TryTake(Clock.Now))
+            MeshLog.CopyExpired.To(Log, key.Id, View.LabelOf(key.From));
+    }
 
     /// <summary>Logs a failed message. The rate is limited, because a whole backlog can expire at once.</summary>
     public void Warn(DurableId id, string reason)

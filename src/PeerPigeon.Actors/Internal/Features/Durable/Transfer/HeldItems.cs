@@ -252,9 +252,8 @@ internal sealed class HeldItems
         }
         else
         {
-            // Its sender cannot report the expiry if it has lost its disk, or was restored from an older backup.
             if (!item.Key.IsNotice)
-                _context.Warn(item.Key.Id, $"its copy here has expired without an outcome; its sender is {_context.View.LabelOf(item.Key.From)}");
+                _context.LogExpiredCopy(item.Key);
             Remove(item);
             return;
         }
