@@ -79,7 +79,7 @@ internal static class MemberSetters
     private static bool ReturnsStaticMember(PropertyInfo property) => property.GetMethod?.GetMethodBody()?.GetILAsByteArray()
         is [0x7E or 0x28, _, _, _, _, 0x2A] or [0x00, 0x7E or 0x28, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A];
 
-    // A constructor's code has "ldsfld, stfld", or a call of a property's getter in place of "ldsfld".
+    // A constructor's code has "ldsfld, stfld", or a call that only returns a static field in place of "ldsfld".
     private static bool IsInitializedFromStaticMember(FieldInfo field)
     {
         Type owner = field.DeclaringType!;
@@ -88,13 +88,16 @@ internal static class MemberSetters
             for (ReadOnlySpan<byte> code = constructor.GetMethodBody()?.GetILAsByteArray(); !code.IsEmpty; code = code[1..])
             {
                 if (code is [0x7E or 0x28, _, _, _, _, 0x7D, _, _, _, _, ..] && Resolve(owner, code[6..])?.HasSameMetadataDefinitionAs(field) == true
-                    && Resolve(owner, code[1..]) is FieldInfo or MethodInfo { IsStatic: true, IsSpecialName: true })
+                    && Resolve(owner, code[1..]) is var source && (source is FieldInfo || ReturnsStaticField(source as MethodInfo)))
                     return true;
             }
         }
 
         return false;
     }
+
+    private static bool ReturnsStaticField(MethodInfo? method) =>
+        method?.GetMethodBody()?.GetILAsByteArray() is [0x7E, _, _, _, _, 0x2A] or [0x00, 0x7E, _, _, _, _, 0x0A, 0x2B, 0x00, 0x06, 0x2A];
 
     private static MemberInfo? Resolve(Type owner, ReadOnlySpan<byte> token)
     {
