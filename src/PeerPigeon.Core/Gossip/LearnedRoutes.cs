@@ -173,7 +173,7 @@ public sealed class LearnedRoutes
     /// <summary>The next hops of the verified route to <paramref name="target"/>, however old it is.</summary>
     internal IReadOnlyList<PeerId> LastVerifiedHops(PeerId target) => _verified.Find(target)?.Hops ?? [];
 
-    /// <summary>Whether the best route to <paramref name="target"/> was learned moments ago, or has recently worked where another one failed.</summary>
+    /// <summary>Whether the best route to <paramref name="target"/> was learned moments ago, or has recently worked where another failed.</summary>
     internal bool IsFresh(PeerId target, DateTimeOffset now) => (_verified.Find(target) ?? _hints.Find(target)) is { Hops: [var best, ..] } route
         && (now - route.At <= FreshAge || (route.Proved is { } proved && proved.Hop == best && now - proved.At <= _hintAge));
 

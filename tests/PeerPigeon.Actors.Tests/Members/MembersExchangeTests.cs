@@ -130,7 +130,8 @@ public sealed class MembersExchangeTests : IDisposable
             _bench.Receive(_bench.Key(), new MemberNotice.Suspect(key.Id, 1000, 1) { Superseding = former.ToJson() }, via: _near);
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(15));
 
-        Assert.Equal(Enumerable.Repeat(former.ToJson(), suspicions), _bench.SentNotices.OfType<MemberNotice.Suspect>().Select(sent => sent.Superseding));
+        Assert.Equal(
+            Enumerable.Repeat(former.ToJson(), suspicions), _bench.SentNotices.OfType<MemberNotice.Suspect>().Select(sent => sent.Superseding));
     }
 
     [Fact]

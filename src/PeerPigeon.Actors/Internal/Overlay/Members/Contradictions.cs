@@ -13,21 +13,34 @@ internal sealed class Contradictions(MemberList members, LinkQueues queues, Rand
     /// <summary>Suspects those of the members whose version is not newer than their tombstone.</summary>
     public void Send(ImmutableArray<KnownMember> listed)
     {
-        if (queues.IsCongested)
-            return;
-        foreach (MemberNotice.Suspect suspicion in members.View.Contradict(listed, clock.Now))
-            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
+        if (!queues.IsCongested)
+            Flood(listed);
     }
 
     /// <summary>A departed member has flooded an announcement whose incarnation is earlier than that of its tombstone.</summary>
     public void Schedule(KnownMember announced)
     {
         if (!clock.IsRunning(new TimerKey(announced.Id)))
-            clock.Once(new TimerKey(announced.Id), MinDelay + (Spread * random.NextDouble()), () => Send([announced]));
+            clock.Once(new TimerKey(announced.Id), MinDelay + (Spread * random.NextDouble()), () => OnDue(announced));
     }
 
     /// <summary>Another peer has told the member of its later incarnation.</summary>
     public void Cancel(PeerId member) => clock.Cancel(new TimerKey(member));
+
+    // While floods wait in queues, one suspicion would not suppress the others.
+    private void OnDue(KnownMember announced)
+    {
+        if (queues.IsLineDelayed)
+            Schedule(announced);
+        else
+            Flood([announced]);
+    }
+
+    private void Flood(ImmutableArray<KnownMember> listed)
+    {
+        foreach (MemberNotice.Suspect suspicion in members.View.Contradict(listed, clock.Now))
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
+    }
 
     private sealed record TimerKey(PeerIdentity Member);
 }

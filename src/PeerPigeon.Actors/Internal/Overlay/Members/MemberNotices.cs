@@ -202,9 +202,9 @@ internal sealed class MemberNotices(
     private void OnSuspicion(Notice received, MemberNotice.Suspect suspect)
     {
         DateTimeOffset now = clock.Now;
-        if (!suspect.Superseding.IsAbsent)
-            contradictions.Cancel(suspect.Peer);
         bool isOwn = suspect.Peer.SameBytes(mesh.Self);
+        if (!suspect.Superseding.IsAbsent && !members.View.Knows(suspect.Peer) && !isOwn && Verify(received) == true)
+            contradictions.Cancel(suspect.Peer);
         if (!isOwn && (!members.View.Knows(suspect.Peer) || suspect.Incarnation == 0))      // 0 only requests an announcement
             return;
         if (Verify(received) is not { } isProven)

@@ -4,7 +4,7 @@ using Zone = PeerPigeon.Protocol.LinkControl.Zone;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Shortest paths to the nearest peers: a distance vector with split horizon and a bounded radius, as in the Zone Routing Protocol.</summary>
+/// <summary>Shortest paths to nearby peers: a distance vector with split horizon and a bounded radius, as in the Zone Routing Protocol.</summary>
 /// <remarks>
 /// A reverse-path route breaks when a link on it closes, and an idle member sends nothing that would repair it. Zones follow every change of links.
 /// Their bounds keep the cost independent of the network's size, and end the count to infinity after a peer has left.
