@@ -250,6 +250,8 @@ internal sealed class MeshHost
                 NetworkSecret = _options.NetworkSecret,
                 Hubs = [.. _options.Hubs.Select(_view.HubTokens.Remove).Distinct()],
             };
+            // The mesh actor starts asynchronously, but the status must show losses as soon as the host has started.
+            _view.SetCounters(context.Counters);
             bool unlisted = _options.IsUnlisted(_view.Status.AllowGlobalFallback);
             object answer = await supervisor.Ask<object>(
                 new MeshSupervisor.StartMesh(context, _view, unlisted), TimeSpan.FromSeconds(10), CancellationToken.None);
