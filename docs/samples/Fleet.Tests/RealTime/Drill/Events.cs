@@ -105,7 +105,8 @@ internal sealed partial class Events(DrillRun drill, Random random)
     {
         try
         {
-            return machine.Mesh.GetStatus() is { Connected: true } status && status.SignalingUrl == hub.Address;
+            // Resolving the mesh of a host that is failing to start would open its state directory again.
+            return machine.IsRunning && machine.Mesh.GetStatus() is { Connected: true } status && status.SignalingUrl == hub.Address;
         }
         catch (InvalidOperationException)
         {
