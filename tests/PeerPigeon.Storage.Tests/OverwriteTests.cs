@@ -58,6 +58,7 @@ public sealed class OverwriteTests : IDisposable
             (byte[] file, byte[] log) = (ReadShared(_queue.File), ReadShared(_queue.Log));
             await AddAsync(storage, 2);
             await (await storage.TakeSnapshotAsync()).DisposeAsync();      // makes a checkpoint
+            await AddAsync(storage, 3);
 
             Overwrite(_queue.File, file);
             Overwrite(_queue.Log, log);
