@@ -450,7 +450,7 @@ public static class MeshLog
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed,
-        DurableMessageFailed, MessagesInOtherNetwork, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
+        DurableMessageFailed, MessagesInOtherNetwork, CopyExpired, DurableHandlerSlow, TimeLimitIgnored, MessagesHeld,
         AddresseesUncertain, SourceConfirmsOnDemand,
         MediatorCommandFailed, AssociationRefused, ClusterNotJoined,
         AttributeIgnored, SerializerNotJson, FieldNotSent, MemberOmitted,
