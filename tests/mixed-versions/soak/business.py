@@ -38,6 +38,7 @@ class Business:
         self.numbers = itertools.count()
         self.durables: dict[int, Durable] = {}
         self.receipts: dict[str, list[bool]] = defaultdict(list)
+        self.removed: set[str] = set()
         self.requests_run: set[int] = set()
         self.latest: dict[tuple[str, str, str], int] = defaultdict(lambda: -1)  # by topic, sender and receiver
         # The values that a document may have: the last acknowledged write, and later ones that a restart has interrupted.
@@ -196,13 +197,20 @@ class Business:
         messages = list(self.durables.items())
         for start in range(0, len(messages), 100):
             await asyncio.gather(*itertools.starmap(self.expect_one_outcome, messages[start:start + 100]))
+        await asyncio.gather(*map(self.expect_copies_of_dead_letters_only, self.offices + self.shops))
         first = next(self.numbers)
         await until(lambda: self.find_deaf(first))
         note(", ".join(f"{count} {what}" for what, count in sorted(self.totals.items())))
 
-    @staticmethod
-    async def find_waiting(member: Program) -> str | None:
+    async def expect_copies_of_dead_letters_only(self, member: Program) -> None:
+        """Custodians keep the messages for a removed shop until they expire, because it may get a successor."""
+        copies = sum(depth["waiting"] for depth in (await member("queueUsage"))["custody"])
+        if copies > (dead := self.totals["commands dead"]):
+            fail(f"{member.name} holds {copies} copies, but only {dead} commands are dead letters")
+
+    async def find_waiting(self, member: Program) -> str | None:
         usage = await member("queueUsage")
+        usage["custody"] = [depth for depth in usage["custody"] if depth["member"] not in self.removed]
         waiting = {kind: depths for kind in ("outgoing", "incoming", "custody") if (depths := [one for one in usage[kind] if one["waiting"]])}
         return f"{member.name} still holds {waiting}" if waiting else None
 

@@ -161,6 +161,7 @@ class Fleet:
         for _ in range(5):
             (await self.business.enqueue(shop, self.chance)).is_forbidden = True
         self.shops.remove(shop)
+        self.business.removed.add(shop.name)
         note(f"{shop.name}: removal")
         expected.add(rf"{shop.name} logs warning \w+: Not a member: .*removed")
         expected.add(r"logs warning \w+: (Denied|Durable message .* failed): .*removed")
