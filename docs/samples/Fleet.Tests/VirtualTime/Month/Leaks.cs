@@ -36,7 +36,7 @@ internal sealed class Leaks : IDisposable
         ];
     }
 
-    public bool IsLevel => Array.TrueForAll(_gauges, gauge => gauge.Excess(day => day.Used) <= 0);
+    public bool WouldPass => Array.TrueForAll(_gauges, gauge => gauge.IsLevel && gauge.ShowsPlantedLeak);
 
     /// <summary>Takes a day's samples. Call it at night, when each shop has made all its sales and few are online.</summary>
     public void Record(int totalSales)
@@ -61,8 +61,8 @@ internal sealed class Leaks : IDisposable
     {
         foreach (Gauge gauge in _gauges)
         {
-            _chain.Agenda.Check(gauge.Excess(day => day.Used) <= 0, () => $"{gauge}; by day: {string.Join(' ', gauge.Days.Select(day => day.Used))}");
-            _chain.Agenda.Check(gauge.Excess(day => day.Used + day.Planted) > 0, () => $"the planted leak was not noticed: {gauge}");
+            _chain.Agenda.Check(gauge.IsLevel, () => $"{gauge}; by day: {string.Join(' ', gauge.Days.Select(day => day.Used))}");
+            _chain.Agenda.Check(gauge.ShowsPlantedLeak, () => $"the planted leak was not noticed: {gauge}");
         }
 
         return string.Join<Gauge>('\n', _gauges);
@@ -103,7 +103,9 @@ internal sealed class Leaks : IDisposable
     {
         public List<Day> Days { get; } = [];
 
-        public double Excess(Func<Day, double> used) => Growth(day => used(day) - day.Allowed);
+        public bool IsLevel => Growth(day => day.Used - day.Allowed) <= 0;
+
+        public bool ShowsPlantedLeak => Growth(day => day.Used + day.Planted - day.Allowed) > 0;
 
         public override string ToString() =>
             $"{Subject.Name} has gained {Growth(day => day.Used):N0} {Unit} and may gain {Growth(day => day.Allowed):N0}; "

@@ -34,9 +34,9 @@ public sealed class MonthTests(ITestOutputHelper output)
         };
         staff.Configure(chain.Offices[0]);
 
-        // Growth persists, so a week that looks like it is followed by up to two more.
+        // Growth persists, so a week whose noise looks like it, or hides a planted leak, is followed by up to two more.
         int days = 0;
-        while (days < Days || (days < Days + 14 && ((days - Days) % 7 != 0 || !usage.IsLevel || !leaks.IsLevel)))
+        while (days < Days || (days < Days + 14 && ((days - Days) % 7 != 0 || !usage.IsLevel || !leaks.WouldPass)))
         {
             PlanBusiness(chain, sales, commands, staff);
             faults.Plan(days);
