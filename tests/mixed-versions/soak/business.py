@@ -212,7 +212,7 @@ class Business:
         usage = await member("queueUsage")
         usage["custody"] = [depth for depth in usage["custody"] if depth["member"] not in self.removed]
         waiting = {kind: depths for kind in ("outgoing", "incoming", "custody") if (depths := [one for one in usage[kind] if one["waiting"]])}
-        return f"{member.name} still holds {waiting}" if waiting else None
+        return f"{member.name} still holds {left}" if (left := waiting or usage["held"]) else None
 
     async def expect_one_outcome(self, number: int, message: Durable) -> None:
         if len({message.id, *(delivery[2] for delivery in message.deliveries)} - {None}) > 1:

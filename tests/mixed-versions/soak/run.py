@@ -35,6 +35,8 @@ EXPECTED_ALWAYS = {
     r"logs warning \w+: Work for the tag role=office can be taken by any member",
     # Commands that are refused or expire on purpose. The format of 0.3.0 reports a refusal as unreadable content.
     r"logs warning \w+: Durable message .* failed: .*(: refused$|rejected the message$|cannot read the message|before its expiry)",
+    # Their office can be out of reach for over a minute. The final check requires that it has confirmed them all.
+    r"logs warning \w+: An operator is needed: \d+ durable messages from \S+ have failed here, and their sender has not confirmed",
 }
 # While some members have moved to the managed network and others have not.
 EXPECTED_IN_ADOPTION = {
