@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using PeerPigeon.Bench.Processes;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Bench.Hub;
 
@@ -86,7 +87,7 @@ internal sealed class BenchHub : IAsyncDisposable
     // A process accepts clients only after it has joined the cluster.
     private async Task JoinAsync(CancellationToken stop)
     {
-        using HttpClient http = new();
+        using HttpClient http = new(OutboundHttp.CreateHandler(proxy: null));
         foreach (HubProcess process in _processes)
         {
             while (!(await http.GetAsync($"{process.Url}/health/ready", stop)).IsSuccessStatusCode)

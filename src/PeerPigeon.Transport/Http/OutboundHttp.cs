@@ -23,8 +23,7 @@ internal static class OutboundHttp
         ConnectCallback = async (context, stop) =>
         {
             Socket socket = await ConnectAsync(context.DnsEndPoint, IsToProxy(context) ? ProxyTimeout : Timeout.InfiniteTimeSpan, stop);
-            configure?.Invoke(socket);
-            return new NetworkStream(socket, ownsSocket: true);
+            return CreateStream(socket, configure);
         },
     };
 
@@ -33,6 +32,29 @@ internal static class OutboundHttp
     {
         handler.PooledConnectionIdleTimeout = TimeSpan.Zero;
         return handler;
+    }
+
+    private static NetworkStream CreateStream(Socket socket, Action<Socket>? configure)
+    {
+        try
+        {
+            configure?.Invoke(socket);
+
+            // This property throws if the server has already reset the connection. SocketsHttpHandler reads it after the connect callback,
+            // where it does not wrap errors in an HttpRequestException. The socket caches the value, so only this first read can fail.
+            _ = socket.RemoteEndPoint;
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (SocketException error) when (error.SocketErrorCode == SocketError.NotConnected)
+        {
+            socket.Dispose();
+            throw new SocketException((int)SocketError.ConnectionReset);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private static bool IsToProxy(SocketsHttpConnectionContext context) => context.InitialRequestMessage is { RequestUri: { } url } request

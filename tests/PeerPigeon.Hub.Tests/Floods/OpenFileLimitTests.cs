@@ -44,7 +44,7 @@ public sealed class OpenFileLimitTests
     public async Task A_hub_with_its_own_server_closes_a_connection_that_would_take_a_reserved_descriptor()
     {
         await using HubServer hub = await TestHub.StartAsync(services: services => services.AddSingleton(Guard()));
-        using HttpClient http = new();
+        using HttpClient http = new(OutboundHttp.CreateHandler(proxy: null));
 
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync(new Uri($"{hub.Urls[0]}/health/live")));
 
