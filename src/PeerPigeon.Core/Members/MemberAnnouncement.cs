@@ -28,6 +28,9 @@ public sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, Ra
 public sealed record MemberFact(
     PeerId Id, RingPosition Position, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool IsProven, long Incarnation)
 {
+    /// <summary>The features of the level that it announced.</summary>
+    internal PeerFeatures Features { get; } = PeerFeatures.Of(Capabilities);
+
     internal MemberProfile? Profile { get; init; }
 
     /// <inheritdoc cref="MemberNotice.Alive.Buckets" />

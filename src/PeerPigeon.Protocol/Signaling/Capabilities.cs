@@ -113,11 +113,18 @@ public static class Capabilities
     /// <summary>Its home is "global". Without this, a member of that network may be in fallback, whatever else it declares.</summary>
     internal const string Resident = "resident/1";
 
-    /// <summary>It reads fragments and packed frames on a sealed link, unsealed offers of durable messages, and routing zones.</summary>
+    /// <summary>Stands for protocol level 5, because version 0.5.0 neither sends nor reads <see cref="Level"/>.</summary>
     internal const string Binary = "binary/1";
+
+    /// <summary>The protocol level of this version, which <see cref="PeerFeatures"/> reads.</summary>
+    /// <remarks>
+    /// Released versions refuse a list of more than <see cref="ProtocolLimits.MaxCapabilities"/>, so a release raises this number instead of
+    /// adding names.
+    /// </remarks>
+    internal const string Level = "level/6";
 
     internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments, Messaging,
-        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk, Queue, Binary);
+        SessionLinks, Quiet, Server, Leaf, CoarseCounts, Messaging2, DocumentFeeds, Disk, Queue, Binary, Level);
 }

@@ -56,7 +56,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords,
         Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.Quiet,
-        Protocol.Capabilities.DocumentFeeds, Protocol.Capabilities.Binary,
+        Protocol.Capabilities.DocumentFeeds, Protocol.Capabilities.Binary, Protocol.Capabilities.Level,
         .. Settings.Documents.Buckets.Keeps(BucketName.Default)
             ? [Protocol.Capabilities.Documents, Protocol.Capabilities.CausalDocuments]
             : ImmutableArray<string>.Empty,
@@ -77,7 +77,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
             : ImmutableArray<string>.Empty,
         .. Ports.Managed is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Roster],
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
-    ]).RemoveRange(Ports.StandIn?.Lacks ?? []);
+    ]).RemoveRange(Ports.StandIn?.Lacks.Add(Protocol.Capabilities.Level) ?? []);
 
     /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>

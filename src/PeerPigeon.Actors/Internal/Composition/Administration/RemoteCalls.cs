@@ -62,7 +62,7 @@ internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)
 
     // A wildcard handler of such a member would take the request for one of its application.
     private MemberFact? FindOlder(To member) => view.Overlay.MembersOf(view.Status.OriginalNetworkName)?.Members
-        .FirstOrDefault(fact => !fact.IsSuspected && member.Matches(fact.Id, fact.Profile) && !fact.Capabilities.Contains(Capabilities.Binary));
+        .FirstOrDefault(fact => !fact.IsSuspected && member.Matches(fact.Id, fact.Profile) && !fact.Features.AnswersBuiltInRequests);
 
     private MeshPeer? LinkTo(PeerId member) => view.Peers.Concat(view.OnDemandLinks).FirstOrDefault(link => link.PeerId.SameBytes(member));
 

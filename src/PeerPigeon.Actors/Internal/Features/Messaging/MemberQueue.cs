@@ -24,7 +24,7 @@ internal sealed class MemberQueue(NetworkContext network, PeerId id, MemberProfi
     /// <summary>Whether it has <see cref="Capabilities.Messaging2"/>.</summary>
     public bool HasMessaging2 { get; set; }
 
-    /// <summary>Whether it reads <see cref="GroupProofs"/>, which came with <see cref="Capabilities.Binary"/>.</summary>
+    /// <summary>Whether it reads <see cref="GroupProofs"/>.</summary>
     public bool ReadsProofs { get; set; }
 
     public AssignedRequests Requests => field ??= new(network, this);

@@ -193,7 +193,8 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
             if (fact.Profile is not { } profile || network.Sessions.Transport.Managed?.Roster.IsMember(fact.Id) == false || !present.Add(fact.Id))
                 continue;
             MemberQueue member = Set(fact.Id.ToLowerCase(), profile, fact.Incarnation, fact.Capabilities.Contains(Capabilities.Messaging2));
-            (member.IsSuspected, member.ReadsProofs) = (fact.IsSuspected, fact.Capabilities.Contains(Capabilities.Binary));
+            member.IsSuspected = fact.IsSuspected;
+            member.ReadsProofs = fact.Features.ReadsGroupProofs;
         }
 
         foreach (MemberQueue member in Members.Where(member => member.IsPresent && !present.Contains(member.Id)).ToArray())
@@ -339,7 +340,7 @@ internal sealed class ServiceDirectory(NetworkContext network, OverlayView view)
 
     // A wildcard handler of an older member would take a built-in request for one of its application.
     private MemberQueue[] FindCurrentMembers() => [.. Members.ExceptBy(
-        _facts.Where(fact => !fact.Capabilities.Contains(Capabilities.Binary)).Select(fact => (PeerIdentity)fact.Id),
+        _facts.Where(fact => !fact.Features.AnswersBuiltInRequests).Select(fact => (PeerIdentity)fact.Id),
         member => (PeerIdentity)member.Id)];
 
     private T[] Permitted<T>(T[] all, Func<T, MemberQueue> memberOf, Permission permission, string topic) =>

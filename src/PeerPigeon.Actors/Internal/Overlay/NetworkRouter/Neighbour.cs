@@ -45,6 +45,8 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>Whether the neighbour has declared its capabilities. A legacy peer never does.</summary>
     public bool IsNative { get; private set; }
 
+    public PeerFeatures Features { get; private set; }
+
     /// <summary>Whether the neighbour acknowledges or refuses each routed frame.</summary>
     public bool AcksHops { get; private set; }
 
@@ -105,6 +107,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public void SetCapabilities(ImmutableArray<string> capabilities)
     {
         (_capabilities, _cachedCapability, IsNative) = (capabilities, null, true);
+        Features = PeerFeatures.Of(capabilities);
         AcksHops = capabilities.Contains(Capabilities.Routing);
         Signs = capabilities.Contains(Capabilities.Signatures);
         SharesSignatures = capabilities.Contains(Capabilities.SharedSignatures);

@@ -110,7 +110,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         if (LinkFor(utf8) is not { } link)
             return;
-        if (remote.SupportsBinary && link.IsSealed)
+        if (remote.Features.ReadsBinaryFrames && link.IsSealed)
             utf8 = PackedFrames.Pack(utf8, mesh.CompressesOn(link));
         if (!_datagrams.IsEmpty && _datagrams.Bytes + utf8.Length > mesh.Settings.Link.QueueBytes)
         {
@@ -253,7 +253,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         ReadOnlyMemory<byte> whole = flow.First.Bytes, frame = whole;
         int length = whole.Length - flow.Offset;
-        if (flow == _datagrams && remote.SupportsBinary && link.IsSealed && (flow.Offset > 0 || length > ChunkBytes))
+        if (flow == _datagrams && remote.Features.ReadsBinaryFrames && link.IsSealed && (flow.Offset > 0 || length > ChunkBytes))
             frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length = Math.Min(length, ChunkBytes));
         if (Write(link, new(null, frame), isControl: false, whole) == SendOutcome.Full)
             return 0;

@@ -21,7 +21,7 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     /// <summary>Whether the peer supports transfers: resumable, acknowledged streams.</summary>
     public bool SupportsTransfers { get; private set; }
 
-    public bool SupportsBinary { get; private set; }
+    public PeerFeatures Features { get; private set; }
 
     public ILink? Link { get; private set; }
 
@@ -35,7 +35,7 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     {
         IsNative |= capabilities.Contains(Capabilities.Topology);
         SupportsTransfers = capabilities.Contains(Capabilities.Streams);
-        SupportsBinary = capabilities.Contains(Capabilities.Binary);
+        Features = PeerFeatures.Of(capabilities);
     }
 
     public void Attach(int number, ILink link) => (LinkNumber, Link) = (number, link);

@@ -50,11 +50,11 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     public bool IsOwnLeaf(PeerId peer) => memory.Links.Find(peer)?.Role == LinkRole.Leaf;
 
     /// <summary>Whether a member reads unsealed offers, and its session would compress them.</summary>
-    public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Binary) == true
+    public bool MayCompressFor(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Features.ReadsUnsealedOffers == true
         && context.Mesh.CompressesOn((memory.Links.Find(peer) ?? memory.OnDemandLinks.GetValueOrDefault(peer))?.Link);
 
     /// <summary>Whether a member is known to run version 0.4.0.</summary>
-    public bool IsV040(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Capabilities.Contains(Capabilities.Binary) == false;
+    public bool IsV040(PeerId peer) => Members.GetValueOrDefault(peer)?.Fact?.Features.IsV040OrOlder == true;
 
     public string? NameOf(PeerId peer) => context.Managed?.Access.LastEntryOf(peer)?.Name
         ?? (peer == context.Self ? context.View.Status.Name : Members.GetValueOrDefault(peer)?.Profile?.Name);

@@ -64,7 +64,7 @@ internal sealed class RoutingZone(PeerId self, LinkQueues queues, IActorClock cl
             return;
         }
 
-        foreach (Link link in _links.Where(link => link.Neighbour.Supports(Capabilities.Binary)))
+        foreach (Link link in _links.Where(link => link.Neighbour.Features.ReadsRoutingZones))
         {
             Zone zone = ZoneFor(link);
             if (!zone.HasSameRings(link.Sent))
