@@ -22,6 +22,20 @@ public static class MeshLog
         new(1021, nameof(StateExposed)), LogLevel.WarningLevel,
         "Ordinary users can read recent data in the state directory '{Directory}'; limit it to this account, SYSTEM and Administrators");
 
+    /// <summary>The state directory is inside a project, and this program was built without the package's targets, which exclude it.</summary>
+    /// <remarks>Move the directory while the peer is stopped. With a project reference, you can instead import the targets.</remarks>
+    public static readonly LogLine StateInProject = new(
+        new(1023, nameof(StateInProject)), LogLevel.WarningLevel,
+        "The state directory '{Directory}' is inside the project '{Project}', so building or publishing can copy this peer's private key; "
+        + "move it outside the project and update StatePath or --state, or import PeerPigeon.Actors.targets (docs/state.md)");
+
+    /// <summary>The state directory is in a git working tree, and its own .gitignore does not cover the key.</summary>
+    /// <remarks>Give the peer a directory of its own, or add the line * to that file.</remarks>
+    public static readonly LogLine StateInRepository = new(
+        new(1024, nameof(StateInRepository)), LogLevel.WarningLevel,
+        "The .gitignore in the state directory '{Directory}' does not list peer.json, so a commit can include this peer's private key; "
+        + "move the state to a directory of its own, or ignore its files (docs/state.md)");
+
     /// <summary>Another program had the record file open at the start. The peer opens it as soon as it is free.</summary>
     /// <remarks>Exclude the state directory from file backups and virus scans, and use <c>pigeon backup</c>.</remarks>
     public static readonly LogLine RecordsInUse = new(
@@ -441,7 +455,7 @@ public static class MeshLog
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
-        StateKeptInPlace, StateExposed, RecordsInUse,
+        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,

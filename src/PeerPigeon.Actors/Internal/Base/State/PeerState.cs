@@ -127,6 +127,7 @@ public sealed class PeerState : IDisposable
         FileStream lockFile = AcquireLock(directory);
         try
         {
+            StateExclusion.AddGitIgnore(directory);
             StateRestore.Finish(directory);
             return lockFile;
         }

@@ -191,8 +191,7 @@ internal sealed class MeshHost
             MeshConnectors connectors = network?.Connect(Mesh.PeerId, usesLan: settings.Lan is not null) ?? await OpenSocketsAsync(system, settings);
             if (_options.StatePath is { } directory)
             {
-                if (PrivateFiles.IsExposed(directory))
-                    MeshLog.StateExposed.To(log, directory);
+                StateLocation.WarnIfExposed(directory, log);
                 _records = await SqliteRecordStorage.OpenAsync(
                     Path.Combine(directory, SqliteRecordStorage.FileName),
                     new()

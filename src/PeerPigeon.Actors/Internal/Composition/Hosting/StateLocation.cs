@@ -1,5 +1,6 @@
 using Akka.Event;
 using Akka.Hosting;
+using PeerPigeon.Storage;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
@@ -18,6 +19,17 @@ internal static class StateLocation
         options.StatePath = used;
         if (used != intended)
             akka.WithActors((system, _) => MeshLog.StateKeptInPlace.To(Logging.GetLogger(system, typeof(MeshHost)), used, intended));
+    }
+
+    /// <summary>Warns if other users, a build or git can get at the files in a state directory.</summary>
+    public static void WarnIfExposed(string directory, ILoggingAdapter log)
+    {
+        if (PrivateFiles.IsExposed(directory))
+            MeshLog.StateExposed.To(log, directory);
+        if (!StateExclusion.IsExcludedFromBuild && StateExclusion.FindEnclosingProject(directory) is { } project)
+            MeshLog.StateInProject.To(log, directory, project);
+        if (StateExclusion.IsExposedToGit(directory))
+            MeshLog.StateInRepository.To(log, directory);
     }
 
     /// <summary>Versions before 0.4.0 resolved the path against the current directory. A key that they left there keeps the peer's id.</summary>

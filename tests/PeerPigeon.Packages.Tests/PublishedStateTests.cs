@@ -1,0 +1,62 @@
+namespace PeerPigeon.Packages.Tests;
+
+/// <summary>Runs a web project whose state directory is inside it, and then publishes it.</summary>
+[Collection(nameof(Feed))]
+public sealed class PublishedStateTests(Feed feed)
+{
+    private const string Web = "Microsoft.NET.Sdk.Web";
+    private const string StartWarning = "is inside the project";
+    private const string PublishWarning = "PIGEON001";
+
+    private static readonly (string, string) Program = ("Program.cs", PackageTests.Source("Stateful.cs"));
+
+    [Fact]
+    public async Task Package_keeps_the_state_out_of_the_output_and_git_but_not_the_files_of_the_application()
+    {
+        (string, string)[] files = [Program, ("state/Ann's prices (1).json", "{}"), ("config/peer.json", "{}")];
+        string project = feed.WriteProject("stateful", Web, "", files, ("PeerPigeon.AspNetCore", null));
+        Assert.DoesNotContain(StartWarning, await Feed.DotnetAsync(project, "run", "-c", "Release"), StringComparison.Ordinal);
+        Assert.Contains("peer.json", FilesIn(project, "state"), StringComparer.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(project, "state", "network.json"), "{}");
+
+        Assert.DoesNotContain(PublishWarning, await PublishAsync(project), StringComparison.Ordinal);
+
+        Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/Release/net10.0/state"));
+        Assert.Equal(["Ann's prices (1).json"], FilesIn(project, "bin/published/state"));
+        Assert.Equal(["peer.json"], FilesIn(project, "bin/published/config"));
+        await Feed.RunAsync(project, "git", "init", "--quiet");
+        Assert.Equal(
+            "state/.gitignore\nstate/Ann's prices (1).json\n",
+            await Feed.RunAsync(project, "git", "ls-files", "--others", "--exclude-standard", "state"));
+    }
+
+    [Fact]
+    public async Task Project_reference_warns_until_the_targets_are_imported_and_a_published_key_that_is_in_use_stays()
+    {
+        string reference = $"""
+            <PropertyGroup><BuildProjectReferences>false</BuildProjectReferences></PropertyGroup>
+            <ItemGroup><ProjectReference Include="{Repository.PathOf("src/PeerPigeon.Actors/PeerPigeon.Actors.csproj")}" /></ItemGroup>
+            """;
+        string project = feed.WriteProject("referencing", Web, reference, [Program]);
+        await Feed.DotnetAsync(project, "restore", "--no-dependencies");
+        await PublishAsync(project);
+        Assert.Contains(StartWarning, await Feed.DotnetAsync(project, "bin/published/referencing.dll"), StringComparison.Ordinal);
+        await PublishAsync(project);
+        Assert.Contains("peer.json", FilesIn(project, "bin/Release/net10.0/state"), StringComparer.Ordinal);
+        await Feed.DotnetAsync(Path.Combine(project, "bin", "published"), "referencing.dll");
+
+        string import = $"""<Import Project="{Repository.PathOf("build/PeerPigeon.Actors.targets")}" />""";
+        feed.WriteProject("referencing", Web, reference + import, [Program]);
+
+        Assert.Contains(PublishWarning, await PublishAsync(project), StringComparison.Ordinal);
+        Assert.Contains("peer.json", FilesIn(project, "bin/published/state"), StringComparer.Ordinal);
+        Assert.Empty(FilesIn(project, "bin/Release/net10.0/state"));
+        Assert.DoesNotContain(StartWarning, await Feed.DotnetAsync(project, "bin/published/referencing.dll"), StringComparison.Ordinal);
+    }
+
+    private static Task<string> PublishAsync(string project) =>
+        Feed.DotnetAsync(project, "publish", "--no-restore", "-c", "Release", "-o", "bin/published");
+
+    private static string[] FilesIn(string project, string folder) =>
+        [.. new DirectoryInfo(Path.Combine(project, folder)).EnumerateFiles().Select(file => file.Name)];
+}
