@@ -106,9 +106,6 @@ internal sealed class ProcessManager : IAsyncDisposable
         async Task<JObject> StartAsync(string name, PigeonBuild? build, IEnumerable<string> arguments, LabPeer? peer = null)
         {
             ProcessStartInfo start = OwnProgram.Supervised(build?.Path, arguments);
-
-            // The runtime's default of 100 ms, in hexadecimal. Without it, dozens of processes optimize their startup code on the same cores.
-            start.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", "64");
             Machines?.RunInMachine(name, start);
             if (peer is not null)
                 Environments.AddOwnVariables(peer, start);

@@ -11,7 +11,7 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
 
     // Right after the start, peers still replace links with better ones, and the JIT compiler is busy.
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
 
     // Outstanding messages count as lost after this long without a delivery. Peers request missed messages, which takes seconds.

@@ -12,7 +12,7 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
 
     // The hub checks every second whether a burst of load is over, and then releases memory.
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan RelayWarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RelayWarmUp = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
     private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);

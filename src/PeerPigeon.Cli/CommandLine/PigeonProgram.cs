@@ -16,6 +16,7 @@ using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.ShellCompletion;
 using PeerPigeon.Cli.Sim;
 using PeerPigeon.Lab.Clients;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.CommandLine;
 
@@ -41,8 +42,14 @@ internal static class PigeonProgram
     {
         try
         {
-            // No response files: an argument that begins with @ is that argument.
             arguments = ExpandAliases(arguments);
+            if (arguments is ["--version"])
+            {
+                env.Out.WriteLine(ProductVersion.Text);
+                return ExitCodes.Success;
+            }
+
+            // No response files: an argument that begins with @ is that argument.
             ParseResult parsed = Create(env, arguments.FirstOrDefault())
                 .Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
             if (parsed.Errors.Count > 0 || ParseErrors.HasUnknownVerb(parsed))
@@ -95,7 +102,8 @@ internal static class PigeonProgram
         bool isNamed = Array.Exists(Verbs, known => known.Name == only);
         foreach ((_, Func<CliEnvironment, Command> create) in Verbs.Where(known => !isNamed || known.Name == only))
             root.Subcommands.Add(create(env));
-        root.Subcommands.Add(CompletionCommand.Create(env, () => root));
+        if (!isNamed)
+            root.Subcommands.Add(CompletionCommand.Create(env, () => root));
 
         HelpOption help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithSections(

@@ -122,7 +122,6 @@ internal sealed partial class DocRunner : IAsyncDisposable
         foreach ((string name, string value) in _variables)
             start.Environment[name] = value;
         start.Environment["PIGEON"] = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
-        PigeonProcess.OptimizeLazily(start);
         Process process = PigeonProcess.StartInterruptible(start);
         List<string> output = [];
         TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -92,7 +92,6 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
             StandardOutputEncoding = Utf8,
             StandardErrorEncoding = Utf8,
         };
-        OptimizeLazily(start);
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
         adjust?.Invoke(start);
@@ -110,12 +109,6 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
             _ = SetSignalHandler(SigInt, Default);
         return Process.Start(start)!;
     }
-
-    /// <summary>
-    /// Restores the runtime's delay of 100 ms before methods are optimized. Without it, as the program is configured, a process that lives for
-    /// seconds spends half of its CPU time on optimizing startup code. Child processes inherit the setting.
-    /// </summary>
-    public static void OptimizeLazily(ProcessStartInfo start) => start.Environment["DOTNET_TC_CallCountingDelayMs"] = "64";      // hexadecimal
 
     /// <summary>Starts the program with <c>--json</c> and waits for its <c>ready</c> event.</summary>
     public static Task<PigeonProcess> ReadyAsync(params IEnumerable<string> arguments) => ReadyAsync([], arguments);
