@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Remote;

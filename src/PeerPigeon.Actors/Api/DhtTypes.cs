@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

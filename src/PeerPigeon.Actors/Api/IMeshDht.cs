@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 
 namespace PeerPigeon.Actors;
 

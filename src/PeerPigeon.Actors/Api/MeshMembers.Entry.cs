@@ -42,7 +42,7 @@ public sealed partial record MeshMembers
         /// <summary>The kinds of problems that it has reported. Its own list has their details.</summary>
         public ImmutableArray<MeshStatus.Problem> Problems { get; init; } = [];
 
-        /// <inheritdoc cref="MemberRecord.IsV040" />
+        /// <inheritdoc cref="Internal.Base.Members.MemberRecord.IsV040" />
         internal bool? IsV040 { get; init; }
     }
 

@@ -6,6 +6,22 @@ namespace PeerPigeon.Actors;
 // The options and results of the roster's operations.
 public sealed partial class MeshRoster
 {
+    /// <summary>Whether a peer is a member of its managed network.</summary>
+    public enum Admission
+    {
+        /// <summary>Its invitation has not been accepted yet, or the roster has not arrived.</summary>
+        Waiting,
+
+        /// <summary>The peer is a member.</summary>
+        Member,
+
+        /// <summary>Its invitation is used, expired or withdrawn.</summary>
+        Refused,
+
+        /// <summary>An admin has removed it.</summary>
+        Removed,
+    }
+
     /// <summary>The roster at one moment.</summary>
     /// <param name="Members">All members, online or not, including this peer.</param>
     /// <param name="Invitations">The invitations that can still be used.</param>

@@ -1,5 +1,11 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Composition.Administration;
+using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -22,22 +28,6 @@ public sealed partial class MeshRoster
     private readonly RemoteCalls _remote;
 
     internal MeshRoster(MeshView view, MeshCalls calls, RemoteCalls remote) => (_view, _calls, _remote) = (view, calls, remote);
-
-    /// <summary>Whether a peer is a member of its managed network.</summary>
-    public enum Admission
-    {
-        /// <summary>Its invitation has not been accepted yet, or the roster has not arrived.</summary>
-        Waiting,
-
-        /// <summary>The peer is a member.</summary>
-        Member,
-
-        /// <summary>Its invitation is used, expired or withdrawn.</summary>
-        Refused,
-
-        /// <summary>An admin has removed it.</summary>
-        Removed,
-    }
 
     /// <summary>Whether the home network is managed.</summary>
     public bool IsManaged => _view.Managed is not null;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 
 namespace PeerPigeon.Actors;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -27,7 +28,7 @@ public sealed record StoreOptions
     /// <summary>The default options: an existing document keeps its space, and a new document is private.</summary>
     public static StoreOptions Default { get; } = new();
 
-    /// <inheritdoc cref="VersionRequest.AsOf" />
+    /// <inheritdoc cref="Internal.Features.Documents.VersionRequest.AsOf" />
     internal long? AsOf { get; init; }
 
     /// <summary>The access mode. If null, an existing document keeps its space, and a new document is private.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -99,7 +100,7 @@ public sealed record BucketUsage(string? Name, string Id, bool IsKept, Immutable
     /// <summary>The usage per owner or collection, largest first.</summary>
     public ImmutableArray<StorageShare> Shares { get; init; } = [];
 
-    /// <inheritdoc cref="DocumentSync.LacksEntries" />
+    /// <inheritdoc cref="Internal.Features.Documents.DocumentSync.LacksEntries" />
     internal bool IsIncomplete { get; init; }
 }
 

@@ -1,5 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 
 namespace PeerPigeon.AspNetCore;
 

@@ -1,4 +1,6 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 
 namespace PeerPigeon.AspNetCore;
 

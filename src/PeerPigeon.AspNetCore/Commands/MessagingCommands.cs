@@ -1,5 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.AspNetCore;
 

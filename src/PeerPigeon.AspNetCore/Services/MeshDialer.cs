@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Cli.Output;
 
 namespace PeerPigeon.Cli.Commands;

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Doctor;

@@ -3,6 +3,7 @@ using Akka.Dispatch;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using ActorLevel = Akka.Event.LogLevel;
 
 namespace PeerPigeon.Cli.Hosting;

@@ -1,5 +1,6 @@
 using System.Net;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

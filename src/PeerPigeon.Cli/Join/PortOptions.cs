@@ -1,5 +1,6 @@
 using System.CommandLine;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Cli.CommandLine;
 
 namespace PeerPigeon.Cli.Join;

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Cli.CommandLine;
-using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Keys;
+using PeerPigeon.Cli.Shell;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Roster;

@@ -2,10 +2,11 @@ using System.CommandLine;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
-using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Remote;
+using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Roster;

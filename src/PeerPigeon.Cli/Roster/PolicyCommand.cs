@@ -2,10 +2,11 @@ using System.CommandLine;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
-using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Remote;
+using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Roster;
 

@@ -12,7 +12,7 @@ internal static class PolicyRules
     [
         .. new[] { Permission.Publish, Permission.Subscribe, Permission.Call, Permission.Serve }.Select(topics => new AccessRule("", topics, ">")),
         new("", Permission.Read, "*"), new("", Permission.Write, "*"),
-        .. Features.All.Select(feature => new AccessRule("", Permission.Use, feature)),
+        .. PolicyFeatures.All.Select(feature => new AccessRule("", Permission.Use, feature)),
     ];
 
     public static bool AreEqual(AccessPolicy? one, AccessPolicy? other) =>

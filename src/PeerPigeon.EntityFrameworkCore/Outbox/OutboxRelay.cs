@@ -1,5 +1,8 @@
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.EntityFrameworkCore;

@@ -19,7 +19,7 @@ internal enum Permission
 }
 
 /// <summary>The subjects of <see cref="Permission.Use"/>.</summary>
-internal static class Features
+internal static class PolicyFeatures
 {
     public const string Broadcast = "broadcast", Direct = "direct", Files = "files", Records = "records", Remoting = "remoting";
 
@@ -169,7 +169,7 @@ internal sealed class AccessPolicy
         string example = pattern.Replace(AccessRule.NamePlaceholder, "name", StringComparison.Ordinal);
         return permission switch
         {
-            Permission.Use => Features.All.Contains(pattern) ? null : $"{Labels.Quote(pattern)} is not one of {string.Join(", ", Features.All)}",
+            Permission.Use => PolicyFeatures.All.Contains(pattern) ? null : $"{Labels.Quote(pattern)} is not one of {string.Join(", ", PolicyFeatures.All)}",
             _ when example.AsSpan().ContainsAny('{', '}') => $"{Labels.Quote(pattern)} has an unknown placeholder; only {{name}} is replaced",
             Permission.Read or Permission.Write =>
                 example.Length is 0 or > Labels.MaxNameLength || !Labels.IsPrintable(example, allowsSpaces: false)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Hocon;
 using PeerPigeon.Transport;
 

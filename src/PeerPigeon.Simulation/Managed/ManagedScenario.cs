@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 
 namespace PeerPigeon.Simulation;
 

@@ -5,6 +5,7 @@ using Akka.Actor.Internal;
 using Akka.Configuration;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;

@@ -5,6 +5,7 @@ using Akka.Dispatch;
 using Akka.Event;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.TestKit;
 

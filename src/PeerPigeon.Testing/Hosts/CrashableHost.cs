@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 
 namespace PeerPigeon.TestKit;

@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

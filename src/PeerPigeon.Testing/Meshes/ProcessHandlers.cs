@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Events;
 
 namespace PeerPigeon.TestKit;
 

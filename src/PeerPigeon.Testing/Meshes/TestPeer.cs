@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Streams;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

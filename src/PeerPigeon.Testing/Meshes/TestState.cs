@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Core;
 using PeerPigeon.Transport;
 

@@ -4,6 +4,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Composition.Events;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;

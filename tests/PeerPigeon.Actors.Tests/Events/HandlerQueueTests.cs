@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 

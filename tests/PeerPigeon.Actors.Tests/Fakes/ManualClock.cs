@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A manually advanced clock, for testing the components of an actor without the actor.</summary>

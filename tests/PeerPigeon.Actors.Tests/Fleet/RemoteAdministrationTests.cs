@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,5 @@
 using System.Net;
+using PeerPigeon.Actors.Internal.Composition.Ports;
 
 namespace PeerPigeon.Actors.Tests;
 

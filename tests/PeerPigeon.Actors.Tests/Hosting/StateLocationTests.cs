@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors.Tests;
 

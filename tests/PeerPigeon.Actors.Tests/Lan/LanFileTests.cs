@@ -1,4 +1,5 @@
 using System.Net;
+using PeerPigeon.Actors.Internal.Base.State;
 
 namespace PeerPigeon.Actors.Tests.Lan;
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using PeerPigeon.Transport.Tests;

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

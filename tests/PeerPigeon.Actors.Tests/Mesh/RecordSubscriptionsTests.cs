@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Composition.Mesh;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 

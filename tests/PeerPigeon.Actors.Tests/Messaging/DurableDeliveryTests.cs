@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

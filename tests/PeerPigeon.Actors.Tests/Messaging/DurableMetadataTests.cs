@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

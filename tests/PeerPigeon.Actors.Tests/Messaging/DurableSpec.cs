@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

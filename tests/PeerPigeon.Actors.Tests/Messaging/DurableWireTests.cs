@@ -1,4 +1,6 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 

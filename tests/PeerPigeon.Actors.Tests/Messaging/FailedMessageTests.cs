@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Features.Durable;
+
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>Messages that were not handled keep their content.</summary>

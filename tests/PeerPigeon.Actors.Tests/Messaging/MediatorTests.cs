@@ -3,6 +3,7 @@ using Akka.Event;
 using Akka.Routing;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.TestKit;
 using static PeerPigeon.Actors.MeshPubSub;
 

@@ -1,3 +1,6 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
+
 namespace PeerPigeon.Actors.Tests;
 
 public sealed class QueueTailTests

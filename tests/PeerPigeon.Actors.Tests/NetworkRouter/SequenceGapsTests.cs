@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
+
 namespace PeerPigeon.Actors.Tests;
 
 public sealed class SequenceGapsTests

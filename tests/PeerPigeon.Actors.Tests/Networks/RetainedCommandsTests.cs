@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 using static PeerPigeon.Actors.Tests.VirtualActors;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors.Tests;

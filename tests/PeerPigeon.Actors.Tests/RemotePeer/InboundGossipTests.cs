@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;

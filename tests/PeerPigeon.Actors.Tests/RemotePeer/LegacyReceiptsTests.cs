@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Overlay.Links;
+
 namespace PeerPigeon.Actors.Tests;
 
 /// <summary>A probe must not close a link that is moving to another path.</summary>

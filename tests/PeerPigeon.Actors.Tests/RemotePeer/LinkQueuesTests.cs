@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Sending;
+
 namespace PeerPigeon.Actors.Tests;
 
 public sealed class LinkQueuesTests

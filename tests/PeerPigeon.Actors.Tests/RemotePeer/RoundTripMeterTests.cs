@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

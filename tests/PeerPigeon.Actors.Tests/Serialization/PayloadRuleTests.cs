@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using Stj = System.Text.Json.Serialization;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,5 @@
 using System.Reflection;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

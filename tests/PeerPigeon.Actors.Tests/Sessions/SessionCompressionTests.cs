@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

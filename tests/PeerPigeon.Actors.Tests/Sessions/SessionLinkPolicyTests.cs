@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Hocon;
 using PeerPigeon.TestKit;
 

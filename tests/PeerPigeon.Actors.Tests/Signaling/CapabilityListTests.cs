@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 
@@ -16,7 +17,7 @@ public sealed class CapabilityListTests
         MeshPorts ports = actors.Mesh.Ports with
         {
             Links = [new FakeTransport { Kind = "webrtc" }, new FakeTransport { Kind = "direct" }],
-            Documents = new VirtualDisk(() => actors.Time.Now, static (_, write) => write()),
+            Documents = new VirtualDisk(() => actors.Time.Now, static (_, write) => write()).Open(),
         };
         MeshContext leaf = new(actors.Self, ports, actors.Mesh.Settings, actors.Mesh.Counters);
         FakeHubConnection hub = new();

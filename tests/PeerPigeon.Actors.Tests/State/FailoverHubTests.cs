@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors.Tests;
 

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,7 +1,8 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 

@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

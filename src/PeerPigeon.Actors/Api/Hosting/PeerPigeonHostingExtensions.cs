@@ -4,6 +4,8 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Actors;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

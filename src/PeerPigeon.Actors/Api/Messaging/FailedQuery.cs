@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Serialization;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>Selects among the durable messages that are dead, rejected or expired, and whose content is kept.</summary>

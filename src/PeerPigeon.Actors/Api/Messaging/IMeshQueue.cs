@@ -178,7 +178,7 @@ public sealed record QueuedMessage(string MessageId, string Addressee, string To
     /// <summary>When the sender learned the outcome; null while it is waiting.</summary>
     public DateTimeOffset? FinishedAt { get; init; }
 
-    /// <inheritdoc cref="FanOutSender.MayHaveMissedMember" />
+    /// <inheritdoc cref="Internal.Features.Durable.FanOutSender.MayHaveMissedMember" />
     internal bool MayHaveMissedMember { get; init; }
 }
 

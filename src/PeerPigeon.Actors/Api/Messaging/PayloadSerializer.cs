@@ -1,4 +1,5 @@
 using System.Text.Json;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 
 namespace PeerPigeon.Actors;
 

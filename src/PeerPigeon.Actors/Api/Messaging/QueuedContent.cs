@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 
 namespace PeerPigeon.Actors;
 

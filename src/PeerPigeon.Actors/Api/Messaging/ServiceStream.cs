@@ -1,4 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

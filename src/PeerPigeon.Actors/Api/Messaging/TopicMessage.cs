@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

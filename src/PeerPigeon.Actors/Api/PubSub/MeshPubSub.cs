@@ -1,6 +1,10 @@
 using Akka;
 using Akka.Actor;
 using Akka.Streams.Dsl;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Composition.PubSub;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors;
 

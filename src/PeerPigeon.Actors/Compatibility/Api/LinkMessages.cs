@@ -1,6 +1,7 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Api;
 
 /// <summary>Compatibility: translates each public message about a single link into the next <see cref="LinkTable"/>.</summary>
 internal static class LinkMessages

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Adopts records from legacy peers: stores them locally and replicates them to native members.</summary>
 internal sealed class AdoptedRecords(DhtCounters counters, DhtShards shards, RecordSpreading spreading)

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>The keys of the PeerPigeon 1.1.3 groups that the application belongs to. Thread-safe.</summary>
 internal sealed class GroupKeys

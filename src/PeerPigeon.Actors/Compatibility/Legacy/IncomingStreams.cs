@@ -1,9 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Receives streams in the PeerPigeon 1.1.3 format from one neighbour (docs/wire-protocol.md, "Streams").</summary>
 /// <param name="mesh">Provides the stream limits.</param>

@@ -5,7 +5,7 @@ using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>A document in the format of <c>mesh.distributedStorage</c> in PeerPigeon 1.1.3: a value and its metadata.</summary>
 /// <remarks><c>{"value":…,"metadata":{"key":…,"owner":…,"type":"storage",…},"encrypted":false}</c></remarks>

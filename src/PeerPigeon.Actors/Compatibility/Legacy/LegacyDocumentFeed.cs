@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Pushes document changes to linked legacy peers (PeerPigeon 1.1.3), for the documents that such a peer has stored or requested.</summary>
 /// <remarks>

@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Maps the stores and lookups of legacy peers (PeerPigeon 1.1.3) to documents.</summary>
 /// <remarks>

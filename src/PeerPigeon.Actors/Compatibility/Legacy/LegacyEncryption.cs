@@ -1,10 +1,13 @@
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>
 /// Exchanges keys with legacy peers, and encrypts and decrypts in their format, so that their <c>sendEncryptedMessage</c> works with this peer.

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Parses and dispatches DHT frames in the format of legacy peers.</summary>
 /// <param name="mesh">Counts the dropped frames.</param>

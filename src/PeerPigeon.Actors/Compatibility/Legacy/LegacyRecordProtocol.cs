@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>The messages between the DHT and the receiver of documents, because legacy peers store their documents as records.</summary>
 internal static class LegacyRecordProtocol

@@ -1,7 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Dht;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Serves DHT requests from legacy neighbours: adopts the records they store and runs lookups for their queries.</summary>
 /// <remarks>docs/reference/dht.md, "Requests of legacy peers".</remarks>

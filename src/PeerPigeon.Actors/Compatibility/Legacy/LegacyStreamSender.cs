@@ -1,8 +1,9 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Sends a stream in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers, with a few chunks in flight.</summary>
 internal sealed class LegacyStreamSender(

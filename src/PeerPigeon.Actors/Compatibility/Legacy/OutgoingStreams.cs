@@ -1,10 +1,12 @@
 using System.Globalization;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.Legacy;
 
 /// <summary>Sends streams in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers (docs/wire-protocol.md, "Streams").</summary>
 /// <remarks>A chunk is queued, and its sender waits, until the link has room for it.</remarks>

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V020;
 
 /// <summary>Tracks whether members of version 0.2.0 are in the network or may return, which turns compatibility mode on.</summary>
 /// <remarks>

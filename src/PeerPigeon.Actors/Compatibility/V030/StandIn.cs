@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Lets a simulated mesh take the part of an older version, with a model in place of its storage actor.</summary>
 /// <remarks>Like those versions, it declares the same capabilities in every network, and no protocol level.</remarks>

@@ -2,9 +2,10 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>
 /// Reads a direct message, record or document that either of two formats may have written: the mesh's serializer, or that of versions up to 0.3.0,

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Protocol.SessionMessage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 internal sealed partial class Tunnel
 {

@@ -1,4 +1,7 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
+
+namespace PeerPigeon.Actors.Compatibility.V040;
 
 /// <summary>Undoes the duplicates that version 0.4.0 creates during a downgrade, because it sees only rows of <see cref="RowKind.Outgoing"/>.</summary>
 internal static class V040Downgrade

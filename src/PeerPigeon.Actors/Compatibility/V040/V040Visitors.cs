@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MembersProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V040;
 
 /// <summary>Hides older members that have only fallen back to "global" from the storage of a peer whose home it is.</summary>
 /// <remarks>

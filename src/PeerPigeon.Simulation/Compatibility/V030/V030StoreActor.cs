@@ -1,6 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Actors;
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Compares hash trees with an older member, and exchanges the entries that differ.</summary>
 /// <remarks>

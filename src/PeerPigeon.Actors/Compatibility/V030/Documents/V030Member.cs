@@ -1,6 +1,6 @@
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>What the comparisons with one older member have shown, so that a lasting difference is transferred only once.</summary>
 internal sealed class V030Member

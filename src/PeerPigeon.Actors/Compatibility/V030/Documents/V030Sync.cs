@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Replicates one bucket to members of version 0.3.0 and earlier. They have no change feeds, so it floods and compares.</summary>
 internal sealed class V030Sync

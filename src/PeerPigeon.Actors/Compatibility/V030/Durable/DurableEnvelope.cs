@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>The content of a durable message in the format of version 0.3.0, which only its addressee can decrypt.</summary>
 /// <param name="After">Earlier messages that the addressee must have seen before it delivers this one.</param>

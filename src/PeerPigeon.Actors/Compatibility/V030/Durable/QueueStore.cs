@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Reads and writes durable messages as the documents of version 0.3.0 (docs/protocol.md, "Durable messages as documents").</summary>
 internal sealed class QueueStore(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes)
@@ -26,15 +28,6 @@ internal sealed class QueueStore(StorageContext context, DocumentTable table, Wr
 
     /// <summary>The messages and receipts that are here.</summary>
     public IEnumerable<QueueKey> Keys => table.Entries.QueueBytes == 0 ? [] : [.. table.Entries.All.Select(QueueKey.Of).OfType<QueueKey>()];
-
-    /// <summary>The size up to which the queues accept an entry. Full queues must still accept the entries that drain them.</summary>
-    public static long LimitFor(EntryHead head, MeshContext mesh)
-    {
-        QueueKey? key = QueueKey.Of(head);
-        bool isOwn = head.Kind == DocumentKind.Note || head.Owner == mesh.Self;
-        bool isPayload = head.IsPrivate || head.Kind == DocumentKind.Part;
-        return mesh.Settings.Documents.QueueBytes * (isOwn ? (isPayload ? 1 : 4) : isPayload && key?.To != mesh.Self ? 1 : 2);
-    }
 
     public EntryHead? Find(QueueKey key) => table.Replica.Visible(PlaceOf(key)) is [var head, ..] ? head : null;
 

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Decides on the addressee's side whether a message has expired, by the sender's clock if the sender is there to report it.</summary>
 internal sealed class SenderClock(QueueStore store, PeerId sender)

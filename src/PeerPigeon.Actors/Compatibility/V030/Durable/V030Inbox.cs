@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Passes the messages that arrive as documents to the inbox, and writes their receipts as documents.</summary>
 internal sealed class V030Inbox

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Restores the order of the messages that arrive from one sender as documents, and passes them to the inbox.</summary>
 /// <param name="context">The shared components.</param>

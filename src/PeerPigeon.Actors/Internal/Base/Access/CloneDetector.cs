@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>Notices members whose key is used by two processes. Thread-safe.</summary>
 /// <remarks>Each process announces a random run. A restart never returns to an earlier one, whereas two copies take turns.</remarks>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The persistent state of a member of a managed network. Writes block until they are durable.</summary>
 internal interface IRosterStore

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The hubs of a member of a managed network: those that an admin has signed, its own, and a reserve of the last ones that worked.</summary>
 /// <remarks>Any thread may read it, and one actor changes it.</remarks>

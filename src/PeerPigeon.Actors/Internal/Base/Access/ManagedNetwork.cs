@@ -5,7 +5,7 @@ using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>This peer's copy of a managed network's roster and message keys. It is thread-safe, and the mesh's actors share it.</summary>
 /// <remarks>

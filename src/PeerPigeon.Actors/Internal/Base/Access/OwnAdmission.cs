@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>Whether this peer is a member of its managed network, and if not, why. Any thread may read it.</summary>
 internal sealed class OwnAdmission(ManagedNetwork network)

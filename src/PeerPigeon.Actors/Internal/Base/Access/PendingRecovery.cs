@@ -5,7 +5,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The content of <c>recovery.pending</c>: removals that the recovery key signs once the roster has been compared.</summary>
 /// <param name="Key">The recovery key.</param>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>A removal or demotion with its author's chain of grants, for a peer that gets no roster.</summary>
 /// <param name="Chain">The revocation, then the grant of its author, and so on towards the recovery key.</param>

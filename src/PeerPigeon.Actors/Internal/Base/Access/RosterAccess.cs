@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>Applies the current roster and policy, and reports denials. Thread-safe.</summary>
 /// <remarks>Simulations override it for a member that ignores the rules.</remarks>

@@ -2,9 +2,10 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Storage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>Keeps a managed network in a state directory: <c>network.json</c>, and the append-only <c>roster.log</c>.</summary>
 /// <remarks>The log begins with <see cref="Magic"/>. Each record has its length and its CRC-32C, in four bytes each, before its content.</remarks>

@@ -2,7 +2,7 @@ using System.Buffers;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The statements, keys and settled members of one peer, and their records in its store. Not thread-safe.</summary>
 internal sealed class RosterJournal

@@ -4,7 +4,7 @@ using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>Verifies the signatures of one managed network.</summary>
 /// <param name="root">The id of its recovery key.</param>

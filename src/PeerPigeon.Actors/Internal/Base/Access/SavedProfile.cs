@@ -4,7 +4,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Access;
 
 /// <summary>The content of <c>network.json</c>.</summary>
 /// <param name="Profile">The network.</param>

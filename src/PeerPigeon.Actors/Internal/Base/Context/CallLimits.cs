@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>How long a call may hold up a stopping host. These limits apply in addition to the call's own deadline.</summary>
 /// <param name="WithoutLink">How long it may wait while no link is open.</param>

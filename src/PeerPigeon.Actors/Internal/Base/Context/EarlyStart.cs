@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>
 /// Starts a mesh before its turn among the hosted services, because code that runs earlier may be awaiting it. A task does not show whether it is

@@ -3,7 +3,7 @@ using Akka.Actor;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>One open link. <paramref name="Actor"/> is its <see cref="RemotePeerActor"/>.</summary>
 internal sealed record LinkEntry(PeerId Peer, IActorRef Actor, ILink? Link = null, bool IsOutgoing = false, DateTimeOffset OpenedAt = default)

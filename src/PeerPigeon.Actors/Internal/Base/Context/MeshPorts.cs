@@ -1,4 +1,10 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Core;
 using PeerPigeon.Transport;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>
 /// The shutdown state of one mesh, which decides how long its calls may wait. A call keeps its own deadline until the mesh has ended, unless it

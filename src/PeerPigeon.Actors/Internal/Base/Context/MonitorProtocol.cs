@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>The messages for <see cref="MeshContext.Monitor"/>.</summary>
 internal static class MonitorProtocol

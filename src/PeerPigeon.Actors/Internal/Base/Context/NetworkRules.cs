@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>What a call does during a fallback. At any other time, every call belongs to the home network.</summary>
 internal enum InFallback
@@ -18,7 +18,7 @@ internal enum InFallback
 
 /// <summary>Decides which network a call belongs to, and what a peer in fallback offers in "global" (docs/networks.md).</summary>
 /// <remarks>
-/// The rules are functions of the status. <see cref="OverlayView.Status"/> includes the application's pending changes, and the
+/// The rules are functions of the status. <see cref="Overlay.Networks.OverlayView.Status"/> includes the application's pending changes, and the
 /// <see cref="MeshActor"/> handles commands in order, so both apply a change to every later call. A call of several steps carries the network of
 /// its first step, and fails instead of continuing in another one.
 /// </remarks>

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>The keys that other peers have presented, in any network of the mesh. Thread-safe.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>A bounded cache of the public keys that other peers have announced. Thread-safe.</summary>
 /// <remarks>

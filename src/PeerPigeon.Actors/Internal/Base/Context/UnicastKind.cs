@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Context;
 
 /// <summary>The protocols that run between two members.</summary>
 internal enum UnicastKind

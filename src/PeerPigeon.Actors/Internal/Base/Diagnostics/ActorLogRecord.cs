@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using LogLevel = Akka.Event.LogLevel;
 using RecordLevel = Microsoft.Extensions.Logging.LogLevel;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>
 /// Converts Akka.NET log events to structured Microsoft.Extensions.Logging records with category, event id, template and named parameters.

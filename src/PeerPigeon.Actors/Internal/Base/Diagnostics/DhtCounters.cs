@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>The gossip counters of one mesh. Written by its actors, read from any thread.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Hosting.Logging;
 using Microsoft.Extensions.Logging;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 namespace PeerPigeon.Actors;
 

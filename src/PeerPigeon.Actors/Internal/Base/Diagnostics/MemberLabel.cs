@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>How logs and errors refer to a member. The id is always included, because a name is only a claim.</summary>
 internal static class MemberLabel

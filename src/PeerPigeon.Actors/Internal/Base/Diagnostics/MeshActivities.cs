@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 namespace PeerPigeon.Actors;
 
@@ -32,16 +33,4 @@ public static class MeshActivities
 
     internal static KeyValuePair<string, object?>[] TopicTags(string topic) =>
         [new("messaging.system", "peerpigeon"), new("messaging.destination.name", topic)];
-}
-
-/// <summary>The tags that identify the mesh on every span.</summary>
-/// <param name="Peer">Its id.</param>
-/// <param name="Network">The active network.</param>
-/// <param name="Home">The home network.</param>
-internal readonly record struct SpanTags(string Peer, string Network, string Home)
-{
-    public static SpanTags Of(MeshStatus status) => new(status.PeerId.ToString(), status.NetworkName.Value, status.OriginalNetworkName.Value);
-
-    public KeyValuePair<string, object?>[] ToTags() =>
-        [new("peerpigeon.peer", Peer), new("peerpigeon.network", Network), new("peerpigeon.home", Home)];
 }

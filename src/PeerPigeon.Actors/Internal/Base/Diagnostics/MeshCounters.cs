@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>The histogram instruments of meshes. They are recorded as events happen, and cost nothing without a listener.</summary>
 internal static class MeshHistograms

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>The outcome of a topic message or a request.</summary>
 internal enum MessagingEvent

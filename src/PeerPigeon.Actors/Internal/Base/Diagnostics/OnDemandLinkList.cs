@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>The open on-demand links of a mesh, for its status. Each link's actor adds and removes its own, and any thread may read them.</summary>
 internal sealed class OnDemandLinkList

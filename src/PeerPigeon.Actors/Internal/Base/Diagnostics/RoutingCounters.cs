@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>The events that routers count for direct messages and routed frames.</summary>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Diagnostics;
 
 /// <summary>The purposes of <see cref="MeshTraffic"/>.</summary>
 internal enum TrafficPurpose

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Members;
 
 /// <summary>The wall clocks of some other members, by which a peer judges its own. One actor writes it, and any thread may read it.</summary>
 /// <remarks>They are kept relative to monotonic time, so that a correction of this peer's clock shows at once.</remarks>

@@ -1,7 +1,7 @@
 using System.Net;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Members;
 
 /// <summary>What this peer last knew of another member.</summary>
 internal sealed record MemberRecord(PeerId Id)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Members;
 
 /// <summary>The members of the home network that this peer has seen, online or not. It is thread-safe, and the mesh's actors share it.</summary>
 /// <remarks>A leaf sees only its servers and the members that it uses.</remarks>

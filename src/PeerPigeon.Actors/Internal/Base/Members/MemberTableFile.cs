@@ -3,7 +3,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Members;
 
 /// <summary>The format of <c>members.json</c> in the state directory. The members rebuild it, so a damaged file is ignored.</summary>
 internal static class MemberTableFile

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using static PeerPigeon.Actors.MeshStatus;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Members;
 
 /// <summary>The general wording of each kind of <see cref="Problem"/>. Members report only the codes to their servers.</summary>
 internal static class ProblemCodes

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>
 /// Implements <see cref="IActorClock"/> on Akka.NET timers. Each callback reaches the actor as a <see cref="Due"/> message, which the actor must

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>
 /// Creates actors from a delegate. Akka.NET's <c>Props.Create</c> parses an expression tree for each actor, which costs more than creating the actor.

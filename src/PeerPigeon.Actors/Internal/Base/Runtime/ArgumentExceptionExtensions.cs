@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>Formats the validation errors of records and documents for the application.</summary>
 internal static class ArgumentExceptionExtensions

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>
 /// A flag by which child actors know whether they are stopping because an ancestor failed or because the mesh is leaving. Only leaving is announced

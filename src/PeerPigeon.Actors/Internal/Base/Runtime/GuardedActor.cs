@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors;
 
@@ -26,7 +27,7 @@ public abstract class GuardedActor : UntypedActor
         {
             HasFailed = true;
             OnFault();
-            Calls.Refuse(
+            UnansweredCalls.Refuse(
                 message, Sender, MeshErrors.Internal,
                 $"an internal error ended this call ({error.GetType().Name}: {error.Message}); the operation may have taken effect; try again");
             throw;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors.Internal.Base.Settings;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>
 /// Refuses large values while the process's heap is nearly full, whether the peer or its application has filled it. Small ones pass, so that the

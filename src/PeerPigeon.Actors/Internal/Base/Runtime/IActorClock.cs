@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>The clock and timers that an actor provides to its components. Callbacks run on the actor, never concurrently with a message.</summary>
 internal interface IActorClock

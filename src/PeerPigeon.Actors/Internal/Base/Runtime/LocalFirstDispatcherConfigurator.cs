@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>
 /// Configures a dispatcher, for <c>akka.actor.default-dispatcher.type</c>, that runs a message's recipient on the sender's thread, right after the

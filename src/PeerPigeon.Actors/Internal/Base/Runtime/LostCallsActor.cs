@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors;
 
@@ -17,7 +18,7 @@ internal sealed class LostCallsActor : UntypedActor
     protected override void OnReceive(object message)
     {
         if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter { Message: IHasPromise }) && IsBelow(lost.Recipient.Path))
-            Calls.Refuse(
+            UnansweredCalls.Refuse(
                 lost.Message, lost.Sender, MeshErrors.NotConnected,
                 "the network was left, or failed, before this call was processed; try again in the current network");
     }

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>A clock for deadlines. It begins at the wall clock's time, and does not follow when the machine's clock is set.</summary>
 /// <remarks>All actors of a system share it, so they can exchange its times.</remarks>

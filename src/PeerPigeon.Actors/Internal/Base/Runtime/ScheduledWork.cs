@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>A work item of the scheduler, which runs once or periodically.</summary>
 /// <param name="cancelable">Cancels it; null if it cannot be cancelled.</param>

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>A delay on the clock of the actor system, which is virtual in tests.</summary>
 internal static class SchedulerDelay

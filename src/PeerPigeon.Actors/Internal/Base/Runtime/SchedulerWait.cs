@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>Cancellable waits that stay on the caller's task scheduler, which in a simulation is the only thread.</summary>
 internal static class SchedulerWait

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors;
 

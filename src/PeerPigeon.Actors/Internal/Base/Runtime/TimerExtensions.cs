@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>Extension methods that start Akka.NET timers at an absolute time.</summary>
 internal static class TimerExtensions

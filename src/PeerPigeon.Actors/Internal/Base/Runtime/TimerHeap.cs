@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>
 /// A 4-ary min-heap of scheduled work, ordered by due time. Cancelled entries are removed lazily: when they reach the root, or in a sweep when

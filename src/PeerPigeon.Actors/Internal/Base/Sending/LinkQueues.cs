@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Sending;
 
 /// <summary>The congestion state of a mesh. It distinguishes congestion from loss, by whether data waits in this peer's own links.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Sending;
 
 /// <summary>Shares a peer's line among all links of its mesh, by deciding which of them may send bulk data. It is thread-safe.</summary>
 /// <remarks>

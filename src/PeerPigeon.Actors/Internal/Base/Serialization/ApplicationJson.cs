@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// Converts the values of direct messages, records and documents, which are always JSON. They use the mesh's serializer if it writes JSON, and

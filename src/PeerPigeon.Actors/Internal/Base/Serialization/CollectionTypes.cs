@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Reflection;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Inspects, creates and fills collections whose types are known only at run time.</summary>
 internal static class CollectionTypes

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Reads and writes a <see cref="JToken"/> as plain JSON in System.Text.Json, which does not support that type.</summary>
 internal sealed class ContentConverter : JsonConverter<JToken>

@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>A JSON library, and the namespace of its attributes.</summary>
 internal sealed record JsonLibrary(string Name, string AttributeNamespace)

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Reflection;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Finds properties that are computed from a private field which the receiver cannot restore.</summary>
 /// <remarks>It reads the code of accessors without following their calls, so its result is good for a warning, but not for a refusal.</remarks>

@@ -1,7 +1,7 @@
 using System.Buffers;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// Computes <c>RawJson.From(json.ToToken())</c> without the tree, which takes about thirty times the size of the text. Most values already have

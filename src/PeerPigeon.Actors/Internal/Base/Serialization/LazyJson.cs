@@ -1,7 +1,7 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// The value of a document, record or message. It stays in UTF-8 until the application asks for its token tree. From then on the tree counts,

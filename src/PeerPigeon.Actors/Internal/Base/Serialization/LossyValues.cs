@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Finds the values that a JSON library would accept although they cannot arrive unchanged.</summary>
 /// <param name="losesDerivedTypes">Whether the library reads a member of this type as exactly this type.</param>

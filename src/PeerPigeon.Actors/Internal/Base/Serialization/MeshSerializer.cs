@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Event;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>A serializer in use by one mesh. It warns once about each type whose attributes or private data the serializer ignores.</summary>
 internal sealed class MeshSerializer : PayloadSerializer

@@ -5,7 +5,7 @@ using Newtonsoft.Json.Serialization;
 using PeerPigeon.Protocol;
 using Stj = System.Text.Json;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>A converter that leaves writing to Newtonsoft.Json. A contract names it, so it is never asked which types it converts.</summary>
 internal abstract class ReadingConverter : JsonConverter

@@ -3,7 +3,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>The default serializer. It does not use <see cref="JsonConvert.DefaultSettings"/>, which any library in the process can change.</summary>
 /// <param name="contracts">The contracts of the types.</param>

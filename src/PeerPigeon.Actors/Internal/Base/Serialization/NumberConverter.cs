@@ -6,7 +6,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Converters;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// Reads a number, an enum or a boolean from its digits, and refuses one that does not fit. Newtonsoft.Json itself reads 2.6 as the

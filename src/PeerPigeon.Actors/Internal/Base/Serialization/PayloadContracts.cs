@@ -5,7 +5,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 using Stj = System.Text.Json.Serialization;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Adjusts Newtonsoft.Json's contracts so that a value is restored exactly, or refused. Each contract is created once.</summary>
 internal sealed class PayloadContracts : DefaultContractResolver

@@ -5,7 +5,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using JsonReader = Newtonsoft.Json.JsonReader;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// Feeds validated UTF-8 to Newtonsoft.Json. A value is decoded only when it is asked for, so that converters see a number's digits, and text that

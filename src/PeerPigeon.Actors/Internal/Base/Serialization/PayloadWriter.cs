@@ -7,7 +7,7 @@ using System.Text.Unicode;
 using Newtonsoft.Json;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>
 /// Writes Newtonsoft.Json's output straight to UTF-8. Numbers and times are spelled as <see cref="RawJson.From"/> spells them, so that a value has

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Validates and serializes the application's values, and turns each failure into a <see cref="MeshException"/>.</summary>
 internal static class Payloads

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Passes bytes through. It copies them, because the application may reuse its buffers.</summary>
 internal sealed class RawPayloadSerializer : PayloadSerializer

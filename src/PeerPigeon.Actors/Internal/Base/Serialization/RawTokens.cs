@@ -1,7 +1,7 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Passes an object or an array through an API that takes a <see cref="JToken"/>, as one token that holds its bytes.</summary>
 internal static class RawTokens

@@ -7,7 +7,7 @@ using System.Text.Json.Serialization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Carries or refuses the types that System.Text.Json would change silently. The application's converters take precedence.</summary>
 internal sealed class SystemTextConverters : JsonConverterFactory

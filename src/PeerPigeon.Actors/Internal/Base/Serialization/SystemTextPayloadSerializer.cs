@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Serializes with System.Text.Json, whose contracts it adjusts so that a value is restored exactly, or refused.</summary>
 internal sealed class SystemTextPayloadSerializer : PayloadSerializer

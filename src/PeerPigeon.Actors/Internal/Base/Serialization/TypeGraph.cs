@@ -1,7 +1,7 @@
 using System.Reflection;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Serialization;
 
 /// <summary>Lists the types and members that a payload type declares, directly or through its members.</summary>
 internal static class TypeGraph

@@ -4,7 +4,7 @@ using System.Text;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The validated and normalized name of a bucket.</summary>
 internal sealed record BucketName

@@ -3,7 +3,7 @@ using Akka.Configuration;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The buckets that a member keeps, and their quotas.</summary>
 /// <param name="Names">The buckets that are listed by name.</param>

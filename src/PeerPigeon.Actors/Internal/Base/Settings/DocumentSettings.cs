@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;

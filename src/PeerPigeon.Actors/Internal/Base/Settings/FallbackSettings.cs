@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;

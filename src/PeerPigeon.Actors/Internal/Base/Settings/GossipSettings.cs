@@ -1,6 +1,6 @@
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>Reads <c>peerpigeon.gossip</c>.</summary>
 internal static class GossipSettings

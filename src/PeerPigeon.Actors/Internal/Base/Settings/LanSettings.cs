@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The settings under <c>peerpigeon.lan</c>, of a mesh that uses LAN discovery.</summary>
 internal sealed record LanSettings(int Port, ImmutableArray<string> Interfaces)

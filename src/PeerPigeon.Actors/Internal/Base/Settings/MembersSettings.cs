@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The settings under <c>peerpigeon.messaging</c>, as documented in <c>reference.conf</c>.</summary>
 internal sealed record MessagingSettings(

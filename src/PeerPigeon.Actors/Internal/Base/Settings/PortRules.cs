@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>A TCP server that members reach as a service: <c>SERVICE=HOST:PORT</c>, or <c>SERVICE=PORT</c> on loopback.</summary>
 internal sealed record ExposeRule(string Service, string Host, int Port)

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The names of the services that accept byte streams. A profile announces each as a handler of a reserved topic.</summary>
 internal static class ServiceNames

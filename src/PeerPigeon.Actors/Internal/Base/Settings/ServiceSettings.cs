@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The settings under <c>peerpigeon.services</c>, as documented in <c>reference.conf</c>.</summary>
 internal sealed record ServiceSettings(int StreamsPerMember, int Streams, long BufferBytesPerMember, long BufferBytes, TimeSpan Timeout)

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Akka.Configuration;
 using PeerPigeon.Hocon;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>Reads <c>peerpigeon.*</c>; a value that cannot be used is an error that names path, value and bound.</summary>
 internal sealed class SettingsReader

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>The settings under <c>peerpigeon.stream</c>.</summary>

@@ -3,7 +3,7 @@ using System.Net;
 using Akka.Configuration;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>The settings under <c>peerpigeon.webrtc</c>.</summary>
 internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions Links, NatTraversalOptions Traversal)

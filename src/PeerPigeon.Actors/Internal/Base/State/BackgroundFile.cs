@@ -1,7 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>A file in the state directory that is written in the background, and whose loss costs no data.</summary>
 internal sealed class BackgroundFile

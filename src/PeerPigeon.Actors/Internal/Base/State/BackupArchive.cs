@@ -4,10 +4,11 @@ using System.Security.Cryptography;
 using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>The format of a backup: a tar archive of a manifest and the state files, and then a block with the SHA-256 of that.</summary>
 internal static class BackupArchive

@@ -1,6 +1,6 @@
 using PeerPigeon.Storage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>Puts a backup into a private file. An existing file is overwritten only by a complete backup that supersedes it.</summary>
 internal static class BackupTarget

@@ -5,7 +5,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>Stores a peer's message encryption keys in its state directory.</summary>
 /// <remarks><c>{"version":1,"keys":[{"created":MS,"key":"PKCS#8, base64","oldFor":MS}]}</c>, the newest last.</remarks>

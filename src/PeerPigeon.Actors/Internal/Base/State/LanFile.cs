@@ -4,7 +4,7 @@ using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>Reads and writes <c>lan.json</c> in the state directory. It is only a cache, so one that cannot be read counts as empty.</summary>
 /// <remarks><c>{"version":1,"port":41000,"listeners":[{"name":"HEX","rank":1,"port":42000,"addresses":["192.168.1.7"]}]}</c></remarks>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>The listener of a member that this peer has met.</summary>
 internal sealed record RememberedListener(LanInstance Instance, ImmutableArray<IPAddress> Addresses);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>
 /// Tracks a running mesh's preferences and saves them in the background, so that callers never wait for the disk.

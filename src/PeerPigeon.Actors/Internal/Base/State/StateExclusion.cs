@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>Keeps the keys in a state directory out of git, and finds the cases in which git or a build could still copy them.</summary>
 internal static class StateExclusion

@@ -1,6 +1,6 @@
 using PeerPigeon.Storage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>Reads and writes state files. Writes are atomic, even across a crash or power loss, and only the file's owner can read it.</summary>
 internal static class StateFiles

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>Replaces the state files of a directory with those of a backup, and keeps the former ones in a subdirectory.</summary>
 /// <remarks>

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.State;
 
 /// <summary>The state directory of a running peer as a whole: reports its losses, and backs it up.</summary>
 internal sealed class StateStores(

@@ -1,9 +1,13 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Actors;
 
 /// <summary>The documents and the durable messages of one home network. It passes on the calls and events that concern both.</summary>
 internal sealed class HomeStorage

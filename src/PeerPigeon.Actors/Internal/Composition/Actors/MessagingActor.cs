@@ -1,8 +1,17 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Composition.Actors;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.MessagingProtocol;
-using static PeerPigeon.Actors.ProfileProtocol;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Overlay.Members.ProfileProtocol;
 
 namespace PeerPigeon.Actors;
 

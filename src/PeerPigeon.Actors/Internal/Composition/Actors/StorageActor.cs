@@ -1,9 +1,22 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Compatibility.V040;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Composition.Actors;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.LegacyRecordProtocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Compatibility.Legacy.LegacyRecordProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
@@ -95,7 +108,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         {
             MeshException ended = MeshShutdown.HasEnded();
             RefuseStashed(new(ended.Code, ended.Message));
-            Calls.Refuse(message, Sender, ended.Code, ended.Message);
+            UnansweredCalls.Refuse(message, Sender, ended.Code, ended.Message);
             return;
         }
 
@@ -359,7 +372,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void RefuseStashed(MeshProtocol.Refused refused)
     {
         foreach (Envelope call in Stash.ClearStash())
-            Calls.Refuse(call.Message, call.Sender, refused.Code, refused.Message);
+            UnansweredCalls.Refuse(call.Message, call.Sender, refused.Code, refused.Message);
     }
 
     private void OnFindForLegacyPeer(FindForLegacyPeer find)

@@ -1,4 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Files;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

@@ -1,7 +1,10 @@
 using System.Text.Json;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Administration;
 
 /// <summary>Runs an admin's requests at this member: a fixed set of operations, none of which returns a message's content or erases one.</summary>
 /// <remarks><see cref="IncomingMessages"/> has checked that the caller is an admin.</remarks>

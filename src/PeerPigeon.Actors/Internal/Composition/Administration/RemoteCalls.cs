@@ -1,9 +1,11 @@
 using System.Text.Json;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Administration;
 
 /// <summary>Pings other members, and sends them an admin's requests.</summary>
 internal sealed class RemoteCalls(MessagingCalls messaging, MeshView view)

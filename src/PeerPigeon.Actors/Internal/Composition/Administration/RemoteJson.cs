@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Administration;
 
 /// <summary>An admin's request to another member (docs/protocol.md, "Remote administration").</summary>
 internal sealed record RemoteRequest(string Operation)
@@ -60,8 +60,8 @@ internal sealed partial class RemoteJson : JsonSerializerContext
     {
         public override To Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.GetString() switch
         {
-            ['1', .. var member] => Actors.To.Parse(member),
-            ['*', .. var group] => Actors.To.ParseGroup(group),
+            ['1', .. var member] => PeerPigeon.Actors.To.Parse(member),
+            ['*', .. var group] => PeerPigeon.Actors.To.ParseGroup(group),
             _ => throw new JsonException("a selection of members is malformed"),
         };
 

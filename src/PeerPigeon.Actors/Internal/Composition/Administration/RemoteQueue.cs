@@ -1,6 +1,6 @@
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Administration;
 
 /// <summary>The durable messages of another member, as far as an admin may see and change them.</summary>
 internal sealed class RemoteQueue(RemoteCalls calls, To member) : IMeshQueue

@@ -1,7 +1,10 @@
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Answers a leaf that has a durable message for an offline member which it has never seen, with that member's public key.</summary>
 internal sealed class AddressHandler(MeshCalls calls, MeshView view) : RequestHandler(view.Endpoints, ServiceNames.Address, new())

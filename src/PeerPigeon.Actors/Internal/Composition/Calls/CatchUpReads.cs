@@ -1,4 +1,7 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Documents;
+
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Delays the reads of a joining peer, so that it does not report absence before it has looked.</summary>
 /// <remarks>A read waits outside the storage actor and the limit of calls in flight, so other calls continue.</remarks>

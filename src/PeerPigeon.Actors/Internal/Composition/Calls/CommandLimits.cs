@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.CallLimits;
+using static PeerPigeon.Actors.Internal.Base.Context.CallLimits;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Chooses the <see cref="CallLimits"/> of each command.</summary>
 internal static class CommandLimits

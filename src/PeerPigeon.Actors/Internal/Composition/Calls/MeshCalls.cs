@@ -1,7 +1,9 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>
 /// Sends API calls to the <see cref="MeshActor"/>. Each call waits for the actor to start, and returns its reply or throws a

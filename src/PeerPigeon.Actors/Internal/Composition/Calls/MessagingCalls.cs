@@ -1,9 +1,17 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Composition.Mesh;
+using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Implements topics and requests for the public API. Values are serialized here, on the caller's thread.</summary>
 internal sealed class MessagingCalls

@@ -1,6 +1,13 @@
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 

@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -8,17 +10,17 @@ public sealed partial class PeerPigeonMesh
     internal async Task<ServiceStream> OpenRemotingAsync(PeerId member) =>
         new(await _messaging.OpenTunnelAsync(member, ServiceNames.Remoting, CancellationToken.None), _view.Overlay);
 
-    /// <inheritdoc cref="MessagingCalls.FindProvidersAsync" />
+    /// <inheritdoc cref="Internal.Composition.Calls.MessagingCalls.FindProvidersAsync" />
     internal Task<IEnumerable<(PeerId Id, string? Name)>> FindProvidersAsync(string service, CancellationToken cancellationToken) =>
         _messaging.FindProvidersAsync(service, cancellationToken);
 
     /// <summary>The part of a host's shutdown that needs no real timers, for simulated peers.</summary>
     internal Task DrainHandlersAsync(CancellationToken giveUp) => _messaging.DrainAsync(giveUp);
 
-    /// <inheritdoc cref="MessagingCalls.FlushFinallyAsync" />
+    /// <inheritdoc cref="Internal.Composition.Calls.MessagingCalls.FlushFinallyAsync" />
     internal Task FlushFinallyAsync(CancellationToken giveUp) => _messaging.FlushFinallyAsync(giveUp);
 
-    /// <inheritdoc cref="MessagingCalls.RegisterWithPublications" />
+    /// <inheritdoc cref="Internal.Composition.Calls.MessagingCalls.RegisterWithPublications" />
     internal void AddHandler(RequestHandler handler) => _messaging.RegisterWithPublications(handler);
 
     IReadOnlyList<MeshMember> IPeerPigeonMesh.FindMembers(To filter) => _view.Overlay.FindMembers(filter);

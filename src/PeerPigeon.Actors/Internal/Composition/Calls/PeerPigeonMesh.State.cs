@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.State;
 
 namespace PeerPigeon.Actors;
 

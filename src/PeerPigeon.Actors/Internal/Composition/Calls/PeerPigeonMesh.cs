@@ -2,6 +2,14 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Internal.Composition.Administration;
+using PeerPigeon.Actors.Internal.Composition.Calls;
+using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -158,7 +166,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <inheritdoc cref="MeshPorts.Heap" />
     internal HeapGuard? Heap => _view.Heap;
 
-    /// <inheritdoc cref="DocumentsView.IsCatchingUp" />
+    /// <inheritdoc cref="Internal.Features.Documents.DocumentsView.IsCatchingUp" />
     internal bool IsCatchingUp => _view.Documents.IsCatchingUp;
 
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>
 /// A lightweight replacement for <c>Ask</c>, for callers that rarely block. The replying thread resumes the caller after finishing its other work.

@@ -1,8 +1,11 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Implements <see cref="IMeshQueue"/> with calls to the storage actor.</summary>
 internal sealed class QueueCalls(MeshCalls calls, MeshView view) : IMeshQueue

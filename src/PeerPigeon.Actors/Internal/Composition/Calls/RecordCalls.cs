@@ -1,9 +1,13 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Composition.Telemetry;
+using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Implements <see cref="IMeshDht"/>: turns each call into a command for the mesh actor, and encrypts and decrypts records.</summary>
 /// <param name="calls">Sends the commands.</param>

@@ -1,9 +1,10 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 // The calls for backups, and those that work through whole buckets, in steps between which other calls run.
 internal sealed partial class StorageCalls

@@ -1,8 +1,11 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Implements <see cref="IMeshStorage"/>: turns each call into a command for the storage actor.</summary>
 /// <param name="calls">Sends the commands.</param>
@@ -25,7 +28,7 @@ internal sealed partial class StorageCalls(MeshCalls calls, MeshView view, Messa
 
     internal CatchUpReads Reads => field ??= new(this, calls, view);
 
-    /// <inheritdoc cref="OverlayView.Switches" />
+    /// <inheritdoc cref="Overlay.Networks.OverlayView.Switches" />
     internal long Switches => view.Overlay.Switches;
 
     private NetworkName? BoundTo { get; init; }

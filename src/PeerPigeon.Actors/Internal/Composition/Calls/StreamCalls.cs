@@ -1,6 +1,11 @@
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Composition.Mesh;
+using PeerPigeon.Actors.Internal.Features.Files;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>Opens and sends the application's outgoing streams.</summary>
 /// <param name="calls">Sends the commands that open a stream.</param>

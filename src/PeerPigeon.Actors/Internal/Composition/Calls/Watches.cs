@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
+using PeerPigeon.Actors.Internal.Base.Context;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Calls;
 
 /// <summary>
 /// Subscriptions that first yield the current state and then the changes. They subscribe before reading the state, so no change is missed.

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Events;
 
 /// <summary>
 /// Runs the application's event handlers in order, outside the actors. A handler can therefore wait for the mesh without deadlock, and one that never

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Events;
 
 /// <summary>Runs the application's event handlers one at a time, in order.</summary>
 internal interface IHandlers

@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Events;
 
 /// <summary>Raises an event so that a handler that throws does not keep it from the later ones.</summary>
 internal static class IsolatedEvents

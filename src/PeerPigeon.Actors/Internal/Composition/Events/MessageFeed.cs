@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Events;
 
 /// <summary>Buffers messages for one reader of <see cref="IPeerPigeonMesh.ReadMessagesAsync"/>.</summary>
 /// <param name="capacity">The number of buffered messages above which their links get backpressure.</param>

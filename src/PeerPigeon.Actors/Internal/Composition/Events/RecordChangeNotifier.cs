@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Events;
 
 /// <summary>
 /// Notifies the application of changes to one record. While the handler queue is full, only the latest change is kept, and it is always delivered.

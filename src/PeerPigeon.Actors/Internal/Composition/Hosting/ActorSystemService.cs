@@ -2,7 +2,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>
 /// Decorates the hosted service of Akka.Hosting. The original stops the whole actor system in its turn, which would take the meshes away from the

@@ -1,7 +1,7 @@
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Gives <c>WithPeerPigeon</c> the services of its host, which Akka.Hosting's builder does not expose.</summary>
 internal static class BuilderScope

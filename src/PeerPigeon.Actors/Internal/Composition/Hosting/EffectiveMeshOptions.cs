@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>
 /// The network, fallback mode and hub that a mesh starts with. Each comes from the options, else the state directory, else the default.

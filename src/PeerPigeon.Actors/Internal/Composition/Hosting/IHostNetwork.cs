@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>A service that replaces the sockets of a host's meshes, so that a test can run the host on a simulated network.</summary>
 internal interface IHostNetwork

@@ -2,11 +2,14 @@ using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using System.Security.Cryptography;
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Creates a managed network, and opens one from a state directory or an invitation.</summary>
 internal static class ManagedSetup

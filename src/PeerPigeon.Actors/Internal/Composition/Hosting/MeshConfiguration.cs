@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Configuration;
 using PeerPigeon.Hocon;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>A section of .NET configuration, split into <see cref="MeshOptions"/> and the settings that are otherwise HOCON.</summary>
 internal sealed class MeshConfiguration

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>
 /// Builds the options of each mesh once, so that the mesh and <see cref="IOptions{TOptions}"/> have the same values. The standard factory is not

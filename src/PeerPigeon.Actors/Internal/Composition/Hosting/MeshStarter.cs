@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Starts one mesh with its handlers: in its turn among the actors of the host, or earlier for a waiting call.</summary>
 /// <param name="name">The name of the mesh in the host.</param>

@@ -7,7 +7,7 @@ using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Finds a configuration key that was meant to close a network, but that .NET's binder skips because it is misspelt.</summary>
 internal static class MisspeltOptions

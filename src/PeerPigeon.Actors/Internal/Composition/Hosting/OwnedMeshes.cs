@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Releases the meshes of a host when its service provider is disposed, even if they never started.</summary>
 internal sealed class OwnedMeshes : IDisposable

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

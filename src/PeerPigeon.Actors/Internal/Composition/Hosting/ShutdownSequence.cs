@@ -3,7 +3,7 @@ using Akka;
 using Akka.Actor;
 using Microsoft.Extensions.Hosting;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>
 /// Stops the meshes of a host in one order (docs/embedding.md, "Start and stop"): request handlers drain first, then hosted services and actors

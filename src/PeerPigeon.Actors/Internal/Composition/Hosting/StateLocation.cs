@@ -1,9 +1,10 @@
 using Akka.Event;
 using Akka.Hosting;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Turns <see cref="MeshOptions.StatePath"/> into an absolute path that does not depend on where the process was started.</summary>
 internal static class StateLocation

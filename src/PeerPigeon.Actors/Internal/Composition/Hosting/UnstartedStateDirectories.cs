@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Tracks the state directories of meshes that were added to a host but have not started, so that a later mesh can take them over.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Composition.Events;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Invokes the application's event handlers, so that a handler that throws or blocks does not affect the mesh.</summary>
 /// <param name="mesh">Counts dropped events.</param>

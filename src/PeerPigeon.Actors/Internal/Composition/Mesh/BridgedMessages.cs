@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/reference/bridges.md, "What a member accepts").</summary>
 internal sealed class BridgedMessages(MeshContext mesh, DateTimeOffset now)

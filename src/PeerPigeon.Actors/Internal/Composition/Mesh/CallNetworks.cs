@@ -1,9 +1,11 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MeshProtocol;
-using static PeerPigeon.Actors.MessagingProtocol;
-using static PeerPigeon.Actors.NetworkRules;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Base.Context.NetworkRules;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Applies the <see cref="NetworkRules"/> to the calls of all features.</summary>
 internal static class CallNetworks

@@ -2,10 +2,13 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Delivers incoming messages, binary data and streams to the application.</summary>
 /// <remarks>
@@ -35,7 +38,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
             mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
         else if (mesh.ManagedIn(frame.Network) is not null && !verified)
             mesh.Counters.Drop(DropReason.SignatureMissing);
-        else if (MayUse(frame.From, frame.Network, frame.Subtype == Subtypes.DirectMessage ? Features.Direct : Features.Broadcast)
+        else if (MayUse(frame.From, frame.Network, frame.Subtype == Subtypes.DirectMessage ? PolicyFeatures.Direct : PolicyFeatures.Broadcast)
             && bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
             MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.Overlay.NameOf(frame.Network) };
@@ -52,7 +55,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     /// <summary>A neighbour sent bytes.</summary>
     public void Deliver(NetworkProtocol.BinaryArrived arrived)
     {
-        if (MayUse(arrived.Peer, arrived.Network, Features.Direct))
+        if (MayUse(arrived.Peer, arrived.Network, PolicyFeatures.Direct))
             Raise(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
         else
             arrived.Frame.Release();
@@ -62,7 +65,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     public void Deliver(MeshStream stream)
     {
         stream.Shutdown = view.Ending;
-        if (!MayUse(stream.From, stream.NetworkName, Features.Files))
+        if (!MayUse(stream.From, stream.NetworkName, PolicyFeatures.Files))
             stream.Abort("the policy does not allow the sender to use files");
         else if (!view.HasStreamReader)
             stream.Abort("this peer does not accept streams");

@@ -17,14 +17,14 @@ public static partial class MeshProtocol
     /// <summary>Changes the home network.</summary>
     public sealed record ChangeNetwork(NetworkName Network) : ICommand
     {
-        /// <summary>The number of the pending change (<see cref="MeshChanges"/>); 0 if none was recorded.</summary>
+        /// <summary>The number of the pending change (<see cref="Internal.Overlay.Networks.MeshChanges"/>); 0 if none was recorded.</summary>
         internal long Number { get; init; }
     }
 
     /// <summary>Allows or forbids fallback to the global network.</summary>
     public sealed record AllowFallback(bool Allow) : ICommand
     {
-        /// <summary>The number of the pending change (<see cref="MeshChanges"/>); 0 if none was recorded.</summary>
+        /// <summary>The number of the pending change (<see cref="Internal.Overlay.Networks.MeshChanges"/>); 0 if none was recorded.</summary>
         internal long Number { get; init; }
     }
 

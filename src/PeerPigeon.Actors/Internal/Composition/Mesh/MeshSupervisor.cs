@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.Actors;
 

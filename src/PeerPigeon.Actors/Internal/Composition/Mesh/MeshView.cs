@@ -1,4 +1,20 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Base.State;
+using PeerPigeon.Actors.Internal.Composition.Events;
+using PeerPigeon.Actors.Internal.Composition.Monitoring;
+using PeerPigeon.Actors.Internal.Composition.Ports;
+using PeerPigeon.Actors.Internal.Features.Dht;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
+using PeerPigeon.Actors.Internal.Features.Files;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Sends the mesh's commands to its networks, in order. Those for the home router and the home DHT go there directly.</summary>
 /// <remarks>

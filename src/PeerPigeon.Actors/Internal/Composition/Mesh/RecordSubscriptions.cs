@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>The application's record subscriptions. Each is in one network at a time, and is replayed when the DHT of that network starts.</summary>
 internal sealed class RecordSubscriptions

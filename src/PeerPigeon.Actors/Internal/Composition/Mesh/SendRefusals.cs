@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MeshProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Mesh;
 
 /// <summary>Validates the send commands of the application and of bridges.</summary>
 internal static class SendRefusals
@@ -33,11 +34,11 @@ internal static class SendRefusals
             return null;
         (string? feature, PeerId? to) = command switch
         {
-            SendBroadcast or TellOn => (Features.Broadcast, null),
-            SendJson m => (Features.Direct, m.To),
-            SendBytes m => (Features.Direct, m.To),
-            SendStream m => (Features.Files, m.To),
-            UseDht { Command: DhtProtocol.Put or DhtProtocol.Delete } => (Features.Records, null),
+            SendBroadcast or TellOn => (PolicyFeatures.Broadcast, null),
+            SendJson m => (PolicyFeatures.Direct, m.To),
+            SendBytes m => (PolicyFeatures.Direct, m.To),
+            SendStream m => (PolicyFeatures.Files, m.To),
+            UseDht { Command: DhtProtocol.Put or DhtProtocol.Delete } => (PolicyFeatures.Records, null),
             _ => default((string?, PeerId?)),
         };
         MeshException? error = feature is null ? null

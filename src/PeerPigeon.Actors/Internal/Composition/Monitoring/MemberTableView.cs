@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
 /// <summary>Combines the <see cref="MemberTable"/>, the roster and the open links into the table that operators see.</summary>
 internal sealed class MemberTableView(MeshContext mesh, MeshView view, Func<DateTimeOffset> now)

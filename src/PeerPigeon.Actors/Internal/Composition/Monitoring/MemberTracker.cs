@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using Records = System.Collections.Immutable.ImmutableSortedDictionary<PeerPigeon.Protocol.PeerIdentity, PeerPigeon.Actors.MemberRecord>.Builder;
+using Records = System.Collections.Immutable.ImmutableSortedDictionary<PeerPigeon.Protocol.PeerIdentity, PeerPigeon.Actors.Internal.Base.Members.MemberRecord>.Builder;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
 /// <summary>Keeps the <see cref="MemberTable"/> in step with the member list of the home network, and saves it.</summary>
 internal sealed class MemberTracker(MeshContext mesh, OverlayView view, IActorClock clock)

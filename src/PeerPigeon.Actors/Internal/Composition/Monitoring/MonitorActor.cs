@@ -1,6 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Composition.Monitoring;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 
 namespace PeerPigeon.Actors;
 

@@ -1,10 +1,14 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.MeshStatus;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
 /// <summary>Computes the problems of a peer. The <see cref="MonitorActor"/> supplies those that depend on time, and any thread may read them.</summary>
 internal sealed class ProblemList(MeshContext mesh, MeshView view, IScheduler scheduler)

@@ -2,9 +2,12 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.WebRtc;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Ports;
 
 /// <summary>Runs the exposed and the forwarded TCP ports of a hosted mesh. Their connections end with its streams.</summary>
 internal sealed class ForwardedPorts(PeerPigeonMesh mesh, MeshView view) : IDisposable

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Ports;
 
 /// <summary>
 /// The target of a forwarded port. Outside a managed network a name is only a claim, so it stays with the id that had it first: the one in the
-/// <see cref="AddressBook"/>, or else the first of this run. Each home network has its own pin.
+/// <see cref="Features.Durable.AddressBook"/>, or else the first of this run. Each home network has its own pin.
 /// </summary>
 internal sealed class PinnedMember
 {

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net.Sockets;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Ports;
 
 /// <summary>A TCP connection of an exposed or forwarded port. It copies to and from a stream, and passes on a half-close and a reset.</summary>
 internal sealed class PortConnection : IDisposable

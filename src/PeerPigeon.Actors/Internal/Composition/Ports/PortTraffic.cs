@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Ports;
 
 /// <summary>Counts the connections and bytes of one exposed or forwarded port. Thread-safe.</summary>
 /// <param name="port">The port, without figures.</param>

@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -110,30 +112,4 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
         if (mustLog)
             MeshLog.MediatorCommandFailed.To(_log, command.GetType().Name, error.Message);
     }
-}
-
-/// <summary>A mediator command with a single result. The command makes the call itself, because only it knows the type arguments.</summary>
-internal interface IMediatorCall : INoSerializationVerificationNeeded
-{
-    /// <returns>The reply, or null for none.</returns>
-    Task<object?> RunAsync(IPeerPigeonMesh mesh);
-}
-
-/// <summary>A mediator command that feeds an actor until it is cancelled.</summary>
-internal interface IRegistration : INoSerializationVerificationNeeded
-{
-    Registration Key { get; }
-
-    /// <summary>Starts the feed. An invalid command throws synchronously.</summary>
-    Task RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop);
-}
-
-/// <summary>Identifies an actor's subscription or handler. The topic is null for its events.</summary>
-internal readonly record struct Registration(IActorRef Actor, string? Topic, bool IsHandler)
-{
-    public bool Has(string? topic) => Topics.Comparer.Equals(Topic, topic);
-
-    public bool Equals(Registration other) => Equals(Actor, other.Actor) && Has(other.Topic) && IsHandler == other.IsHandler;
-
-    public override int GetHashCode() => (Actor?.GetHashCode() ?? 0) ^ (Topic is null ? 0 : Topics.Comparer.GetHashCode(Topic));
 }

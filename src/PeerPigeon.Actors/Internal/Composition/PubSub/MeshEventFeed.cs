@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.PubSub;
 
 /// <summary>Yields the state of a mesh and then its changes. It compares snapshots, so it needs no queue however slowly it is read.</summary>
 internal static class MeshEventFeed

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.PubSub;
 
 /// <summary>The Akka.NET extension that holds the <see cref="MeshPubSub"/> of each mesh in an actor system.</summary>
 internal sealed class PubSubExtension : IExtension

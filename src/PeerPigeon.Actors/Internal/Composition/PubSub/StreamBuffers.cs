@@ -2,7 +2,7 @@ using System.Reflection;
 using Akka.Streams.Implementation.Fusing;
 using Akka.Streams.Stage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.PubSub;
 
 /// <summary>Finds out whether a running stream demands an element only after it has processed the previous one.</summary>
 /// <remarks>A buffer's demand looks like any other, so this reads the graph. Many stages are internal, and are identified by name.</remarks>

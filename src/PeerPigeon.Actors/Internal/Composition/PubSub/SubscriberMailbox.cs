@@ -1,9 +1,12 @@
 using System.Reflection;
 using Akka.Actor;
 using Akka.Routing;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.PubSub;
 
 /// <summary>Sends to an application's actor only while its mailbox is short, so that the excess waits in the mesh's bounded queues.</summary>
 internal sealed class SubscriberMailbox

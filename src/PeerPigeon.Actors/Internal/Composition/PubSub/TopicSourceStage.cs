@@ -1,8 +1,9 @@
 using Akka.Streams;
 using Akka.Streams.Implementation.Fusing;
 using Akka.Streams.Stage;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.PubSub;
 
 /// <summary>Emits the messages of a subscription on demand.</summary>
 /// <remarks><c>Source.From</c> resumes on the thread pool, which would take a test out of virtual time.</remarks>

@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using static PeerPigeon.Actors.MeshActivities;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>The trace spans of the application's calls.</summary>
 internal static class CallSpans

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
+using PeerPigeon.Actors.Internal.Base.Members;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>The metrics of a peer's problems, and of the member table of servers and admins.</summary>
 internal static class FleetMeters

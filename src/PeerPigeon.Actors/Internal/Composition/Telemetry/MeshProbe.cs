@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Features.Durable;
 
 namespace PeerPigeon.Actors;
 

@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>Creates spans from a mesh's status events: joining, each hub connection attempt, fallback and return.</summary>
 /// <remarks>It only observes. A mesh raises these events sequentially, so no locking is needed.</remarks>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>The source of one mesh's metrics: its status and counters, and the counts of fallbacks, returns and hub losses.</summary>
 internal sealed class MeteredMesh : IDisposable

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>The metrics of durable messages.</summary>
 internal static class QueueMeters

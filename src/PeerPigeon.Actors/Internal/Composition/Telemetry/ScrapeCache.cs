@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>A costly value that several observable instruments share, so that one collection computes it once.</summary>
 /// <remarks>Nothing signals the start of a collection. An instrument that reads for the second time shows that the next one has begun.</remarks>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 /// <summary>The span and the duration of one call on a topic. Without listeners, it allocates nothing.</summary>
 internal struct SendOperation

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using static PeerPigeon.Actors.MeshProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Tracks the application's pending put, get and delete calls. Each call has a number and gets exactly one reply.</summary>
 internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>
 /// Queues lookups that no application call waits for: renewals of records and watches, and stores by legacy neighbours. Thousands may arrive at once,

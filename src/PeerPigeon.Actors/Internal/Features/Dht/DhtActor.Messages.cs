@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

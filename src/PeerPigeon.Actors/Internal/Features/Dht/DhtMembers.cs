@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Determines which peers hold records, from the membership and the current links.</summary>
 /// <param name="self">The local peer, which also holds records unless it is a leaf with an uplink.</param>

@@ -1,8 +1,9 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Tracks requests to other members and retries unanswered ones over other next hops. Only the addressee can answer a request.</summary>
 /// <remarks>

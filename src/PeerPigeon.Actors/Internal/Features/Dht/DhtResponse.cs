@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>A member's response to a DHT request.</summary>
 /// <param name="Message">The response.</param>

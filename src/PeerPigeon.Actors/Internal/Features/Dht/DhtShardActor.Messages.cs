@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>The messages between a <see cref="DhtActor"/> and its shards.</summary>
 internal static class DhtShardProtocol

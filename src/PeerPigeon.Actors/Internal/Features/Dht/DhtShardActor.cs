@@ -1,9 +1,12 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.DhtShardProtocol;
+using static PeerPigeon.Actors.Internal.Features.Dht.DhtShardProtocol;
 
 namespace PeerPigeon.Actors;
 
@@ -141,7 +144,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
     // An unknown publisher's record stays visible, because the roster may be incomplete.
     private bool IsHidden(ProvenRecord held) => _mesh.ManagedIn(_network)?.Roster is { } roster
         && (roster.RemovalOf(held.Record.Publisher) is not null
-            || roster.Find(held.Record.Publisher)?.Allows(Permission.Use, Features.Records) == false);
+            || roster.Find(held.Record.Publisher)?.Allows(Permission.Use, PolicyFeatures.Records) == false);
 
     private ProvenRecord? Find(DhtKey key, DateTimeOffset now) => FindIntact(key, now) is { } held && !IsHidden(held) ? held : null;
 

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.DhtShardProtocol;
+using static PeerPigeon.Actors.Internal.Features.Dht.DhtShardProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Routes operations on local records to the shard actor for the key's slice, and starts shards on demand.</summary>
 /// <remarks>An in-memory shard that was never written to is empty, so reads do not start it.</remarks>

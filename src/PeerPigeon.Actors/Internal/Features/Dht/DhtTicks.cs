@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>A DHT component with pending work that can time out.</summary>
 internal interface IDhtWork

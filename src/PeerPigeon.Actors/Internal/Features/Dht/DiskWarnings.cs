@@ -1,7 +1,8 @@
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Logs disk failures: the first immediately, and later ones as one summary per minute.</summary>
 /// <remarks>A failing disk fails every commit of every shard, which would flood the log.</remarks>

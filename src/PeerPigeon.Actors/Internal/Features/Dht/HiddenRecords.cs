@@ -1,9 +1,10 @@
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Encrypts the DHT records of a private network, so that a holder learns neither their names nor their values.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Parses, rate-limits and authenticates incoming DHT frames, then dispatches their requests and responses.</summary>
 /// <remarks>Frames with a forged sender are dropped here.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Tracks the members that watch keys of one shard, each until its lease expires.</summary>
 internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Serves DHT requests from native members: find, store, compare (digest) and watch.</summary>
 internal sealed class MemberRequests(

@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Signs and locally stores the records that this peer publishes.</summary>
 internal sealed class OwnRecords(MeshContext mesh, DhtShards shards)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Validates and stores the records that members send in requests and responses.</summary>
 internal sealed class ReceivedRecords(RecordValidator checks, DhtShards shards)

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.MeshProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Resolves the name and options of an application call to a DHT key.</summary>
 /// <param name="key">This peer's key; null if its id was assigned, in which case it cannot own keys.</param>

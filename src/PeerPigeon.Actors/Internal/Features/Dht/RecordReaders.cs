@@ -4,9 +4,10 @@ using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Encrypts records for selected readers: the value is encrypted once, and its key is wrapped for each reader with HPKE.</summary>
 /// <remarks><c>{"readers":{ID:{"sealed":…},…},"value":…}</c>. The value has a key of its own, so that its nonce is never used twice.</remarks>

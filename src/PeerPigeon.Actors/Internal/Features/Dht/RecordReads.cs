@@ -1,9 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.DhtProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Runs the application's reads: queries native members, then legacy neighbours, and retries if possible holders did not respond.</summary>
 internal sealed class RecordReads(

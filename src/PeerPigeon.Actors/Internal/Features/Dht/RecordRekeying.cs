@@ -1,7 +1,8 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Keeps this peer's records readable for their readers, who erase each encryption key after three weeks.</summary>
 /// <param name="mesh">The context of the local mesh.</param>

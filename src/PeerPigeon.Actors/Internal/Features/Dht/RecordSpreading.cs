@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>
 /// Sends a newly written record to its holders, and detects holders with a later record that the lookup and our clock did not reveal.

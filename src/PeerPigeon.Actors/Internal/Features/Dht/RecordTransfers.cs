@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Replicates records to members that should hold them: offers them in a digest, then sends the requested ones.</summary>
 /// <remarks>The number of concurrent transfers and the bytes per second are limited.</remarks>

@@ -1,10 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Validates keys and records from other peers. Rejections are counted, and the responsible neighbour is reported to peer scoring.</summary>
 /// <remarks>
@@ -97,7 +98,7 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     private bool IsPermitted(DhtRecord record)
     {
         if (mesh.ManagedIn(network) is not { } managed || (record.Signature?.Key is { } key
-            && managed.Roster.Find(record.Publisher) is { } publisher && publisher.Allows(Permission.Use, Features.Records)
+            && managed.Roster.Find(record.Publisher) is { } publisher && publisher.Allows(Permission.Use, PolicyFeatures.Records)
             && key == publisher.Admission.Statement.SubjectKeyText))
             return true;
         mesh.Counters.Drop(DropReason.Forbidden);

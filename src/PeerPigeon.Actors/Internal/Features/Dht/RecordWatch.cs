@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>What one subscriber knows of a record. It outlives the DHT actors, two of which can report to it during a move.</summary>
 /// <param name="network">The network in which the subscription begins.</param>

@@ -1,10 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.DhtProtocol;
 using static PeerPigeon.Actors.MeshProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>
 /// Runs the application's puts and deletes: looks up the current record, creates one that supersedes it, and sends that to its holders.

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Renews this peer's records before they expire, 24 hours after their timestamp.</summary>
 /// <remarks>A renewal must not count as a new write, because other peers may have overwritten or deleted the key since.</remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Schedules the shards' scans for missing replicas: after holders change, after records change, and periodically.</summary>
 internal sealed class ReplicationScheduler

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.DhtShardProtocol;
+using static PeerPigeon.Actors.Internal.Features.Dht.DhtShardProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Group commit for one shard's store. Replies to writes wait for the commit that covers them, and one commit covers many writes.</summary>
 /// <param name="store">The store.</param>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>The result of sending a record to its holders.</summary>
 /// <param name="Held">Members that hold it now.</param>

@@ -1,6 +1,6 @@
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Counts, by cause, the members that did not store a record they were sent.</summary>
 internal sealed class StoreShortfall

@@ -1,6 +1,6 @@
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>The time up to which expired records are erased. A clock that is briefly ahead must only hide them.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>
 /// Queues the records to offer to each member. Members are served round-robin, so a large backlog or an unresponsive member does not delay the

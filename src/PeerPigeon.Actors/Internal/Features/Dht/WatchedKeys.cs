@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.DhtProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Dht;
 
 /// <summary>Manages the application's subscriptions to DHT keys.</summary>
 /// <remarks>Holders send change notifications for the duration of a lease, which is renewed. Each renewal also fetches missed changes.</remarks>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// Tracks versions of large documents whose parts are still arriving. The stored version is kept until a new one is complete, because its writer may

@@ -1,9 +1,12 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Compatibility.V020;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The documents of one bucket: wires up the store's components and executes the application's calls.</summary>
 internal sealed class BucketStore

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// Queues the rows that must be written to disk or erased, oldest first. The rows of one document stay together, so that the disk always has a

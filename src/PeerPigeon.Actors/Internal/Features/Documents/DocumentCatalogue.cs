@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reads single documents and pages of the document list for the application.</summary>
 internal sealed class DocumentCatalogue(DocumentTable table)

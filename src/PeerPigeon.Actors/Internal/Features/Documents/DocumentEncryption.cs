@@ -3,10 +3,13 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Encrypts documents for the wire and the disk: names and values in a private network, and the values of private documents.</summary>
 internal sealed class DocumentEncryption

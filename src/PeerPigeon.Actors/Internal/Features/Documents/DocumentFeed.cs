@@ -1,7 +1,8 @@
 using System.Threading.Channels;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Settings;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// Buffers document changes for one subscriber. Only the latest change of each document is kept, and beyond the memory budget without its value.

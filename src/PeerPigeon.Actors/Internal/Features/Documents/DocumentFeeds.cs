@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Collections.Immutable;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The registry of subscribers to document changes. It is thread-safe and outlives the actors.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The sorted index of the names of existing documents, used for listing.</summary>
 internal sealed class DocumentIndex

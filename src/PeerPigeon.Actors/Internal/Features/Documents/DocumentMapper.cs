@@ -1,8 +1,10 @@
 using System.Globalization;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Converts stored entries to the public <see cref="Document"/> model.</summary>
 internal static class DocumentMapper

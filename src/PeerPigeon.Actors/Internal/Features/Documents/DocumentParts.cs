@@ -5,7 +5,7 @@ using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Splits values that are too large for one entry into parts, and verifies their hash on reassembly.</summary>
 /// <remarks>

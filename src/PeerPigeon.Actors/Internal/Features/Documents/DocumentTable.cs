@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The local table of one bucket's documents: gives access by name, reassembles parts and decrypts values.</summary>
 internal sealed class DocumentTable
@@ -20,7 +21,7 @@ internal sealed class DocumentTable
     public DocumentTable(MeshContext mesh, Bucket bucket, Capacity capacity, EntryCache cache)
     {
         (Network, Home, Cache, Encryption) = (bucket.KeyNetwork, bucket.Home, cache, new(mesh, bucket.Home));
-        Replica = new(capacity) { QueueLimit = head => QueueStore.LimitFor(head, mesh) };
+        Replica = new(capacity) { QueueLimit = head => QueueKey.LimitFor(head, mesh) };
         Replica.Changed += OnChanged;
     }
 

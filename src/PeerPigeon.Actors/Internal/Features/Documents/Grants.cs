@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The readers of a private document. The lists of concurrent versions merge, so a restored backup cannot undo a revocation.</summary>
 /// <param name="Keys">The readers, and their public keys.</param>

@@ -1,8 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The documents of one home network: routes calls and messages to the <see cref="BucketStore"/> of their bucket.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>A subscriber to document changes. It is called on the storage actor and must not block.</summary>
 internal interface IDocumentFeed
@@ -8,7 +9,7 @@ internal interface IDocumentFeed
     /// <summary>The bucket whose changes it receives.</summary>
     BucketName Bucket => BucketName.Default;
 
-    /// <summary>The value of <see cref="OverlayView.Switches"/> when it was created.</summary>
+    /// <summary>The value of <see cref="Overlay.Networks.OverlayView.Switches"/> when it was created.</summary>
     long Switches => 0;
 
     /// <summary>The home network has changed, so the subscriber has to read everything again.</summary>

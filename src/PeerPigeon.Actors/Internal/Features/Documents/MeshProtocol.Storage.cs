@@ -1,3 +1,5 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

@@ -1,6 +1,6 @@
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Tracks local writes: the versions that no other member is known to have, and the order in which places were written.</summary>
 internal sealed class PendingEntries

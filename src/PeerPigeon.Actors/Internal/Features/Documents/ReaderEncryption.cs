@@ -7,7 +7,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Envelope encryption for private documents: the value is encrypted once, and its key is wrapped for each reader.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Threading.Channels;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Collects the entries of a map, set or counter that have changed since its subscriber last read.</summary>
 /// <param name="bucket">The bucket.</param>

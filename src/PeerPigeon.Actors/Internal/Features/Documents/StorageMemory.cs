@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Overlay.Members;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// The links and members that were reported to the storage actor. The actor cannot rediscover them, so this object outlives its restarts.

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The messages and replies of the storage actor.</summary>
 internal static class StorageProtocol
@@ -158,7 +160,7 @@ internal static class StorageProtocol
     public sealed record PurgeMessages(string? MessageId, FailedQuery Query) : IQueueCommand;
 
     /// <summary>Decrypts some of the messages for a replaced machine. Answered with <see cref="Total"/>.</summary>
-    internal sealed record DecryptMessages(Transport.IPeerKey OldKey) : IQueueCommand;
+    internal sealed record DecryptMessages(IPeerKey OldKey) : IQueueCommand;
 
     /// <summary>Answered with <see cref="Done"/> when all changes are on the disk.</summary>
     public sealed record CommitQueue : IQueueCommand;

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// Remembers the parts that were most recently dropped or rejected, so that they are not requested again from members that still have them.

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Waiting messages in the order of their sender, with the rule of <see cref="CallOptions.StrictOrder"/>.</summary>
 internal sealed class MessageOrder<T>(IComparer<T> comparer) where T : class

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A snapshot of the durable messages that this peer has stored in former home networks. They do not change until it returns.</summary>
 internal sealed class OtherNetworkQueues

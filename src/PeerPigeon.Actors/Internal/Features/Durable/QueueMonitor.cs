@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Features.Documents;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Measures the queues, and publishes the result for metrics and health checks.</summary>
 internal sealed class QueueMonitor

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Queues;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The state of durable messaging that any thread may read. The storage actor updates it within a second of a change.</summary>
 internal sealed class QueueView

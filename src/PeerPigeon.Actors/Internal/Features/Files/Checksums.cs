@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>Computes the SHA-256 checksum of a stream's content.</summary>
 internal static class Checksums

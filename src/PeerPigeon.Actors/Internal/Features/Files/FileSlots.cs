@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>Queues the files for each receiver, so that no more than <c>stream.outgoing</c> are sent at once. It is thread-safe.</summary>
 /// <param name="limit">The number of simultaneous files for one receiver.</param>

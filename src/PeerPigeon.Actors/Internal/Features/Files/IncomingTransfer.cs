@@ -1,7 +1,8 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>The state of one incoming transfer, kept from its opening until the sender can no longer ask for its result.</summary>
 /// <param name="stream">What the application reads.</param>

@@ -1,8 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>Receives the transfers (resumable streams from native peers) of one network, over any link.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>How the application's read of an incoming stream ended.</summary>
 /// <param name="Stream">The stream.</param>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>The content of an outgoing stream, read in blocks and no faster than the rate limits allow.</summary>
 internal sealed class StreamSource

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>Paces reads to an average rate by scheduling each one after the previous one. Thread-safe.</summary>
 /// <param name="bytesPerSecond">The average rate.</param>

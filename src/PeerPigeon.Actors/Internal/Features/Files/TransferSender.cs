@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
 using Akka.Actor;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Files;
 
 /// <summary>Sends one transfer, resuming it on a new link whenever its link ends.</summary>
 /// <remarks>

@@ -1,8 +1,12 @@
 using System.Globalization;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The members that the <see cref="MemberTable"/> or the roster knows, and that are not in the directory now.</summary>
 internal sealed class AbsentMembers(NetworkContext network, ServiceDirectory directory, OverlayView view)

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The requests that were assigned to one member, until it replies, and the record of its handlers.</summary>
 internal sealed class AssignedRequests(NetworkContext network, MemberQueue member)

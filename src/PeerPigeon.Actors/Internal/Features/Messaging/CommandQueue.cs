@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Event;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// Carries commands from any thread to the <see cref="MessagingActor"/>, in order. The queue itself is the actor message, and is sent only when it

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The errors of calls for which the <see cref="ServiceDirectory"/> has no suitable member.</summary>
 internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory directory)

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A publication on its way to one member of a subscription group.</summary>
 /// <param name="Id">Increases in the order of queueing.</param>

@@ -1,7 +1,7 @@
 using System.Buffers;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Proves the publisher of a group's message that another member passes on. A session proves only its own client.</summary>
 internal sealed class GroupProofs(NetworkContext network)

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The messages of subscription groups that this peer hands back in one session, until their publisher has acknowledged that.</summary>
 internal sealed class HandBacks(ServerSession session)

@@ -1,7 +1,10 @@
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Serves one client's session: delivers its publications, runs its requests and queues the replies.</summary>
 internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints endpoints, ServiceDirectory directory, ServerSession session)

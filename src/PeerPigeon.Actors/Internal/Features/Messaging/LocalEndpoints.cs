@@ -1,8 +1,12 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The subscriptions and handlers that one network can reach. It announces them, and dispatches incoming messages to them.</summary>
 /// <remarks>The fallback network sees only endpoints that opted in, and neither name nor tags.</remarks>

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A member whose publications arrive here.</summary>
 /// <param name="Id">The member.</param>

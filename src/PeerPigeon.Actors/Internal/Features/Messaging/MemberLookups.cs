@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Answers lookups from the directory, and delays them while it may be incomplete.</summary>
 internal sealed class MemberLookups(NetworkContext network, ServiceDirectory directory)

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The messages that each <see cref="GroupQueue"/> has assigned to one member, until the member settles them.</summary>
 internal sealed class MemberOffers(NetworkContext network, MemberQueue member)

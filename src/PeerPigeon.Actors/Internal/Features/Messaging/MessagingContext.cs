@@ -1,9 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The settings, clock, log and counters of messaging. It is thread-safe, because endpoints use it outside the actor.</summary>
 internal sealed class MessagingContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The messages of the <see cref="MessagingActor"/>.</summary>
 internal static class MessagingProtocol

@@ -1,4 +1,8 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>What subscriptions, handlers and listeners need outside the actors. It is thread-safe, and exists before the mesh starts.</summary>
 internal sealed class MessagingView(OverlayView overlay)

@@ -1,8 +1,13 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Members;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The shared state of one network's topics and requests: its identity, its sessions and one timer.</summary>
 /// <remarks>

@@ -1,8 +1,11 @@
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Gives each request of this peer exactly one outcome. It chooses the member, enforces the deadline, and fails over.</summary>
 /// <remarks>

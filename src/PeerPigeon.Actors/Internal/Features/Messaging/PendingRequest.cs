@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The state of a request that has no outcome yet.</summary>
 internal sealed class PendingRequest(OutgoingRequests owner, OutgoingCall call, long id, TimeSpan startedAt)

@@ -1,8 +1,11 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Implements <c>WaitUntilKnownAsync</c>: sends this peer's profile to the selected members, and waits for their acknowledgements.</summary>
 internal sealed class ProfileConfirmations(NetworkContext network, ServiceDirectory directory)

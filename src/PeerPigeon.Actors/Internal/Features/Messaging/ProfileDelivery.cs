@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Sends this peer's profile to one member ahead of the messages that could overtake its announcement.</summary>
 internal sealed class ProfileDelivery(NetworkContext network)

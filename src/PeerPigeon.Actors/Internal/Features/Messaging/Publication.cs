@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// A message that the application has published. It occupies the <see cref="PublishWindow"/> until the first session sends it, so the fastest

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// The outgoing messages of a server session. When the line is the bottleneck, it skips the replies that nobody waits for any more, sends refusals

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A topic, for the subscriptions that a member added after one version of its profile and up to another.</summary>
 internal readonly record struct TopicScope(string Topic, long After, long Version)

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Members;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The members of one network that announce a profile, including this peer. It resolves names, tags and topics to members.</summary>
 /// <remarks>A member that disappears is kept for <c>messaging.backlog-age</c>, so that a short outage loses none of its messages.</remarks>

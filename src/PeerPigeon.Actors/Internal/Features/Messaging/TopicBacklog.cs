@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// The publications that wait for one member. When it is full, the oldest are dropped, and the member is sent their number instead. After a loss

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A message of a subscription group, from its arrival until a reader takes it or it leaves this peer.</summary>
 internal sealed class UnreadMessage(NetworkContext network, SessionMessage.GroupMessage message, Func<bool> isOrphaned)

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 
 /// <summary>
 /// In a managed network, encrypts the document messages that other members forward. Those have the message keys, but may not read every bucket.

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 
 /// <summary>Rate-limits incoming DHT requests per link. Each request and each record in it costs one signature check.</summary>
 internal sealed class RequestRateLimiter(DhtSettings settings, IActorClock clock)

@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 
 /// <summary>
 /// A datagram to one member, and the command that makes a router send it. It may be lost or reordered, so its protocol retransmits.

@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 
 /// <summary>Passes each datagram for this peer to the actor of its protocol.</summary>
 /// <remarks>Documents and signals are authenticated here. Sessions and records have cheaper checks of their own, which they apply first.</remarks>

@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 
 /// <summary>Sends a router's datagrams: on a sealed link to the member if there is one, and otherwise as signed, routed frames.</summary>
 internal sealed class UnicastSender(

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+
+namespace PeerPigeon.Actors.Internal.Overlay.Fallback;
 
 /// <summary>
 /// The inputs of the <see cref="FallbackSupervisorActor"/> that it cannot recover by itself. They survive its restart; its decisions do not.

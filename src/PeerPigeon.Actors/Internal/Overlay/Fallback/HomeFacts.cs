@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Fallback;
 
 /// <summary>
 /// Feeds hub events and link changes into the <see cref="HomeCensus"/> of one home network, and derives the input of the fallback policy.

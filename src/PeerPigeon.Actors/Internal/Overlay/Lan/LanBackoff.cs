@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>The pauses between attempts to find or reach members in the LAN.</summary>
 /// <remarks>

@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>Turns the events of the LAN sockets into messages, and bounds the datagrams in the actor's mailbox.</summary>
 internal sealed class LanCallbacks(IActorRef owner) : ILanReceiver

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Net;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>Times the mDNS traffic of one peer: its announcements, its queries, and its responses (RFC 6762).</summary>
 /// <param name="sockets">Sends the datagrams.</param>

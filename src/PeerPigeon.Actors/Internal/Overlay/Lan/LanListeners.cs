@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Net;
+using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>The listener of another member, and how the attempts to reach it have gone.</summary>
 internal sealed class LanListener(LanInstance instance, ImmutableArray<IPAddress> addresses)

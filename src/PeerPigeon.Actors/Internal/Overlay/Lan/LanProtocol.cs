@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Event;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>The events of the <see cref="LanActor"/>.</summary>
 internal static class LanProtocol

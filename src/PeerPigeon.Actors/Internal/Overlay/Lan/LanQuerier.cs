@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>Sends the mDNS queries of one interface, with known-answer and duplicate-question suppression (RFC 6762 §5.2, §7.1 and §7.3).</summary>
 internal sealed class LanQuerier(LanInterface nic, ILanEndpoint sockets, IActorClock clock, Func<TimeSpan> jitter)

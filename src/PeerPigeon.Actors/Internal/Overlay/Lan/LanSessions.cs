@@ -2,7 +2,7 @@ using System.Net;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Lan;
 
 /// <summary>One LAN session, from its connection to its end.</summary>
 /// <param name="number">Identifies the events of its connection. A later session has a greater number.</param>

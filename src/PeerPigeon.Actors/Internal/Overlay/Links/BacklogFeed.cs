@@ -2,10 +2,10 @@ using Akka.Actor;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>
-/// The link's side of the router's <see cref="Backlog"/>: signals when the router should queue broadcasts, and fetches them in batches.
+/// The link's side of the router's <see cref="NetworkRouter.Backlog"/>: signals when the router should queue broadcasts, and fetches them in batches.
 /// </summary>
 /// <param name="peer">The neighbour.</param>
 /// <param name="router">The router, which owns the backlog.</param>

@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Pairs each incoming binary frame with the header that preceded it, and dispatches it as a binary message or a stream chunk.</summary>
 /// <param name="mesh">Provides the limit on pending headers.</param>

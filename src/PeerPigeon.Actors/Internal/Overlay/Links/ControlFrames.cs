@@ -3,7 +3,7 @@ using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Handles the control frames that native peers exchange on a link: responds to them or dispatches them to the responsible actor.</summary>
 /// <param name="hasKey">Whether this peer signs its frames.</param>

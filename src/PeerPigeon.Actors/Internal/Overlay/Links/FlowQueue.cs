@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>The packets of one sender that wait for a link, and the sender's standing in <see cref="LinkFlows"/>.</summary>
 internal sealed class FlowQueue

@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Splits a large text frame into binary frames, so that other frames can pass between them, and reassembles it.</summary>
 /// <remarks>Only datagrams are split, one at a time on a link. An incomplete one is dropped, and its protocol repeats it.</remarks>

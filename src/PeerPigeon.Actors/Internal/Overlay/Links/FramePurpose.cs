@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Determines the <see cref="TrafficPurpose"/> of a text frame. Binary frames are never forwarded, so they are always own traffic.</summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using Akka.Event;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Converts the callbacks of a link and its handshake into actor messages, tagged with the handshake's attempt number.</summary>
 /// <remarks>A link briefly outlives its actor, so late messages are not logged as dead letters.</remarks>

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>The reason for closing a link.</summary>
 /// <param name="Reason">The reason as text.</param>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Shares one link among its flows, as FQ-CoDel does: sparse flows first, and the others by deficit round robin.</summary>
 /// <remarks>

@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Runs the offer/answer handshake with the remote peer. At most one is in progress; a new one supersedes it.</summary>
 /// <param name="mesh">Provides the local identity and the link transports.</param>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>
 /// Detects when the neighbour falls behind. A socket can buffer megabytes of unread data, so pings are interleaved with the frames. A pong that takes

@@ -1,9 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Schedules all outgoing frames of a link by priority: control frames, then messages and sparse flows, then busy flows.</summary>
 /// <remarks>

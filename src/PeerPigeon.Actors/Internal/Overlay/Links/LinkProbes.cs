@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Checks with a ping whether the neighbour is alive, and closes the link if it is not.</summary>
 /// <param name="timeout">How long to wait for any frame from the neighbour.</param>

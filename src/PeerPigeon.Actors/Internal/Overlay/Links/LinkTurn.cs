@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>One link's side of the <see cref="SendScheduler"/>: asks for turns, ends them, and probes the line.</summary>
 /// <remarks>A turn ends when its data has been delivered, so that the next link does not add to it.</remarks>

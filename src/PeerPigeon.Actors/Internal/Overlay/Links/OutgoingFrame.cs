@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>A frame to write to a link, or a pair of a text header and its binary frame.</summary>
 /// <param name="Header">The header of a pair, or null.</param>

@@ -1,10 +1,12 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Sends the transfers (resumable streams) of one link, interleaving their chunks round-robin.</summary>
 /// <param name="settings">How many may go out at once.</param>

@@ -1,7 +1,8 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>The binary form of a text frame that carries documents (docs/protocol.md, "Compression").</summary>
 internal static class PackedFrames

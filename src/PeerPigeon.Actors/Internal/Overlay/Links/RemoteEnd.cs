@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>
 /// The state shared by the parts of a <see cref="RemotePeerActor"/>: the remote peer's id and capabilities, and the open link, if any.

@@ -1,7 +1,12 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>In a managed network, holds a new link back until its <see cref="RosterExchange"/> is complete, and closes it when that fails.</summary>
 /// <remarks>The handshake lasts until then, so an earlier link stays in use, and the network actor sees only links to members.</remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Measures the round trip of a direct link with pings. A WebRTC link measures its own.</summary>
 /// <remarks>It pings when the link opens and then only along with other traffic, so an idle link sends nothing and needs no timer.</remarks>

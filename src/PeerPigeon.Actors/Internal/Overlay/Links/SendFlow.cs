@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>What a packet carries. One packet of a session can carry both.</summary>
 [Flags]
@@ -6,7 +6,7 @@ internal enum TrafficClasses
 {
     None = 0,
 
-    /// <summary>Requests, topics, and data of a sender that was idle. It needs no turn of the <see cref="SendScheduler"/>.</summary>
+    /// <summary>Requests, topics, and data of a sender that was idle. It needs no turn of the <see cref="Base.Sending.SendScheduler"/>.</summary>
     Interactive = 1,
 
     Bulk = 2,

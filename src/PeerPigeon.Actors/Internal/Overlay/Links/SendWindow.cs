@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>
 /// The adaptive limit on a link's unsent bytes: large enough to keep the link busy until the next write, and small enough that an urgent frame waits

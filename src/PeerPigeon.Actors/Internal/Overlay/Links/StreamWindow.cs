@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>
 /// The limit on a link's unsent bytes for bulk data, and the size of its chunks. A message cannot overtake what the link has accepted, so both are

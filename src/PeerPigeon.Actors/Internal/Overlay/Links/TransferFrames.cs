@@ -2,7 +2,7 @@ using Akka.Actor;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Dispatches received transfer frames to an outgoing transfer of this link, or to the actor that owns the incoming transfers.</summary>
 /// <param name="remote">The neighbour.</param>

@@ -2,7 +2,7 @@ using Akka.Event;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Links;
 
 /// <summary>Messages about transfers: streams between native peers, which outlive a link (docs/protocol.md, "Streams").</summary>
 internal static class TransferProtocol

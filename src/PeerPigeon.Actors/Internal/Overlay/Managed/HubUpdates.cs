@@ -1,10 +1,13 @@
 using System.Collections;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Carries revocations through the hub to members that no informed link reaches, such as the leaves of a stolen server.</summary>
 /// <remarks>

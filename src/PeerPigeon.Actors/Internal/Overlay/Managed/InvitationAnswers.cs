@@ -1,8 +1,10 @@
 using System.Security.Cryptography;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>A member's side of a redemption: decides on the invitations that it has issued, and passes other requests to their issuers.</summary>
 /// <param name="mesh">Has the wall clock.</param>

@@ -1,8 +1,10 @@
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>The newcomer's side of a redemption: asks the issuer until the roster has this peer's admission, or the issuer refuses.</summary>
 /// <remarks>

@@ -1,5 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

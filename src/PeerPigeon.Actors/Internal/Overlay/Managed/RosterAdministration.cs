@@ -1,10 +1,12 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Validates an admin's operations, and turns them into statements. Each throws a <see cref="MeshException"/> if it is refused.</summary>
 /// <param name="network">The roster.</param>

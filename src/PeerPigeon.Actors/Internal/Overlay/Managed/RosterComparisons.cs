@@ -1,6 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Waits until this peer has the statements of some member other than the admins that it is about to revoke.</summary>
 /// <remarks>It polls through the mesh. Every link sends new statements before other frames, so the answer arrives behind them.</remarks>

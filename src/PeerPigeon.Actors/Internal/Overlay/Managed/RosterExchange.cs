@@ -1,9 +1,10 @@
 using System.Collections;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Merges the rosters at the two ends of one link, and then keeps the other end up to date (docs/protocol.md, "Managed networks").</summary>
 /// <param name="network">This peer's roster.</param>

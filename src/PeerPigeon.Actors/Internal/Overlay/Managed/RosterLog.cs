@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Logs the changes of the roster and of this peer's admission, and counts and logs denials.</summary>
 internal sealed class RosterLog(MeshContext mesh, ManagedNetwork network, IActorClock clock, ILoggingAdapter log)

@@ -1,7 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Finds out which members have the latest roster. It asks only when an admin wants to know, so that a change costs no replies.</summary>
 /// <remarks>The answers pace the polls, as in TCP's slow start. Sent all at once, they would congest slow neighbours.</remarks>

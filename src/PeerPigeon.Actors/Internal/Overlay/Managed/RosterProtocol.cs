@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>The messages of the <see cref="RosterActor"/>.</summary>
 internal static class RosterProtocol
@@ -47,10 +48,10 @@ internal static class RosterProtocol
     /// <param name="ThroughMesh">Whether members carry it, which authenticates its sender. Otherwise a hub or the LAN does.</param>
     public sealed record Signal(PeerId Peer, RosterMessage Message, bool ThroughMesh) : IDeadLetterSuppression
     {
-        /// <inheritdoc cref="Unicast.NeedsSearch" />
+        /// <inheritdoc cref="Datagrams.Unicast.NeedsSearch" />
         public bool NeedsSearch { get; init; }
 
-        /// <inheritdoc cref="Unicast.AwaitsSearch" />
+        /// <inheritdoc cref="Datagrams.Unicast.AwaitsSearch" />
         public bool AwaitsSearch { get; init; }
     }
 }

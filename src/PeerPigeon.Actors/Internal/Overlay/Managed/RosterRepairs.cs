@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>An admin's operations that undo a mistake. Each throws a <see cref="MeshException"/> if it is refused.</summary>
 internal sealed class RosterRepairs(ManagedNetwork network, RosterAdministration administration)

@@ -1,8 +1,13 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Serialization;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Managed;
 
 /// <summary>Describes a roster in the types of the public API.</summary>
 internal static class RosterReports
@@ -28,7 +33,7 @@ internal static class RosterReports
             roster.Policy?.Text, roster.Revision)
         {
             Voided = Describe(network, review.Voided), Problems = RosterProblems.Of(network),
-            Hubs = [.. network.Roster.Hubs.Select(Transport.HubAddress.WithoutToken)], Servers = network.Roster.ServerNames,
+            Hubs = [.. network.Roster.Hubs.Select(HubAddress.WithoutToken)], Servers = network.Roster.ServerNames,
         };
     }
 
@@ -65,8 +70,8 @@ internal static class RosterReports
         subject = permission switch
         {
             Permission.Read or Permission.Write => BucketName.Parse(subject).Value,
-            Permission.Use when !Features.All.Contains(subject) =>
-                throw new MeshException(MeshErrors.BadCommand, $"{Labels.Quote(subject)} is not one of {string.Join(", ", Features.All)}"),
+            Permission.Use when !PolicyFeatures.All.Contains(subject) =>
+                throw new MeshException(MeshErrors.BadCommand, $"{Labels.Quote(subject)} is not one of {string.Join(", ", PolicyFeatures.All)}"),
             _ => Payloads.CheckTopic(subject, allowsWildcards: false),
         };
         string? reason = entry.IsAdmin ? "the role 'admin' may do everything"
@@ -114,7 +119,7 @@ internal static class RosterReports
     private static string DescribeList(string list, RosterStatement statement)
     {
         IEnumerable<string> entries = StatementNotes.EntriesOf(statement).Select(entry => Labels.Escape(
-            list == StatementNotes.Hubs && Uri.TryCreate(entry, UriKind.Absolute, out Uri? hub) ? Transport.HubAddress.Redact(hub) : entry,
+            list == StatementNotes.Hubs && Uri.TryCreate(entry, UriKind.Absolute, out Uri? hub) ? HubAddress.Redact(hub) : entry,
             ProtocolLimits.MaxTextLength));
         return string.Join(", ", entries) is { Length: > 0 } text ? $"set the {list} to {text}" : $"ended the list of {list}";
     }

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Floods suspicions of members that others list, although this peer has seen them depart. A member that is running refutes them.</summary>
 internal sealed class Contradictions(MemberList members, LinkQueues queues, Random random, IActorRef router, IActorClock clock)

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Whether a peer has received the members that are reachable now.</summary>
 internal enum DirectoryState

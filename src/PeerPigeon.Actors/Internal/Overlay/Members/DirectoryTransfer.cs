@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Sends announcements to one neighbour, slowly enough to stay within its budget for signature checks.</summary>
 internal sealed class DirectoryTransfer(IActorRef link, MemberList members, IActorClock clock)

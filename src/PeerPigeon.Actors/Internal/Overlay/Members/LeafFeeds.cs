@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Passes to each leaf that this peer serves the membership notices that concern it. Leaves receive no floods of them.</summary>
 internal sealed class LeafFeeds(MemberList members, MemberLinks links, OwnPresence own, IActorClock clock)

@@ -1,8 +1,9 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>
 /// Tracks members whose link was lost or that do not respond, and floods a suspicion when their deadline passes. A live member refutes it.

@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>The open links of one network whose other end takes part in membership.</summary>
 internal sealed class MemberLinks(MembersSettings settings, MemberList members, IActorClock clock)

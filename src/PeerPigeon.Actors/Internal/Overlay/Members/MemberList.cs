@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MembersProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Holds the <see cref="MemberView"/> of one network, and notifies listeners when it changes.</summary>
 internal sealed class MemberList(MeshContext mesh, NetworkName network, Random random, IActorClock clock, MonotonicTime time)

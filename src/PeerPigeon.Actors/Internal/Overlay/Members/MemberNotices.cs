@@ -1,9 +1,13 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.MembersProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>
 /// Validates incoming membership notices (alive, suspect, gone) and applies them to the member list. A signature is verified before its notice is

@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Encodes and decodes the profile in an announcement. In a private network it is encrypted, and bound to its member.</summary>
 internal sealed class ProfileEncryption(NetworkCipher? cipher)

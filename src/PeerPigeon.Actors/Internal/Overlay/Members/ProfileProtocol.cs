@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>The messages between a network's members actor and the actor that maintains this peer's profile.</summary>
 internal static class ProfileProtocol

@@ -1,8 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>
 /// Finds members that vanished together with all their neighbours, as in a partition. A roll call makes every member announce itself, and shortens

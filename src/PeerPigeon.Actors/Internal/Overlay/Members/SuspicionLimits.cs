@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Members;
 
 /// <summary>Limits how many suspicions per minute are accepted from each member.</summary>
 internal sealed class SuspicionLimits(int perMinute)

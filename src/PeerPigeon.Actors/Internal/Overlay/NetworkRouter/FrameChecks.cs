@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// Validates incoming gossip frames: rejects duplicates, exhausted TTLs, loops, replays and forgeries. Signatures are verified only within a budget

@@ -1,9 +1,11 @@
 using System.Text;
 using Akka.Actor;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Encrypts outgoing messages for their recipient or for all members of a private network, and decrypts incoming ones.</summary>
 /// <remarks>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The router's state for one open link: the neighbour's capabilities, gossip slot, pending ids, backlog and rate limits.</summary>
 internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset openedAt)

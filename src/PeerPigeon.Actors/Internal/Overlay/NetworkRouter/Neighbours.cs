@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The open links of one router, sorted by peer id. A frame for several neighbours is sent in this order.</summary>
 internal sealed class Neighbours

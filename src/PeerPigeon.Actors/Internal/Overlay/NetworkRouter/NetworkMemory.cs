@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

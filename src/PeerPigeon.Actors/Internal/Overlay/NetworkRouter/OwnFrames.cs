@@ -1,8 +1,9 @@
 using System.Buffers.Text;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// Creates this peer's frames in one network: stamps them, signs them if the peer has a key, and records them as seen in case they come back.

@@ -1,7 +1,8 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Applies backpressure to publishers by delaying the replies to their calls (docs/reference/algorithms.md, "Slow members").</summary>
 /// <remarks>

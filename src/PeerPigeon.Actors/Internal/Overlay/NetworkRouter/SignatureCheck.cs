@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Verifies the signature of a received frame lazily, at most once, and caches the result.</summary>
 internal sealed class SignatureCheck(GossipFrame frame, ISignatureVerifier verifier)

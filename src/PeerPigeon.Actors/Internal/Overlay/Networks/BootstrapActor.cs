@@ -1,4 +1,6 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

@@ -1,7 +1,8 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>Reports to the members actor what the hub knows about members: how many there should be, and which have disconnected.</summary>
 internal sealed class HubReports(NetworkTopology topology, IActorRef members, ManagedNetwork? managed)

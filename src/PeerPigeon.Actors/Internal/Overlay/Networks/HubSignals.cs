@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Handles the signaling of one network: peer discovery, offers, answers and ICE candidates, whether a hub, the LAN or the members carry them.
@@ -42,7 +44,7 @@ internal sealed class HubSignals(
     /// <inheritdoc cref="SignalPaths.Forget(IActorRef)" />
     public void ForgetPath(IActorRef path) => _paths.Forget(path);
 
-    /// <inheritdoc cref="RosterAccess.Prove(PeerId, ImmutableArray{string})" />
+    /// <inheritdoc cref="Base.Access.RosterAccess.Prove(PeerId, ImmutableArray{string})" />
     public ImmutableArray<string> Prove(PeerId peer, ImmutableArray<string> capabilities) =>
         mesh.ManagedIn(network)?.Access.Prove(peer, capabilities) ?? capabilities;
 

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>Keeps the members that have a LAN session known to the topology, whatever the hub reports about them.</summary>
 internal sealed class LanNeighbours(NetworkName network, NetworkTopology topology, HubSignals signals, Newcomers newcomers, IActorRef lan)

@@ -1,8 +1,9 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The only writer of a network's <see cref="LinkTable"/>. It sends each snapshot to the child actors that the change affects.</summary>
 internal sealed class LinkPublisher(NetworkName network, NetworkTopology topology, IActorRef router, IActorRef members, IActorRef dht)

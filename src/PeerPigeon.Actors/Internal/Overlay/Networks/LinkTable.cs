@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>An immutable snapshot of one network's open links, and the message in which the <see cref="NetworkActor"/> publishes it.</summary>
 /// <param name="Network">The network.</param>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Settings that the application has changed and the mesh actor has not applied yet. They are overlaid on the status, so a caller reads its own

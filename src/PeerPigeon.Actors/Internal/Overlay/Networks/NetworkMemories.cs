@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Retains the <see cref="NetworkMemory"/> of networks that the mesh left or whose actor failed. Only one actor at a time uses each.

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Connects the peers at this peer's own hub, and those in its LAN, to the network. Only this peer may know both them and the members.

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The topology hints in a native peer's offer, for any link kind: the JSON fields <c>need</c> and <c>component</c>.</summary>
 /// <param name="IsNative">Whether the offer has the form that only native peers send (a named attempt).</param>

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The status, links and members of a mesh. The mesh actor writes them, and any thread may read them.</summary>
 internal sealed class OverlayView(MeshStatus initial)

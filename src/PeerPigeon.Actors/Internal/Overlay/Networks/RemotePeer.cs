@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The network actor's entry for a remote peer: its actor, capabilities and agent string.</summary>
 internal sealed class RemotePeer(PeerId id, IActorRef actor)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Creates and tracks the <see cref="RemotePeerActor"/> of each remote peer in one network, and remembers the capabilities of introduced peers.

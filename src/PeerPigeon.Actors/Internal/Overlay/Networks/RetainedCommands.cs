@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Retains the commands that stay in effect for a network (escalation and suspension), to replay them first to the replacement of a failed network

@@ -1,9 +1,12 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>The signaling rules of a managed network: which peers get a handshake, and how the others are refused.</summary>
 internal sealed class RosterSignals(MeshContext mesh, ManagedNetwork managed, NetworkName network)

@@ -2,7 +2,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>
 /// Encrypts the link signaling that members of a private network exchange through a hub. Only members can then open links, and the hub learns

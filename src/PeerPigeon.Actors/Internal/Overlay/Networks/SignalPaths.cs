@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 
 /// <summary>Remembers which path carries signals to each peer: a LAN session, a hub, a server's address, or the members.</summary>
 /// <param name="hub">The regular hub connection, which is the default path.</param>

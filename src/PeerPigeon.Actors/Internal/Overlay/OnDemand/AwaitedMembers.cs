@@ -1,8 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>Delays the streams and signals of a member that the list may omit, as a leaf's does, while its announcement is fetched.</summary>
 /// <param name="router">Passes the request to the members actor.</param>

@@ -1,7 +1,8 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>The purpose of an on-demand link. It has at most one link for each use and member. Sessions travel on any of them.</summary>
 internal enum LinkUse

@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.RemotePeerProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>Opens, publishes and closes links to members that are not neighbours. They are not part of the topology, and carry no gossip.</summary>
 /// <remarks><see cref="StreamLinks"/> and <see cref="SessionLinks"/> decide which links to open and to accept.</remarks>

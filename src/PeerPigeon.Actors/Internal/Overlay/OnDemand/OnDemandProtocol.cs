@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>The messages to and from the actor that runs the on-demand links of a network.</summary>
 internal static class OnDemandProtocol

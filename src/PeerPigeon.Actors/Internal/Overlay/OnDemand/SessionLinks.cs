@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>Opens and accepts the on-demand links of busy sessions, up to <c>messaging.links</c> in each direction.</summary>
 /// <remarks>

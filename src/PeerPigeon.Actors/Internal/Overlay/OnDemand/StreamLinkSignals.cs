@@ -1,7 +1,7 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>
 /// Wraps the signals of an on-demand link to distinguish them from those of an ordinary link: <c>{"streamLink":"opener","data":…}</c>.

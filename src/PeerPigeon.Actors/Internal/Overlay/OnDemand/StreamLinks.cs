@@ -1,8 +1,10 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>Opens and accepts the on-demand links of streams, up to <c>stream.links</c> in each direction.</summary>
 /// <remarks>

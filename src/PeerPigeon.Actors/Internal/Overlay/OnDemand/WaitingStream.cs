@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 
 /// <summary>An outgoing stream that has no open link yet.</summary>
 /// <param name="Member">The receiver.</param>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Servers;
 
 /// <summary>Opens the signaling paths by which members of the home network meet although they do not share their regular hub.</summary>
 /// <remarks>

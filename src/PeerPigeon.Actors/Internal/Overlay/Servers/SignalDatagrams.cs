@@ -2,7 +2,7 @@ using System.Buffers;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Servers;
 
 /// <summary>Encrypts a signal into datagrams, and reassembles those of others (docs/protocol.md, "Signals without a hub").</summary>
 /// <param name="self">This peer.</param>

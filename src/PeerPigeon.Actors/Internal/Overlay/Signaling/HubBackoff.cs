@@ -1,6 +1,6 @@
 using PeerPigeon.Core;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>Computes the reconnect backoff for the hub. It grows with each failure, and resets after a stable connection.</summary>
 internal sealed class HubBackoff(ReconnectPolicy policy, Random random)

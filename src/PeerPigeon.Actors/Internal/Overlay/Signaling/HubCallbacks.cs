@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>Turns what a hub connection reports into messages, each with the number of its connection.</summary>
 internal sealed class HubCallbacks(IActorRef owner, int connection) : ISignalingReceiver

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>
 /// Selects which of the configured hubs to use. When one is lost, the next is tried at once; backoff starts after all have been tried.

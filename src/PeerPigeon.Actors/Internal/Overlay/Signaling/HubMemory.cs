@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>The state of the hub connection that survives a restart of the <see cref="SignalingActor"/> or of its parent.</summary>
 internal sealed class HubMemory

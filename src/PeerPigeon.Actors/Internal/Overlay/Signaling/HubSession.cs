@@ -1,9 +1,10 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.Signaling;
 
 /// <summary>Builds and sends the outgoing signaling messages on one open hub connection.</summary>
 /// <param name="mesh">The identity and settings of the local peer.</param>

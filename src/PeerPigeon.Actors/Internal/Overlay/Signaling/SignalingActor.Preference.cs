@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;

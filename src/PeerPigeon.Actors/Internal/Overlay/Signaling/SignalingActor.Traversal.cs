@@ -1,4 +1,5 @@
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 

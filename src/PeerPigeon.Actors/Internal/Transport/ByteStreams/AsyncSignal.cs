@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 /// <summary>Wakes the reader or the writer of a tunnel, never on the thread that sets it. Its owner's lock guards it.</summary>
 /// <remarks>

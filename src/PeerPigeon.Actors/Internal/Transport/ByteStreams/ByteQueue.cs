@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 /// <summary>A first-in, first-out buffer in pooled blocks. An empty one holds no memory. Not thread-safe.</summary>
 internal sealed class ByteQueue

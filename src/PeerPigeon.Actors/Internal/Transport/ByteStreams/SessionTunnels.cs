@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Protocol.SessionMessage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 /// <summary>The tunnels of one session. The client opens them, and either end closes them. Those with something to send take turns.</summary>
 /// <remarks>A tunnel that was idle sends a short write as interactive data. Anything more is bulk, and a turn is at most one segment.</remarks>

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Protocol.SessionMessage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 // The part that the session's actor uses.
 internal sealed partial class Tunnel

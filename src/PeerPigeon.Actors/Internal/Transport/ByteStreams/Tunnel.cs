@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Protocol.SessionMessage;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 /// <summary>
 /// A duplex byte stream inside a session. It has its own flow control, so a stalled reader holds up nothing else. This part is what the application

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
 /// <summary>Limits the number of tunnels of each service, and their receive buffers, for each member and in total. Thread-safe.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>The end of a session that opens it.</summary>
 internal sealed class ClientSession : Session

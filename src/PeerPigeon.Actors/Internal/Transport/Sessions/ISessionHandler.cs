@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>The protocol above one end of a session. It is called on the session's actor.</summary>
 internal interface ISessionHandler

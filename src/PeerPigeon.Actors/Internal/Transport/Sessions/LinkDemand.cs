@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Decides when a routed session is busy enough for a link of its own.</summary>
 /// <remarks>That is when routing it has cost about as much as a handshake, within the time for which an idle link is kept.</remarks>

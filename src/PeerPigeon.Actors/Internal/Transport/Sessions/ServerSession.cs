@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>The end of a session that accepts it.</summary>
 internal sealed class ServerSession : Session

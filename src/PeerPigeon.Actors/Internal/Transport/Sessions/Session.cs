@@ -1,7 +1,10 @@
+using PeerPigeon.Actors.Internal.Base.Sending;
+using PeerPigeon.Actors.Internal.Overlay.Links;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>One end of an encrypted, reliable connection between two members. It does not depend on any one link.</summary>
 internal abstract class Session

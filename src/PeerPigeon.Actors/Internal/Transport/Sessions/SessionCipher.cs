@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Encrypts the segments of one session with AES-256-GCM: packet number (8 bytes), ciphertext, tag (16 bytes).</summary>
 /// <remarks>The keys depend on a nonce of the server, so a recorded session cannot be replayed to it.</remarks>

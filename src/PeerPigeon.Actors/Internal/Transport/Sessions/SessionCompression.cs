@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Compresses the messages of a network's sessions. A payload for many members is compressed once.</summary>
 internal sealed class SessionCompression

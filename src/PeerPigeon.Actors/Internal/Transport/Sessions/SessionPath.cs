@@ -1,10 +1,14 @@
 using System.Buffers.Text;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Sending;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Links;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>The path of one session: a flow on a link to its peer, or else the overlay and its share of the <see cref="RoutedWindow"/>.</summary>
 /// <remarks>Segments are numbered, so a change of path needs no agreement with the other end.</remarks>

@@ -1,6 +1,7 @@
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>The messages to the actor that runs the sessions.</summary>
 internal static class SessionProtocol

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Runs the sessions of one network when they have output or a deadline. It never visits the others.</summary>
 internal sealed class SessionScheduler(IActorClock clock, Func<TimeSpan> monotonicClock)

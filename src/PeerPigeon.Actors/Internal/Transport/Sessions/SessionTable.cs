@@ -1,8 +1,11 @@
 using System.Text;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>
 /// The sessions of one network. It passes each packet to its session, and limits the number, rate and memory of the sessions that others open.

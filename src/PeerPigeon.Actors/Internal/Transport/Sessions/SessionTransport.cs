@@ -1,9 +1,18 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Transport.Sessions;
 
 /// <summary>Carries the packets of one network's sessions: on a link to the member if there is one, and otherwise through the router.</summary>
 /// <param name="mesh">The identity, keys and counters of this peer.</param>
@@ -60,7 +69,7 @@ internal sealed class SessionTransport(MeshContext mesh, NetworkName network, IA
 
     /// <summary>Why the policy does not allow a tunnel; null if it does.</summary>
     public MeshException? DenyTunnel(PeerId client, PeerId server, string service) => service == ServiceNames.Remoting
-        ? Managed?.Access.Deny(client, Permission.Use, server, Permission.Use, Features.Remoting)
+        ? Managed?.Access.Deny(client, Permission.Use, server, Permission.Use, PolicyFeatures.Remoting)
         : Managed?.Access.Deny(client, Permission.Call, server, Permission.Serve, service);
 
     public void RequestLink(PeerId member, bool hasTunnel) => owner.Tell(new OnDemandProtocol.LinkWanted(member, hasTunnel));

@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>Calls a delegate of <c>AddMeshHandler</c>: supplies its parameters, and awaits its result. It generates no code.</summary>
 internal sealed class HandlerDelegate

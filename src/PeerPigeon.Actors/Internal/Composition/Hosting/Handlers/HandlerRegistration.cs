@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
 /// <summary>One call of <c>AddMeshHandler</c>. It is a service of the host.</summary>
 internal sealed record HandlerRegistration(string MeshName, string Pattern, ReceiveOptions Options, HandlerDelegate Handler)

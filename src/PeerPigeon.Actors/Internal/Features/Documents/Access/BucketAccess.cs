@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Applies a managed network's policy to the replication of one bucket (docs/decisions/0026-managed-networks.md, "Policy").</summary>
 internal sealed class BucketAccess(ManagedNetwork network, Bucket bucket, LateWrites lateWrites)

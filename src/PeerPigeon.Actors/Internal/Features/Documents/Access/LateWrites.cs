@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Gives a member whose rights have changed one period in which it can hand in the writes that it made before it knew.</summary>
 /// <remarks>The period ends when the member has been online for five minutes without sending such a write, and an hour after the first.</remarks>

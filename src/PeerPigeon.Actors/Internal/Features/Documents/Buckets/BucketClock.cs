@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The storage actor's clock for one bucket. Its timer keys are the bucket's own, and no callback runs after it has stopped.</summary>
 internal sealed class BucketClock(IActorClock clock) : IActorClock

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Exchanges the ids of stored buckets between members that keep all buckets, whose announcements cannot list them.</summary>
 /// <remarks>A member sends its list to the linked ones and to the two nearest in id order, until they have confirmed its current version.</remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Keeps a bucket's name in a replicated note, from which members that keep all buckets learn it. It is encrypted like a document.</summary>
 internal sealed class BucketNameNote

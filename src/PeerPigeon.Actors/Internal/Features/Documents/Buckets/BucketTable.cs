@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The stores of one home network by bucket id. It creates them, and bounds their number on a member that keeps all buckets.</summary>
 /// <remarks>The default bucket always has a store, because durable messages and local notes live in it.</remarks>

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Counts entries against limits: those of the whole store, or a bucket's quota within it. Durable messages have their own limit.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The state of the document store that any thread may read. The storage actor writes it.</summary>
 internal sealed class DocumentsView

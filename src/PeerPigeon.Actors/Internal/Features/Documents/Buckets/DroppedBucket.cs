@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Erases a stored bucket that is no longer kept, but only after a keeper has its entries on disk. This may be the only copy.</summary>
 /// <remarks>No single keeper may hold all private documents of other owners, so those are handed over last, and delay nothing else.</remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>A time that has passed by this peer's clock and by those of other members. One clock that is far ahead must not erase anything.</summary>
 /// <param name="run">The wall clock.</param>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The owners whose documents this peer refuses to store. Each is persisted as a local note entry that is not replicated.</summary>
 /// <remarks>The notes are in the default bucket. The instance of another bucket follows that one, its <c>home</c>.</remarks>

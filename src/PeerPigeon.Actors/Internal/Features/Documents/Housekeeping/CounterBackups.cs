@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Exports and imports counters as their signed entries, which merge with the copies of other members instead of adding to them.</summary>
 /// <param name="mesh">Verifies signatures.</param>

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Releases the space of cleared and retired shares, and repeats additions of this peer that went to a sum which no longer counts.</summary>
 /// <remarks>Additions are repeated after a disk was restored, or after another member has absorbed the sum.</remarks>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Bounds the history of deletions. When the store is half full, it forgets those older than <c>storage.deletions-kept</c>.</summary>
 /// <remarks>

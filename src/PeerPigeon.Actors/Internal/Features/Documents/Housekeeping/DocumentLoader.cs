@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Loads the rows stored by an earlier run into the document table.</summary>
 /// <param name="mesh">Has the storage, and checks signatures.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Reports how the document store's capacity is used.</summary>
 internal static class DocumentUsage

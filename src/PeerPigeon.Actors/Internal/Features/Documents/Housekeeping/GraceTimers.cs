@@ -1,7 +1,8 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Measures how long this peer has run since it first saw a claim or a cleared marker, so that no wrong clock ends a grace period.</summary>
 /// <remarks>

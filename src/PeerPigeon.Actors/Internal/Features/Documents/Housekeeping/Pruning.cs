@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Plans the removal of what departed members have left in one bucket, or of its unreadable entries.</summary>
 /// <param name="mesh">The context of the local mesh.</param>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Drops and refuses the documents of the owners that an operator has retired with a <see cref="RetirementNote"/>.</summary>
 /// <remarks>

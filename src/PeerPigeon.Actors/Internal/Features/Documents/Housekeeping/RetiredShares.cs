@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Retires the counter shares of departed writers without changing a value (docs/decisions/0023-history-is-bounded.md).</summary>
 /// <remarks>

@@ -4,7 +4,7 @@ using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The content of an operator's note that retires departed owners (docs/protocol.md, "Retirement").</summary>
 /// <param name="Owners">The first eight bytes of ids: of the retired owners or, with <paramref name="Before"/>, of those that are exempt.</param>

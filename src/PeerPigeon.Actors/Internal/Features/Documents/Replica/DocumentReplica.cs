@@ -1,7 +1,7 @@
 using System.Globalization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The replicated state of one network's documents: it merges versions and removals, in whatever order they come.</summary>
 /// <param name="capacity">The storage limits.</param>
@@ -27,7 +27,7 @@ internal sealed class DocumentReplica(Capacity capacity)
 
     public Capacity Capacity => capacity;
 
-    /// <inheritdoc cref="QueueStore.LimitFor" />
+    /// <inheritdoc cref="Compatibility.V030.QueueKey.LimitFor" />
     public Func<EntryHead, long> QueueLimit { get; init; } = static _ => 0;
 
     public bool IsHalfFull => capacity.IsHalfFull;

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Loads the full entry of a head from disk, and keeps recently loaded or written entries in memory up to a size limit.</summary>
 /// <param name="storage">The disk storage; null if it cannot read single entries, so all stay in memory.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Encodes and decodes the binary form of an entry head, which is stored beside the entry so that startup reads no values.</summary>
 /// <remarks>It is derived data: an index in another format, or created with other keys, is rebuilt from the entry.</remarks>

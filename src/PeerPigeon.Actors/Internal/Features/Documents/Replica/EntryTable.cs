@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The heads of all entries that a peer holds of one network, by place.</summary>
 internal sealed class EntryTable

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>A set of numbers as sorted ranges that do not touch.</summary>
 internal sealed class RangeSet

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The merge rules that decide which versions of an entry are kept and which are visible (docs/protocol.md, "Causal order").</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Tracks whether this peer has caught up with the network's documents, and the callers that wait for it.</summary>
 /// <param name="memory">Provides the members.</param>

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Chooses the members that a starting peer compares with, and decides when that is enough.</summary>
 /// <remarks>

@@ -1,8 +1,11 @@
 using System.Globalization;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Members;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Logs members whose clocks are far from this peer's, each once an hour.</summary>
 /// <param name="mesh">Has this peer's clock.</param>

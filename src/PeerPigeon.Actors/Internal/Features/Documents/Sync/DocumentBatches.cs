@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Splits entries into batches that are small enough for any link.</summary>
 internal static class DocumentBatches

@@ -1,8 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Decides which announced versions to fetch, and validates and stores the entries that other members send.</summary>
 /// <param name="context">Checks signatures, counts, and gets a warning at most once an hour when the store is full.</param>

@@ -1,10 +1,15 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using PeerPigeon.Actors.Compatibility.V020;
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Replicates the documents of one bucket: connects the table to the partners, the older members and the confirmations.</summary>
 internal sealed class DocumentSync : ISyncHost

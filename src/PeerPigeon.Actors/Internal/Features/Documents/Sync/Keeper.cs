@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>A member with <c>storage/3</c> that has a store for a bucket.</summary>
 /// <param name="Id">The member.</param>

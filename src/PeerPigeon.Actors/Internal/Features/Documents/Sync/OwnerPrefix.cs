@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The first eight bytes of a peer id, which represent an owner in lists such as <see cref="DocumentMessage.Without"/>.</summary>
 internal static class OwnerPrefix

@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Compresses the encrypted values of entries for one transfer, and restores them (docs/protocol.md, "Compression").</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Keeps a restored state directory from handing a private document to a reader that was revoked after the backup.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Remembers why versions were refused, so that they are not fetched again until they could be accepted.</summary>
 /// <remarks>Sizes are announced, so it remembers only the smallest of the versions that do not fit.</remarks>

@@ -1,13 +1,18 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Overlay.Datagrams;
+using PeerPigeon.Actors.Internal.Overlay.OnDemand;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Carries the synchronization of all buckets, and paces it so that messages and requests do not queue behind it.</summary>
 /// <remarks>
 /// A member has one request outstanding per partner, whose size follows the queueing delay, as in LEDBAT. That protects its
-/// own line from many partners. Answers are bulk data, so the <see cref="SendScheduler"/> protects the line of the partner.
+/// own line from many partners. Answers are bulk data, so the <see cref="Base.Sending.SendScheduler"/> protects the line of the partner.
 /// </remarks>
 /// <param name="context">Has all members and links.</param>
 /// <param name="home">The home network.</param>
@@ -26,7 +31,7 @@ internal sealed class SyncTransport(StorageContext context, NetworkName home)
     /// <summary>All members and links, whatever buckets they keep.</summary>
     public StorageMemory Network => context.Memory;
 
-    /// <inheritdoc cref="LinkQueues.IsCongested" />
+    /// <inheritdoc cref="Base.Sending.LinkQueues.IsCongested" />
     public bool IsCongested => context.Mesh.Sending.Queues.IsCongested;
 
     private IActorClock Clock => context.Clock;

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Compatibility.V020;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Decides which versions stay on this peer: its local notes, and the versions that <see cref="ReaderRepair"/> withholds.</summary>
 internal sealed class WithheldVersions

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Buffers.Text;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>One writer's share of a counter: its sum, and the marker of the amount that was cleared. Either may have several branches.</summary>
 /// <param name="encryption">Hides the amounts of single runs.</param>

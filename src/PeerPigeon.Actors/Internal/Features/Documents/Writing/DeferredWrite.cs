@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>An internal write of the store. It waits in the same queue as the application's writes to that name.</summary>
 /// <param name="Name">The name that is written.</param>

@@ -1,9 +1,11 @@
 using Akka.Event;
+using PeerPigeon.Actors.Compatibility.Legacy;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Executes the application's writes and deletions of documents.</summary>
 /// <remarks>Each write method passes its reply to a callback when it completes.</remarks>

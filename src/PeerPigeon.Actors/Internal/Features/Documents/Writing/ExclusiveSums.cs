@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Writes an amount that several peers may add to a counter concurrently, but that must count once.</summary>
 /// <remarks>

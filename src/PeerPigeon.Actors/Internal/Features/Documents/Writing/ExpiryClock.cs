@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The time from which this peer computes the expiry of a document. A clock that is behind must not make it expire early.</summary>
 /// <remarks>

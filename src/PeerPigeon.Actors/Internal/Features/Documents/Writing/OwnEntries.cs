@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Signs and commits local entries. They become visible and are published only once they are durable.</summary>
 /// <param name="mesh">The context of the local mesh.</param>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Chooses the origins of this run's creations: consecutive numbers from a random start, in a replica that many runs share.</summary>
 /// <remarks>A removal lists many ranges of one replica, so the deletions of a run cost one range instead of one entry.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Deletes versions by writing removals for their origins, and periodically compacts a replica's removals into a summary.</summary>
 /// <param name="mesh">The context of the local mesh.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Writes a new version of a document, map field or set element, and records which local versions it replaces.</summary>
 /// <param name="table">The documents.</param>

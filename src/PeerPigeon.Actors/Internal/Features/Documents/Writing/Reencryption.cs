@@ -1,8 +1,8 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Finds the versions that would become unreadable if the earlier network keys were dropped.</summary>
 /// <param name="mesh">The context of the local mesh.</param>

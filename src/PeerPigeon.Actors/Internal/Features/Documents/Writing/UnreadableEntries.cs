@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Finds and removes the versions that are encrypted with a network key which this peer lacks. Their names are unknown too.</summary>
 /// <param name="table">The documents.</param>

@@ -1,6 +1,6 @@
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// Serializes writes to the same name, so that each builds on the durable result of the previous one. Different names run concurrently.

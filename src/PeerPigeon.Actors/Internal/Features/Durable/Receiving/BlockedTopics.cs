@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Sums up the topics whose durable messages are not getting through at this peer.</summary>
 internal sealed class BlockedTopics(DurableInbox inbox, WorkRunner runner, Receivers receivers)

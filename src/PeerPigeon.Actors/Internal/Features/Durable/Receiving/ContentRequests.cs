@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Asks one sender and its custodians for the content of deferred messages, once their topic is no longer blocked.</summary>
 internal sealed class ContentRequests(QueueContext context, DurableInbox inbox, DeliveryOrder order, PeerId sender)

@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>One call of a receiver, with a named message, work, or a batch of either. It owns the slot, the token and the time limit.</summary>
 /// <remarks>A receiver that ignores its token keeps its slot until it returns. If it then succeeds, the message still counts as handled.</remarks>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The waiting messages of one sender. It finds the oldest one that no earlier message holds back, in logarithmic time.</summary>
 internal sealed class DeliveryOrder

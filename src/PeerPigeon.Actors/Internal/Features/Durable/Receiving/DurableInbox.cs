@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Stores the messages for this peer, recognizes repeated copies, and records and reports each outcome.</summary>
 internal sealed class DurableInbox

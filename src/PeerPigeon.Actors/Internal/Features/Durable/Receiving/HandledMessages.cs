@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The handled messages of a backlog whose outcome is so far only in their own rows.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Shows the incoming messages that need an operator, and retries or purges the failed ones among them.</summary>
 /// <remarks>Those are the <see cref="KeptMessages"/>, and the messages that wait because their sender has been removed.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The spilled messages of one sender, in a <see cref="QueueTail"/> for each topic. Each lookup makes a new object.</summary>
 /// <param name="context">The shared components.</param>

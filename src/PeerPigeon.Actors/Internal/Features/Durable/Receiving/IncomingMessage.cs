@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A message that waits on this peer's disk for its receiver. Its content stays on the disk.</summary>
 internal sealed class IncomingMessage(long row, ItemKey key, string topic, int size) : IJournaled

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Indexes, counts and expires the messages that wait for this peer, and keeps only a window of each topic in memory.</summary>
 /// <remarks>The first message of each sender and topic is always in memory, so the order of delivery does not depend on the window.</remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Decides from which member the inbox takes a sender's messages: the sender itself, or one of its custodians.</summary>
 /// <param name="context">The shared components.</param>

@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Stores the copies that custodians hold for a machine that this one has replaced, and decrypts them with that machine's key.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Shares the concurrency of each receiver among named messages and work, first come, first served.</summary>
 /// <remarks>An attempt is counted only when it has a slot, so a crash does not count against the messages that were waiting.</remarks>

@@ -1,7 +1,8 @@
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Finds the one handler or subscription that gets a durable message.</summary>
 internal sealed class Receivers

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Delivers the messages of one sender to the application in order, and retries those that fail.</summary>
 /// <remarks>An attempt starts when its number and the previous outcome are on the disk, so a crash repeats only what was running.</remarks>

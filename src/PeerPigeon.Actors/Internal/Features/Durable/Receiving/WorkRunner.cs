@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Runs the messages that work queues assign to this peer. They are not stored, because their sender can assign them again.</summary>
 /// <remarks>A message that finds its receiver busy waits here, so that its sender counts neither an attempt nor time until it starts.</remarks>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Remembers the id, public key and tags behind each name, in local notes. A name is pinned to the first id seen.</summary>
 internal sealed class AddressBook(StorageContext context, DocumentTable table, Writers writers, DocumentWrites writes, BlockedOwners blocked)

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>This peer's messages to one addressee or work queue.</summary>
 internal sealed class AddresseeQueue

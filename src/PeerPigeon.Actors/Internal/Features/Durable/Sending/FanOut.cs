@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A message to every member of a selection. It has the only body, and each addressee has a <i>part</i> that refers to it.</summary>
 /// <remarks>A part is a message with its own id, order and outcome. Its body is sealed for its addressee whenever it is sent.</remarks>

@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Enqueues a <see cref="FanOut"/> with all of its parts in one transaction.</summary>
 internal sealed class FanOutSender(QueueContext context, AddressBook addresses, DurableOutbox outbox)

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Creates the ids of this run's messages. A restored or cloned peer never repeats one, because each stream is random.</summary>
 internal sealed class MessageIds(QueueContext context)

@@ -1,7 +1,7 @@
 using PeerPigeon.Protocol;
-using static PeerPigeon.Actors.StorageProtocol;
+using static PeerPigeon.Actors.Internal.Features.Documents.StorageProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Cancels, retries and purges this peer's messages. The id of a fan-out stands for all of its parts.</summary>
 internal sealed class OutboxCommands(QueueContext context, DurableOutbox outbox, OutboxReports reports)

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Compatibility.V040;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Fills the outbox with the rows of earlier runs.</summary>
 internal sealed class OutboxLoader(QueueContext context, DurableOutbox outbox)

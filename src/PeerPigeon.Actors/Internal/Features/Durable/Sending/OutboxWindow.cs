@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Starts this peer's stored messages on their way, and keeps only a window of each queue in memory.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A message that this peer has enqueued, from then until its history ends. Its content stays on the disk.</summary>
 /// <param name="row">Its row.</param>

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Queues;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Indexes and counts this peer's messages, and bounds the history of finished ones.</summary>
 /// <remarks>

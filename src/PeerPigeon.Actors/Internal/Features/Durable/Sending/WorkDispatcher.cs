@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Compatibility.V030;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Assigns the messages of this peer's work queues to workers, and again when a worker fails, vanishes or is too slow.</summary>
 internal sealed class WorkDispatcher
@@ -442,7 +444,7 @@ internal sealed class WorkDispatcher
     {
         OutgoingMessage message = assignment.Message;
         Release(assignment);
-        if (reason != Actors.Decline.Postponed)
+        if (reason != Actors.Internal.Features.Messaging.Decline.Postponed)
             assignment.Queue.OnFailed(assignment, isFirstAttempt: message.Outcome.Attempts == 1, Now);
         if (message.Outcome.Attempts == 1 && assignment.Queue.IsBackingOff(assignment.Worker))
             _outbox.Window.PromoteNewest(message.To, message.Topic);

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The work with one selection and topic. It chooses the next message for a worker.</summary>
 /// <param name="to">The selection.</param>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A member to which this peer assigns work.</summary>
 internal sealed class Worker(PeerId id, string publicKey)

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The time by which stored data may be erased. It follows a wall clock that has jumped ahead only after an hour of running.</summary>
 /// <remarks>A start counts as such a jump, from the newest time that is stored. A clock that is set back is followed at once.</remarks>

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Calls back at times in milliseconds since 1970, with one timer for any number of deadlines.</summary>
 internal sealed class Deadlines(IActorClock clock, Func<long> now)

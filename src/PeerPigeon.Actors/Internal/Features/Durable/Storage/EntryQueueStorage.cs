@@ -1,8 +1,9 @@
 using System.Globalization;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>
 /// Keeps the rows of durable messages as notes in a document storage that has no tables for them: the in-memory one, or an application's own.

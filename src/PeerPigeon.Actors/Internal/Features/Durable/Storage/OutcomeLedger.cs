@@ -1,7 +1,8 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>
 /// Remembers the outcome of every finished message until its retention ends, so that a late copy is not delivered again and a sender can still ask.

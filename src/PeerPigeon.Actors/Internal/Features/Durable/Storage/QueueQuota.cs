@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Shares <c>storage.queue-bytes</c> among the senders and addressees of waiting messages.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The place of a stored message in its queue. A restored sender may repeat a sequence number, so the row breaks ties.</summary>
 internal readonly record struct RowPosition(long Sequence, long Row)

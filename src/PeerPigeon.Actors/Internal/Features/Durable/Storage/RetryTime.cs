@@ -1,7 +1,7 @@
 using System.Buffers;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>A delay that outlives the process. It keeps its length, so that a clock that is set back cannot extend it by hours.</summary>
 /// <param name="At">Its end on this peer's clock; 0 if there is no delay.</param>

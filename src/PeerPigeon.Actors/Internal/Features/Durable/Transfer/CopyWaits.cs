@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Waits until other members have this peer's waiting messages on their disks.</summary>
 /// <remarks>Work has no copies, so it must have finished.</remarks>

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>
 /// The messages of a <see cref="Transfer"/> that wait here because their topic is blocked at the addressee: those that it has deferred, and the

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The spilled items of a flow. Each transfer reads them at its own pace, so they travel as if they were in memory.</summary>
 /// <param name="Rows">Their positions.</param>

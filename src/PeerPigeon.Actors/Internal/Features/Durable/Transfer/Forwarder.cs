@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Moves the items that this peer holds towards their addressees. It owns the flows, and routes answers to their transfers.</summary>
 internal sealed class Forwarder

@@ -1,7 +1,8 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Stores the items that only pass through this peer: those that it keeps as a custodian, and its own notices.</summary>
 internal sealed class HeldItems

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The items that this peer holds from one member to another. It decides who is sent them: their addressee, and custodians.</summary>
 /// <remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The receiving end of transfers. It accepts the offers of a round in order, and answers each after it has reached the disk.</summary>
 /// <param name="context">The shared components.</param>

@@ -1,4 +1,6 @@
-namespace PeerPigeon.Actors;
+using PeerPigeon.Actors.Internal.Base.Queues;
+
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>An item that this peer holds until its addressee is done with it: an own one, or one that it keeps as a custodian.</summary>
 /// <param name="key">Its key.</param>

@@ -1,7 +1,10 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Overlay.Members;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The members with <c>queue/1</c> that can be reached now, and the choice of custodians among them.</summary>
 internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
@@ -34,7 +37,7 @@ internal sealed class QueueMembers(QueueContext context, StorageMemory memory)
     /// <summary>False while this peer is offline, although it may still list members.</summary>
     public bool HasLinks => memory.Links.Entries.Count > 0;
 
-    /// <inheritdoc cref="LinkQueues.IsCongested" />
+    /// <inheritdoc cref="Base.Sending.LinkQueues.IsCongested" />
     public bool IsCongested => context.Mesh.Sending.Queues.IsCongested;
 
     public bool IsLeaf => context.Mesh.Settings.NodeType == NodeType.Leaf;

@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Features.Messaging;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>
 /// Carries the packets of durable messaging between the storage actor and other members. It uses sessions of its own, in both directions, so that a

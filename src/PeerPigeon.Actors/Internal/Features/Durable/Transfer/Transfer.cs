@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Sends the items of one flow to one member, in order, until that member has stored them all.</summary>
 /// <remarks>

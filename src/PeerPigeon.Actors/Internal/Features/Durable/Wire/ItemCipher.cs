@@ -4,7 +4,7 @@ using System.Text;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>Encrypts items with a key that both identity keys derive, and signs those that go to custodians.</summary>
 /// <remarks>

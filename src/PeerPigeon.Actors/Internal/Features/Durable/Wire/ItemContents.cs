@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The content of a durable message, which only its sender and its addressee can read.</summary>
 /// <param name="MessageId">The id that applications see. A dead letter that is retried travels under a new one.</param>

@@ -1,7 +1,8 @@
 using System.Buffers;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The kinds of item that travel between the sender and the addressee of a durable message. The values are on the wire.</summary>
 internal enum ItemKind

@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Durable;
 
 /// <summary>The answer to an offered item. The values are on the wire.</summary>
 internal enum OfferAnswer

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The handler that <c>HandleBatch</c> registers. A request is a batch of one, with an empty reply.</summary>
 internal sealed class BatchHandler<T>(

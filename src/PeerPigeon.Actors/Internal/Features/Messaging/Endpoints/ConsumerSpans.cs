@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using static PeerPigeon.Actors.MeshActivities;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The trace spans of handlers and subscription loops.</summary>
 internal static class ConsumerSpans

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Connects a <see cref="TopicMessage{T}"/> to its delivery. All handles are equal, so that messages compare by their content.</summary>
 /// <param name="Delivery">Null for a publication, which cannot be declined.</param>

@@ -1,6 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>A subscription or request handler of the application. It is the thread-safe boundary between the actors and the user's code.</summary>
 internal abstract class Endpoint(string pattern, ReceiveOptions options)

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// The application's current subscriptions and handlers. The API changes it, and the messaging actor reads immutable snapshots, so endpoints

@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Reports the subscriptions and handlers that a change of the roster has left without the right to receive.</summary>
 internal sealed class EndpointRights(ManagedNetwork network, EndpointRegistry endpoints)

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>One message at a <see cref="RequestHandler"/>, whose lock guards its state.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and the application may keep its token.")]

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Text;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// The baggage, deduplication key and creation time of a message. They travel as reserved headers, which version 0.4.0 accepts, and are hidden

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The durations of handlers and calls, by OpenTelemetry's messaging conventions. No clock is read without a listener.</summary>
 internal static class MessagingMeters

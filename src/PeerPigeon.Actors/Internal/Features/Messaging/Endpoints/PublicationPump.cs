@@ -1,7 +1,9 @@
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Subscribes to the pattern of a handler, and passes it the publications one at a time, which keeps their order.</summary>
 internal sealed class PublicationPump

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// Applies backpressure to publishers: it counts, for each topic, the bytes that no session has started to send. Below the window a call returns

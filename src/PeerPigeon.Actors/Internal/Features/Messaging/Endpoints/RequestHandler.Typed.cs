@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Deserializes a message, calls the application in a consumer span, and turns its result or exception into a reply.</summary>
 internal abstract class RequestHandler<TRequest>(MessagingView view, string pattern, ReceiveOptions options)

@@ -1,7 +1,7 @@
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>
 /// Runs the application's handler for one topic outside the actors, with a concurrency limit. It queues only the requests that it expects to finish

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The bounded queue of one subscription, with a single reader. When it is full, the oldest message is dropped and counted.</summary>
 internal sealed class Subscription(string pattern, ReceiveOptions options) : Endpoint(pattern, options)

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using System.Text;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>The result of <c>SubscribeAsync</c>. Each enumeration registers a <see cref="Subscription"/> and deserializes its messages.</summary>
 internal sealed class SubscriptionReader<T>(MessagingView view, string pattern, ReceiveOptions options, CancellationToken stop)

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Counts work in progress, and lets callers wait until there is none. It is thread-safe.</summary>
 internal sealed class WorkCounter

@@ -1,6 +1,8 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Runs the application's handler for each stream that a member opens to one service, outside the actors.</summary>
 internal sealed class ServiceListener(MessagingView view, string service, Func<ServiceStream, MeshMember, CancellationToken, Task> handler)

@@ -1,6 +1,10 @@
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Decides on the tunnels that members open in one network, and passes each to its listener.</summary>
 internal sealed class TunnelAcceptor(NetworkContext network, EndpointRegistry endpoints)

@@ -1,7 +1,10 @@
+using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Transport.ByteStreams;
+using PeerPigeon.Actors.Internal.Transport.Sessions;
 using PeerPigeon.Core;
-using static PeerPigeon.Actors.MessagingProtocol;
+using static PeerPigeon.Actors.Internal.Features.Messaging.MessagingProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Messaging;
 
 /// <summary>Opens this peer's tunnels in one network, and chooses each member by the same health records as requests.</summary>
 internal sealed class TunnelOpener(NetworkContext network, ServiceDirectory directory, TunnelBudget budget)

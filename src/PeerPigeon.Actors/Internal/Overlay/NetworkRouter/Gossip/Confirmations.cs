@@ -1,8 +1,9 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// Confirms other peers' tracked broadcasts, and limits how many confirmations are forwarded. A tracked broadcast has its own id as

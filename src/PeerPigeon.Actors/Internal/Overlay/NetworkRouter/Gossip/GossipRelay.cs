@@ -1,8 +1,11 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// Spreads broadcasts, Plumtree style: pushes the full frame along its origin's tree and to neighbours without lazy gossip, and sends only the id to

@@ -1,7 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// The advertising side of lazy gossip: sends frame ids to neighbours in batches, repeats them until the neighbour is known to have the frame, and

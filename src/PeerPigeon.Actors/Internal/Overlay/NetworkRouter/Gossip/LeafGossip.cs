@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>
 /// Lazy gossip with the leaves of a server. A leaf forwards nothing, so it is in no tree: it advertises only its own frames, and prunes the origins

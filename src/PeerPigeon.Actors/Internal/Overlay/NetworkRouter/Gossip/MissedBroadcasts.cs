@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Finds out which broadcasts this peer did not get, whatever the cause, and reports them.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The queue of broadcasts for one slow neighbour, oldest first, and the dropped ranges not yet reported to it.</summary>
 internal sealed class NeighbourBacklog

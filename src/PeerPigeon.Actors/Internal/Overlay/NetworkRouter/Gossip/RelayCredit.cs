@@ -3,7 +3,7 @@ using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Counts the frames that each neighbour forwards, and reports them to the network actor for peer scoring.</summary>
 /// <param name="rules">Whether links are scored by what they forward.</param>

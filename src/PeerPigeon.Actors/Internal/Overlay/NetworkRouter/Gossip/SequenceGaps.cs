@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The sequence numbers of one run of one origin that are known to exist and have not arrived.</summary>
 internal sealed class SequenceGaps

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The routing table: the next hops to other members, and which members have a key. Both are learned from incoming frames.</summary>
 internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, RoutingZone zone, IActorClock clock)

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The router's queries to its network's members actor, which otherwise receives no updates from idle members.</summary>
 internal sealed class MemberInquiries(Func<IActorRef?> members)

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Chooses the next hops of every routed frame, in the order in which to try them.</summary>
 internal sealed class NextHops(Neighbours neighbours, KnownRoutes routes)

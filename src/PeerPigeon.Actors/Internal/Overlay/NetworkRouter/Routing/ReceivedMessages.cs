@@ -1,8 +1,9 @@
 using Akka.Actor;
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.NetworkRouterProtocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Handles direct messages addressed to this peer: decrypts and acknowledges each, and delivers it once.</summary>
 /// <param name="counters">Records the hop counts.</param>

@@ -1,8 +1,10 @@
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>The one route search and backoff that all traffic to a member shares.</summary>
 /// <remarks>

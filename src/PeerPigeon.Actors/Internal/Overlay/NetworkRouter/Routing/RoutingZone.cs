@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Runtime;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Protocol;
 using Zone = PeerPigeon.Protocol.LinkControl.Zone;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Overlay.NetworkRouter;
 
 /// <summary>Shortest paths to nearby peers: a distance vector with split horizon and a bounded radius, as in the Zone Routing Protocol.</summary>
 /// <remarks>

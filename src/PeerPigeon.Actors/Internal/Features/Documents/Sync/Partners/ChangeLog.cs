@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>
 /// The most recently added versions, in order. Each partner follows it at its own pace, and skips versions that were replaced meanwhile.

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Base.Sending;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Gets the versions of one partner: compares once, follows its changes from then on, and fetches the new versions.</summary>
 /// <remarks>One request is outstanding at a time. After a timeout it probes first, so that a slow line does not carry an answer twice.</remarks>

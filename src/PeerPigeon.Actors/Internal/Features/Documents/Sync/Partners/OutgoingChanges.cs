@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Announces the change log to one partner, one batch at a time.</summary>
 /// <remarks>The partner acknowledges a batch when it has fetched the versions that it wants, so it sets the pace.</remarks>

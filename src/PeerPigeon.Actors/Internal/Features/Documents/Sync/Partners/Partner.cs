@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The changes that a partner wants to be notified of immediately. Of the two ends' interests, the greater one applies to both.</summary>
 internal enum PartnerInterest

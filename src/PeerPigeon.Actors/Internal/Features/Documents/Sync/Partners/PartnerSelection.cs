@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Chooses the partners for one bucket: the linked keepers, the other holders of private documents, and a parent if one is needed.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Keeps the exchanges with the members that have <c>storage/3</c>, and passes their messages to them.</summary>
 /// <remarks>Changes flow in both directions while either end has an interest.</remarks>

@@ -1,6 +1,7 @@
+using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Asks idle partners, one at a time, whether they have stored the pending writes. An acknowledgement also covers refused ones.</summary>
 internal sealed class PendingChecks(PendingEntries pending, OfferedEntries offered, CopyQueries queries, IActorClock clock)

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The places that share a prefix. Its number is that prefix, followed by a one and then zeros.</summary>
 internal readonly record struct PlaceRange(ulong Number)

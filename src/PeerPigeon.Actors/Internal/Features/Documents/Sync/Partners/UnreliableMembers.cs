@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>The keepers that cannot be counted on to hold entries and pass them on: they refuse some, do not answer, or may be gone.</summary>
 internal sealed class UnreliableMembers(StorageMemory memory, Action onChanged)

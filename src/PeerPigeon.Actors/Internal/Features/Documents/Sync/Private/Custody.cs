@@ -1,7 +1,7 @@
 using System.Globalization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Decides who holds a private document: its owner, its present and former readers, and the owner's custodians.</summary>
 /// <remarks>

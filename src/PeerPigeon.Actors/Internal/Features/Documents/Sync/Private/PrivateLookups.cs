@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Asks the holders of another owner's private documents before a read reports that there is no such document.</summary>
 internal sealed class PrivateLookups(StorageContext context, DocumentTable table, Custody custody, ISyncHost host, Action<PeerId> compareWith)

@@ -1,6 +1,6 @@
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Features.Documents;
 
 /// <summary>Releases the private documents that this peer need not hold, once all their custodians have confirmed them on disk.</summary>
 /// <remarks>Those custodians rank higher than this peer by facts that all members share, so two holders never rely on each other.</remarks>

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
 /// <summary>A message whose sender, the application or a bridge, awaits a reply.</summary>
 internal interface IAwaitsReply
@@ -17,7 +17,7 @@ internal interface IHasPromise
 }
 
 /// <summary>Fails the calls that can no longer be answered.</summary>
-internal static class Calls
+internal static class UnansweredCalls
 {
     public static void Refuse(object message, IActorRef asker, string code, string reason)
     {

@@ -1,4 +1,4 @@
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Queues;
 
 /// <summary>The attempt limits and delays of durable messages. They are the same for named messages and for work.</summary>
 internal static class RetryPolicy

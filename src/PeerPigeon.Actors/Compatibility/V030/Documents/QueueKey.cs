@@ -1,6 +1,9 @@
+using PeerPigeon.Actors.Internal.Base.Queues;
+using PeerPigeon.Actors.Internal.Features.Documents;
+using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Compatibility.V030;
 
 /// <summary>Names the document of a durable message, which its sender owns, or that of its receipt, which the addressee owns.</summary>
 /// <remarks>The store accepts an owned document only with its owner's signature, so neither can be forged.</remarks>
@@ -20,6 +23,15 @@ internal sealed record QueueKey(PeerId From, PeerId To, DurableId Id, bool IsRec
         && PeerId.TryParse(peer, out PeerId other) && other == other.ToLowerCase() && DurableId.Parse(text) is { } id
             ? kind == "m" ? new(owner, other, id) : new(other, owner, id, IsReceipt: true)
             : null;
+
+    /// <summary>The size up to which the queues accept an entry. Full queues must still accept the entries that drain them.</summary>
+    public static long LimitFor(EntryHead head, MeshContext mesh)
+    {
+        QueueKey? key = Of(head);
+        bool isOwn = head.Kind == DocumentKind.Note || head.Owner == mesh.Self;
+        bool isPayload = head.IsPrivate || head.Kind == DocumentKind.Part;
+        return mesh.Settings.Documents.QueueBytes * (isOwn ? (isPayload ? 1 : 4) : isPayload && key?.To != mesh.Self ? 1 : 2);
+    }
 
     public DhtKey In(NetworkName network) =>
         IsReceipt ? DhtKey.Owned(network, To, $"{Prefix}r/{From}/{Id}") : DhtKey.Owned(network, From, $"{Prefix}m/{To}/{Id}");

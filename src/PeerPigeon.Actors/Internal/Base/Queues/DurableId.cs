@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using PeerPigeon.Protocol;
 
-namespace PeerPigeon.Actors;
+namespace PeerPigeon.Actors.Internal.Base.Queues;
 
 /// <summary>The id of a durable message. It holds all that is needed to reason about a message that is not stored here.</summary>
 /// <param name="Sequence">Orders the messages from one sender to one addressee. A restored sender may repeat it.</param>
