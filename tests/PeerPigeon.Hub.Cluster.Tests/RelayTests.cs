@@ -1,5 +1,3 @@
-using PeerPigeon.Tests;
-
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>The relay of a hub of several processes.</summary>

@@ -1,5 +1,4 @@
 using PeerPigeon.Actors.Internal.Base.Context;
-using PeerPigeon.Transport.Tests;
 
 namespace PeerPigeon.Actors.Tests;
 

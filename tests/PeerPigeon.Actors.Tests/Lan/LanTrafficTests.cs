@@ -4,7 +4,6 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Overlay.Lan;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
-using PeerPigeon.Transport.Tests;
 using Xunit.Abstractions;
 
 namespace PeerPigeon.Actors.Tests.Lan;

@@ -4,7 +4,6 @@ using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
-using PeerPigeon.Tests;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;

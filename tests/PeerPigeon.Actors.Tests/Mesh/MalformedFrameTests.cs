@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.Tests.VirtualActors;
 

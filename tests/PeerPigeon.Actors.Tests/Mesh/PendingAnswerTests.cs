@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Transport;
-using PeerPigeon.Transport.Tests;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;

@@ -4,9 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;

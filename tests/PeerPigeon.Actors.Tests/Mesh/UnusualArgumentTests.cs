@@ -1,8 +1,6 @@
 using Newtonsoft.Json.Linq;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.Actors.Tests;
 

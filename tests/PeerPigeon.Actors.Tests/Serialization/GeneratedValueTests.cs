@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
 using PeerPigeon.Actors.Internal.Base.Serialization;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.Actors.Tests;
 

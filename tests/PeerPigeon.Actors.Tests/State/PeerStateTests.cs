@@ -1,6 +1,5 @@
 using System.Runtime.Versioning;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.Actors.Tests;
 

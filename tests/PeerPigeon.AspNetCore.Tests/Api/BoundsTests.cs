@@ -4,7 +4,6 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 

@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore.Tests.Fakes;
-using PeerPigeon.Cli.Tests.Docs;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;

@@ -2,8 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Reflection;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore.Tests.Fakes;
-using PeerPigeon.Cli.Tests.Docs;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.AspNetCore.Tests.Metrics;
 

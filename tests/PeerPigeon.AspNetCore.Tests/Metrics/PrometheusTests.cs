@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using PeerPigeon.AspNetCore.Tests.Fakes;
-using PeerPigeon.Tests;
 
 namespace PeerPigeon.AspNetCore.Tests.Metrics;
 

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
 using PeerPigeon.Hocon;
 using PeerPigeon.Remote;
-using PeerPigeon.Tests;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;

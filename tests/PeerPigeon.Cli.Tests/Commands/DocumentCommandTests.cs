@@ -1,7 +1,6 @@
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Output;

@@ -1,4 +1,3 @@
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Cli.Tests.Fakes;

@@ -1,5 +1,4 @@
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Docs;
 using PeerPigeon.Lab;
 using PeerPigeon.Protocol;
 

@@ -1,4 +1,3 @@
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Protocol;

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Protocol;

@@ -1,7 +1,6 @@
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Tests.Fakes;

@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Service;
 
-/// <summary>The portable part of a Windows service. tests/platforms/services.py tests the rest under Wine.</summary>
+/// <summary>The portable part of a Windows service. tests/Release/platforms/services.py tests the rest under Wine.</summary>
 public sealed class ServiceTests : IDisposable
 {
     private readonly Screen _entries = new();

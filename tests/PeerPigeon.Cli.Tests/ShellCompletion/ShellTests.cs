@@ -2,7 +2,6 @@ using System.Diagnostics;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.ShellCompletion;
 using PeerPigeon.Cli.Tests.Fakes;
-using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Cli.Tests.ShellCompletion;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 

@@ -1,6 +1,4 @@
 using Microsoft.Playwright;
-using PeerPigeon.Interop.Tests;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests;
-using PeerPigeon.Interop.Tests.Browser;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;

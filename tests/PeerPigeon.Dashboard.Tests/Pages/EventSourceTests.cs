@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 using PeerPigeon.AspNetCore;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 

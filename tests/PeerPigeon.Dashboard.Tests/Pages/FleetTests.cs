@@ -4,7 +4,6 @@ using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Ring;
 using PeerPigeon.Dashboard.Tests.ByHand;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 

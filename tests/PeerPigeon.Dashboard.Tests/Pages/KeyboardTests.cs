@@ -1,5 +1,4 @@
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 

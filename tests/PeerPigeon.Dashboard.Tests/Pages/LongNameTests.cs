@@ -1,6 +1,5 @@
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
@@ -16,7 +15,7 @@ public sealed class LongNameTests(Chromium chromium)
     public async Task A_name_of_64_characters_breaks_no_layout()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(
-            options => options.PeerPackageDirectory = PeerPigeon.Interop.Tests.NpmPackage.Folder, Long, withHubPage: true);
+            options => options.PeerPackageDirectory = NpmPackage.Folder, Long, withHubPage: true);
         JoinedPeer friend = await stage.JoinAsync(Long, name: Long), other = await stage.JoinAsync($"{Long[..^1]}M");
         other.Mesh.SetAllowGlobalFallback(false);
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");

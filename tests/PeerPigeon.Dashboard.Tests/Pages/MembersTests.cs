@@ -1,6 +1,5 @@
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 

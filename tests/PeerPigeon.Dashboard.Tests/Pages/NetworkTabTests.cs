@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 using Xunit.Abstractions;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;

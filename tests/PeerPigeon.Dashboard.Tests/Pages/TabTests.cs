@@ -1,7 +1,6 @@
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Feed;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 

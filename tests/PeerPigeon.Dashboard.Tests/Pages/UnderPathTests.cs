@@ -1,6 +1,5 @@
 using Microsoft.Playwright;
 using PeerPigeon.Dashboard.Tests.Host;
-using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
@@ -40,7 +39,7 @@ public sealed class UnderPathTests(Chromium chromium)
     public async Task Browser_peer_finds_the_hub_of_its_host_under_the_path_base()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(
-            options => options.PeerPackageDirectory = PeerPigeon.Interop.Tests.NpmPackage.Folder, withHubPage: true, proxy: new(IsNamed: false));
+            options => options.PeerPackageDirectory = NpmPackage.Folder, withHubPage: true, proxy: new(IsNamed: false));
         await using BrowserPage look = await chromium.OpenAsync($"{stage.HubUrl}{UnderPath.Path}/dashboard/peer");
         await BrowserPage.ContainsTextAsync(look.Page.Locator("#hub"), $"ws{stage.HubUrl[4..]}{UnderPath.Path}/");
         await look.Button("Connect").ClickAsync();

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 using PeerPigeon.Transport;
 using PeerPigeon.WebRtc;
 

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using PeerPigeon.Protocol;
-using PeerPigeon.Tests;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;

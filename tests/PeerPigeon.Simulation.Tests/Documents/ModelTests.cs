@@ -1,3 +1,5 @@
+using PeerPigeon.Simulation;
+
 namespace PeerPigeon.Simulation.Tests.Documents;
 
 /// <summary>Compares random histories of a fleet with the reference model.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.WebRtc.Tests;
 

@@ -1,0 +1,49 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>A use of a type, or of one of its extension methods.</summary>
+/// <param name="From">The path of the file that uses it.</param>
+/// <param name="Type">Its name.</param>
+/// <param name="To">The path of a file that declares it.</param>
+internal sealed record SourceReference(string From, string Type, string To);
+
+/// <summary>Finds the references between source files. All files share a namespace, so no <c>using</c> directive shows them.</summary>
+internal static class SourceReferences
+{
+    /// <param name="sources">The text of each file, by path.</param>
+    /// <param name="matters">Selects pairs of paths. Binding only their names keeps the search quick.</param>
+    public static SourceReference[] Find(IReadOnlyDictionary<string, string> sources, Func<string, string, bool> matters)
+    {
+        SyntaxTree[] trees = [.. sources.Select(file => CSharpSyntaxTree.ParseText(file.Value, path: file.Key))];
+        CSharpCompilation compilation = CSharpCompilation.Create(
+            "Layers", trees, [MetadataReference.CreateFromFile(typeof(object).Assembly.Location)]);
+        ILookup<string, INamedTypeSymbol> declaring = compilation.GetSymbolsWithName(static _ => true, SymbolFilter.Type).OfType<INamedTypeSymbol>()
+            .Where(type => !IsMessageContainer(type))
+            .SelectMany(type => ExtensionsOf(type).Prepend(type.Name), (type, name) => (type, name))
+            .ToLookup(pair => pair.name, pair => pair.type, StringComparer.Ordinal);
+        return [.. trees.SelectMany(ReferencesIn).Distinct()];
+
+        IEnumerable<SourceReference> ReferencesIn(SyntaxTree tree)
+        {
+            SemanticModel model = compilation.GetSemanticModel(tree);
+            return from name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+                   from type in declaring[name.Identifier.ValueText]
+                   from path in type.Locations.Select(location => location.SourceTree!.FilePath)
+                   where matters(tree.FilePath, path) && Means(model.GetSymbolInfo(name), type)
+                   select new SourceReference(tree.FilePath, type.Name, path);
+        }
+    }
+
+    // Released messages must stay nested in their class, whatever their layer. Such a class is partial, and its messages are checked instead.
+    private static bool IsMessageContainer(INamedTypeSymbol type) =>
+        type is { IsStatic: true, Locations.Length: > 1 } && type.Name.EndsWith("Protocol", StringComparison.Ordinal);
+
+    private static IEnumerable<string> ExtensionsOf(INamedTypeSymbol type) =>
+        type.GetMembers().OfType<IMethodSymbol>().Where(method => method.IsExtensionMethod).Select(method => method.Name);
+
+    private static bool Means(SymbolInfo name, INamedTypeSymbol type) => (name.Symbol is { } symbol ? [symbol] : name.CandidateSymbols).Any(
+        found => SymbolEqualityComparer.Default.Equals(found is IMethodSymbol ? found.ContainingType : found.OriginalDefinition, type));
+}

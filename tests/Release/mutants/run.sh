@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# Applies each mutant to a copy of the working tree and lets the simulation find it.
+#   tests/Release/mutants/run.sh [--seeds N] [NAME…]      prints, per mutant: the checkers that caught it, the scenario, the first seed
+# Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one guarantee.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+
+seeds=100
+if [[ "${1:-}" == --seeds ]]; then seeds=$2; shift 2; fi
+names=("$@")
+if [[ ${#names[@]} -eq 0 ]]; then
+  for patch in tests/Release/mutants/*.patch; do names+=("$(basename "$patch" .patch)"); done
+fi
+
+# A patch for the lifetime scenario names its plan in its first line.
+plan() { sed -n '1s/^plan: //p' "tests/Release/mutants/$1.patch"; }
+
+# A patch for IsolationTests names the rule that it breaks there.
+rule() { sed -n '1s/^rule: //p' "tests/Release/mutants/$1.patch"; }
+
+build() { dotnet build "$copy/$1" -c Release -v q -p:TreatWarningsAsErrors=false >"$copy/build.log" 2>&1 || { cat "$copy/build.log"; exit 1; }; }
+
+# The scenario that is about the broken promise comes first; soak mixes all of them.
+scenarios() {
+  if [[ -n $(rule "$1") ]]; then return; fi
+  if [[ -n $(plan "$1") ]]; then echo lifetime; return; fi
+  case $1 in
+    ignore-strict) echo strict soak ;;
+    disallow-keeps-links) echo disallow soak ;;
+    unknown-is-empty | delay-runs-while-unknown | hub-counts-double-after-restart) echo hub-restart soak ;;
+    fall-is-never-called-off) echo called-off soak ;;
+    unreachable-counts-as-home) echo unreachable soak ;;
+    count-own-former-id) echo former-id soak ;;
+    no-damping | no-dwell) echo flapping soak ;;
+    renewal-is-a-write) echo cut-off soak ;;
+    misses-are-not-reported | slowest-sets-the-pace) echo slow ;;
+    managed-*) echo managed ;;
+    private-in-clear) echo private ;;
+    any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
+    own-documents-are-not-loaded | told-is-taken | owner-is-not-checked | revoked-reader-stays | documents-of-any-network) echo storage ;;
+    *) echo fallback soak ;;
+  esac
+}
+
+copy=$(mktemp -d)
+trap 'rm -rf "$copy"' EXIT
+git ls-files -z | tar cf - --null -T - | tar xf - -C "$copy"
+missed=0
+for name in "${names[@]}"; do
+  patch -d "$copy" -p1 -s <"tests/Release/mutants/$name.patch"
+  caught=
+  rule=$(rule "$name")
+  if [[ -n $rule ]]; then
+    build tests/PeerPigeon.Actors.Tests
+    out=$(dotnet test "$copy/tests/PeerPigeon.Actors.Tests" -c Release --no-build --filter IsolationTests) || true
+    caught=$(grep -om1 "violates $rule ([^)]*)" <<<"$out") && echo "$name: $caught (IsolationTests)"
+  else
+    build src/PeerPigeon.Cli
+  fi
+  for scenario in $(scenarios "$name"); do
+    for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
+      out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" $([[ $scenario == attack ]] && echo --plan impersonate --nodes 30) $([[ $scenario == lifetime ]] && echo --plan "$(plan "$name")") --seed "$seed" --json 2>/dev/null) && continue
+      [[ $out == *'"violation"'* ]] || { echo "$name: $scenario did not run" >&2; exit 1; }
+      caught=$(grep -o '"checker":"[A-Za-z]*"' <<<"$out" | sort | uniq -c | sort -rn | sed 's/.*:"\(.*\)"/\1/' | paste -sd, - || true)
+      echo "$name: $caught ($scenario, seed $seed)"
+    done
+    [[ -n $caught ]] && break
+  done
+  if [[ -z $caught ]]; then echo "$name: NOT CAUGHT in $seeds seeds"; missed=3; fi
+  patch -d "$copy" -p1 -s -R <"tests/Release/mutants/$name.patch"
+done
+exit $missed

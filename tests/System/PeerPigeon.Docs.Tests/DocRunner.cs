@@ -1,0 +1,198 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
+
+namespace PeerPigeon.Docs.Tests;
+
+/// <summary>Runs the commands of one documentation page in order, in a temporary directory.</summary>
+/// <remarks>
+/// Long-running commands (hub, join, demo, the sample, event streams) are started and awaited until ready, and are stopped with SIGINT in reverse
+/// order at the end. Other commands must exit with 0, and requests must return a status below 400. Ports are replaced with free ones, and the id in
+/// <c>dm 3fa1</c> with that of the last peer.
+/// </remarks>
+internal sealed partial class DocRunner : IAsyncDisposable
+{
+    private static readonly TimeSpan ShortCommand = TimeSpan.FromMinutes(4);
+    private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-docs-").FullName;
+    private readonly Dictionary<string, string> _ports = [];
+    private readonly Dictionary<string, string> _variables = [];
+    private readonly List<(string Command, Process Process)> _longRunning = [];
+    private string _lastPeer = "";
+
+    /// <summary>Runs the page. A failure throws with its line number.</summary>
+    public async Task FollowAsync(string page)
+    {
+        Directory.CreateSymbolicLink(Path.Combine(_directory, "hocon"), Repository.PathOf("hocon"));
+        foreach (DocBlock block in DocPage.Blocks(page))
+        {
+            if (block.FileName is { } file)
+                await File.WriteAllLinesAsync(Path.Combine(_directory, file), block.Lines);
+            if (!block.Runs)
+                continue;
+            foreach (string command in DocPage.Commands(block))
+                await RunOneAsync($"{page}:{block.Line}", Rewrite(command));
+        }
+
+        foreach ((string command, Process process) in Enumerable.Reverse(_longRunning))
+            await StopAsync($"{page}: '{command}'", process);
+    }
+
+    /// <summary>Runs commands in order, and returns the output of the last.</summary>
+    public async Task<string> RunAsync(params IEnumerable<string> commands)
+    {
+        var output = "";
+        foreach (string command in commands)
+            output = await RunOneAsync("example", Rewrite(command));
+        return output;
+    }
+
+    /// <summary>Replaces the manual's addresses with loopback, and its ports with free ones.</summary>
+    public string Localize(string text) => Port().Replace(
+        ExampleAddress().Replace(text, "127.0.0.1"),
+        match => _ports.TryGetValue(match.Value, out string? known) ? known : _ports[match.Value] = FreePort());
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach ((_, Process process) in _longRunning)
+        {
+            if (!process.HasExited)
+                process.Kill(entireProcessTree: true);
+            await process.WaitForExitAsync();
+            process.Dispose();
+        }
+
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    [GeneratedRegex(@"(?<=[:= ])(3000|3001|3002|4053|4054|5000|5001|8080|8081)\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Port();
+
+    [GeneratedRegex(@"\[::\]|0\.0\.0\.0|192\.0\.2\.7|203\.0\.113\.7|turn\.example\.org", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex ExampleAddress();
+
+    [GeneratedRegex(
+        @"^dotnet (run --project src/PeerPigeon\.Cli -c Release --|artifacts/pigeon/pigeon\.dll) ", RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1000)]
+    private static partial Regex FromSource();
+
+    [GeneratedRegex(@"^dotnet run --project docs/samples/(?<name>\w+) -c Release -- ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Sample();
+
+    [GeneratedRegex(@"^(\S+ \()?(?<id>[0-9a-f]{8})\)? in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex Joined();
+
+    private static bool IsLongRunning(string command) =>
+        command.StartsWith("sample ", StringComparison.Ordinal)
+        || command.StartsWith("curl -N ", StringComparison.Ordinal)
+        || (command.Split(' ') is ["pigeon", "hub" or "join" or "demo" or "bridge" or "sub", ..]
+            && !command.Contains("--seconds", StringComparison.Ordinal) && !command.Contains("--help", StringComparison.Ordinal));
+
+    private string Rewrite(string command)
+    {
+        command = Sample().Replace(FromSource().Replace(command, "pigeon "), "sample ${name} ");
+        if (command == "pigeon hub")
+            command = "pigeon hub --listen http://127.0.0.1:3000";
+        // Without a terminal, a subscriber reports that it is ready only in JSON.
+        if (command.StartsWith("pigeon sub ", StringComparison.Ordinal))
+            command += " --json";
+        command = Localize(command);
+        return command.StartsWith("pigeon dm 3fa1", StringComparison.Ordinal)
+            ? command.Replace("3fa1", _lastPeer, StringComparison.Ordinal)
+            : command;
+    }
+
+    private async Task<string> RunOneAsync(string where, string command)
+    {
+        if (command.StartsWith("export ", StringComparison.Ordinal))
+        {
+            string[] pair = command["export ".Length..].Split('=', 2);
+            _variables[pair[0]] = pair[1];
+            return "";
+        }
+
+        bool stays = IsLongRunning(command);
+        ProcessStartInfo start = new("bash", ["-c", (stays ? "exec " : "") + Shell(command)])
+        {
+            WorkingDirectory = _directory, UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach ((string name, string value) in _variables)
+            start.Environment[name] = value;
+        start.Environment["PIGEON"] = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
+        Process process = PigeonProcess.StartInterruptible(start);
+        List<string> output = [];
+        TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        process.OutputDataReceived += (_, line) => Take(line.Data);
+        process.ErrorDataReceived += (_, line) => Take(line.Data);
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        if (stays)
+        {
+            _longRunning.Add((command, process));
+            await Task.WhenAny(ready.Task, process.WaitForExitAsync(), Task.Delay(TestTimeouts.Start));      // the delay only ends a hang
+            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; output: {LastOutput()}");
+            return LastOutput();
+        }
+
+        process.StandardInput.Close();
+        await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(ShortCommand));      // the delay only ends a hang
+        bool ended = process.HasExited;
+        if (!ended)
+            process.Kill(entireProcessTree: true);
+        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; output: {LastOutput()}");
+        process.Dispose();
+        return LastOutput();
+
+        void Take(string? line)
+        {
+            if (line is null)
+                return;
+            lock (output)
+                output.Add(line);
+            if (Joined().Match(line) is { Success: true } joined)
+                _lastPeer = joined.Groups["id"].Value;
+            if (command.StartsWith("curl -N ", StringComparison.Ordinal)
+                || line.StartsWith("hub on ", StringComparison.Ordinal) || line.Contains("Now listening on", StringComparison.Ordinal)
+                || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal)
+                || line.Contains("\"event\":\"ready\"", StringComparison.Ordinal))
+                ready.TrySetResult();
+        }
+
+        string LastOutput()
+        {
+            lock (output)
+                return string.Join(" | ", output.TakeLast(8));
+        }
+    }
+
+    // Maps pigeon to the program built with these tests. A long-running command replaces the shell (exec), so that signals reach it.
+    private static string Shell(string command) => command.Split(' ', 3) switch
+    {
+        ["sample", string name, string arguments] => $"dotnet '{Path.Combine(AppContext.BaseDirectory, name + ".dll")}' {arguments}",
+        // A peer that has just been started may not be there yet.
+        ["curl", ..] => $"curl -fsS --retry 5 --retry-all-errors {command["curl ".Length..]}",
+        _ when IsLongRunning(command) => $"dotnet \"$PIGEON\" {command["pigeon ".Length..]}",
+        _ => $"pigeon() {{ dotnet \"$PIGEON\" \"$@\"; }}; {command}",
+    };
+
+    private static async Task StopAsync(string what, Process process)
+    {
+        if (!process.HasExited)
+            Assert.Equal(0, Kill(process.Id, 2));
+        await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(TestTimeouts.End));      // the delay only ends a hang
+        Assert.True(process.HasExited, $"{what} still runs {TestTimeouts.End.TotalSeconds:0} s after SIGINT");
+        Assert.True(process.ExitCode is 0 or 130, $"{what} ended with {process.ExitCode} after SIGINT");
+    }
+
+    private static string FreePort()
+    {
+        using TcpListener listener = new(IPAddress.Loopback, 0);
+        listener.Start();
+        return ((IPEndPoint)listener.LocalEndpoint).Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
+    }
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int Kill(int process, int signal);
+}
