@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Tests;
 /// <param name="To">The path of a file that declares it.</param>
 internal sealed record SourceReference(string From, string Type, string To);
 
-/// <summary>Finds the references between source files. All files share a namespace, so no <c>using</c> directive shows them.</summary>
+/// <summary>Finds the references between source files. No <c>using</c> directive shows those to public types and actors.</summary>
 internal static class SourceReferences
 {
     /// <param name="sources">The text of each file, by path.</param>
@@ -32,7 +32,7 @@ internal static class SourceReferences
             return from name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
                    from type in declaring[name.Identifier.ValueText]
                    from path in type.Locations.Select(location => location.SourceTree!.FilePath)
-                   where matters(tree.FilePath, path) && Means(model.GetSymbolInfo(name), type)
+                   where matters(tree.FilePath, path) && !QualifiesNestedType(name, type) && Means(model.GetSymbolInfo(name), type)
                    select new SourceReference(tree.FilePath, type.Name, path);
         }
     }
@@ -40,6 +40,18 @@ internal static class SourceReferences
     // Released messages must stay nested in their class, whatever their layer. Such a class is partial, and its messages are checked instead.
     private static bool IsMessageContainer(INamedTypeSymbol type) =>
         type is { IsStatic: true, Locations.Length: > 1 } && type.Name.EndsWith("Protocol", StringComparison.Ordinal);
+
+    // The nested type is checked by itself, because the parts of a partial class can be in different layers.
+    private static bool QualifiesNestedType(SimpleNameSyntax name, INamedTypeSymbol type)
+    {
+        SimpleNameSyntax? member = name.Parent switch
+        {
+            QualifiedNameSyntax qualified when qualified.Left == name => qualified.Right,
+            MemberAccessExpressionSyntax access when access.Expression == name => access.Name,
+            _ => null,
+        };
+        return member is not null && !type.GetTypeMembers(member.Identifier.ValueText).IsEmpty;
+    }
 
     private static IEnumerable<string> ExtensionsOf(INamedTypeSymbol type) =>
         type.GetMembers().OfType<IMethodSymbol>().Where(method => method.IsExtensionMethod).Select(method => method.Name);
