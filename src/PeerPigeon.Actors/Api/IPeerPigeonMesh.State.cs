@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.State;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
 
 namespace PeerPigeon.AspNetCore;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Cli.CommandLine;
 

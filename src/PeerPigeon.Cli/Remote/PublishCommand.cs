@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;

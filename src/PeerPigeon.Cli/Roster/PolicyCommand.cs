@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;

@@ -1,5 +1,4 @@
 using System.Text;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.TestKit;

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 
 namespace PeerPigeon.TestKit;

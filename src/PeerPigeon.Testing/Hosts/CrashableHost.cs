@@ -2,7 +2,6 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 

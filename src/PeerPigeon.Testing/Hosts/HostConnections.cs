@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;

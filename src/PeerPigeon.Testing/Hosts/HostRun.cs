@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using static System.Threading.Tasks.ConfigureAwaitOptions;
 

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Composition.Events;
 
 namespace PeerPigeon.TestKit;

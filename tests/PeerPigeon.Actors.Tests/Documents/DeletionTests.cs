@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;
 

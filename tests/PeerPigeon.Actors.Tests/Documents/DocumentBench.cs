@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Simulation;
 using PeerPigeon.Transport;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;
 using PeerPigeon.Transport;

@@ -1,5 +1,4 @@
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;
 

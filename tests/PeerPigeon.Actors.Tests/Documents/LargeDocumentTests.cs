@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Actors.Tests.Documents;

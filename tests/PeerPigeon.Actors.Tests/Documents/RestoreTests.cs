@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;

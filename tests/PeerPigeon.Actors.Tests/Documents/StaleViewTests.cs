@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Composition.Calls;
 using PeerPigeon.Protocol;
 using PeerPigeon.Simulation;

@@ -1,8 +1,6 @@
-using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Actors.Tests.Documents;
 

@@ -1,7 +1,6 @@
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Documents;
-using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

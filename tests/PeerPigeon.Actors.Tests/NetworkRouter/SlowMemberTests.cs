@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;

@@ -1,4 +1,3 @@
-using PeerPigeon.Actors;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;
 

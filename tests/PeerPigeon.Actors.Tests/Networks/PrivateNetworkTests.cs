@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Numerics;
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
 using PeerPigeon.Transport;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;

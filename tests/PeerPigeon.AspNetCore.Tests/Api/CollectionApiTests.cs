@@ -1,6 +1,5 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 

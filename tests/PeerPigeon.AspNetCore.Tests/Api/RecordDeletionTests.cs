@@ -1,5 +1,3 @@
-using PeerPigeon.AspNetCore.Tests.Fakes;
-
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
 public sealed class RecordDeletionTests

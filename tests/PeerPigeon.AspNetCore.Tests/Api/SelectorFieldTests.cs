@@ -1,5 +1,4 @@
 using Newtonsoft.Json.Linq;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 

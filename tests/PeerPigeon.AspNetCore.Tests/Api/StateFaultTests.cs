@@ -1,5 +1,4 @@
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Api;
 

@@ -4,7 +4,6 @@ using System.Text;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.AspNetCore.Tests.Newcomers;

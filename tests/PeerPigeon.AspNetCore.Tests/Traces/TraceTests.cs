@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore.Tests.Fakes;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

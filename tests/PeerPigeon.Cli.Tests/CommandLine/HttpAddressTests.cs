@@ -1,7 +1,6 @@
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.CommandLine;
 

@@ -5,7 +5,6 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.ShellCompletion;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.CommandLine;
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.CommandLine;
 

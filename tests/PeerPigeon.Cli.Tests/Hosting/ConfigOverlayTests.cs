@@ -2,7 +2,6 @@ using Akka.Configuration;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
 

@@ -3,7 +3,6 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Join;

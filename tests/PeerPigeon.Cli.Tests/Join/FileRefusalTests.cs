@@ -1,6 +1,5 @@
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Terminal;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Join;
 

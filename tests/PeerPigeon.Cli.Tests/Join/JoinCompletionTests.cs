@@ -1,7 +1,6 @@
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Terminal;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 

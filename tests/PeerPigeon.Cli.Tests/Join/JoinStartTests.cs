@@ -4,7 +4,6 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Join;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using PeerPigeon.Cli.Hub;
 using PeerPigeon.Cli.Output;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Hub;
 
 namespace PeerPigeon.Cli.Tests.Output;

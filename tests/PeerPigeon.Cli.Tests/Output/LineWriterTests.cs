@@ -1,5 +1,4 @@
 using PeerPigeon.Cli.Output;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Output;
 

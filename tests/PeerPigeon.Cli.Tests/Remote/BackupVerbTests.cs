@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 

@@ -7,7 +7,6 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.NodeApi;
-using PeerPigeon.Cli.Tests.Fakes;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Remote;

@@ -1,6 +1,5 @@
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 

@@ -2,7 +2,6 @@ using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 

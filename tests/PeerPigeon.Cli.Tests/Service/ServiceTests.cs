@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Cli.Service;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Service;
 

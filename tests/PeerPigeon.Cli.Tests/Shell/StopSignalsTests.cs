@@ -1,5 +1,4 @@
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Shell;
 

@@ -1,6 +1,5 @@
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Shell;
 

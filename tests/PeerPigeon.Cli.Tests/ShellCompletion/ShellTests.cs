@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.ShellCompletion;
-using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.ShellCompletion;
 

@@ -1,5 +1,3 @@
-using PeerPigeon.Simulation;
-
 namespace PeerPigeon.Simulation.Tests.Documents;
 
 /// <summary>Compares random histories of a fleet with the reference model.</summary>

@@ -2,7 +2,6 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
 

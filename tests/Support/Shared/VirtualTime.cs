@@ -1,5 +1,3 @@
-using PeerPigeon.Transport;
-
 namespace PeerPigeon.Tests;
 
 /// <summary>A manually advanced clock. An advance fires every timer that becomes due, in order.</summary>

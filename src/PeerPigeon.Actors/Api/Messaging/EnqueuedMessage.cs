@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;

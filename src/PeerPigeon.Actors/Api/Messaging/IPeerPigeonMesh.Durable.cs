@@ -1,5 +1,3 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
 public partial interface IPeerPigeonMesh

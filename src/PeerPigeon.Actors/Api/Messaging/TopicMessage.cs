@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 using PeerPigeon.Protocol;
 

@@ -1,5 +1,3 @@
-using PeerPigeon.Interop.Tests.Browser;
-
 namespace PeerPigeon.Interop.Tests.Firefox;
 
 /// <summary>A theory that needs Firefox. Without Firefox it is skipped, and the reason explains how to install it.</summary>

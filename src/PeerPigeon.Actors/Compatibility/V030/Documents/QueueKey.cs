@@ -1,6 +1,5 @@
 using PeerPigeon.Actors.Internal.Base.Queues;
 using PeerPigeon.Actors.Internal.Features.Documents;
-using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using PeerPigeon.Actors.Internal.Base.Queues;
-using PeerPigeon.Actors.Internal.Features.Durable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Compatibility.V030;

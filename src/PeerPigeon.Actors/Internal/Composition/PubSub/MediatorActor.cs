@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
