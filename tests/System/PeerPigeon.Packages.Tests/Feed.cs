@@ -15,12 +15,15 @@ public sealed class Feed : IAsyncLifetime
     /// <summary>Set where the tests have no network: the folder that holds every package that publishing needs.</summary>
     public static string? OfflinePackages { get; } = Environment.GetEnvironmentVariable("PIGEON_OFFLINE_PACKAGES");
 
-    private string Packages => Path.Combine(_root, "feed");
+    private static string? PreparedFeed { get; } = Environment.GetEnvironmentVariable("PIGEON_FEED");
+
+    private string Packages => PreparedFeed ?? Path.Combine(_root, "feed");
 
     public async Task InitializeAsync()
     {
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        await DotnetAsync(Repository.Root, "pack", "PeerPigeon.Actors.sln", "--no-build", "-c", configuration, "-o", Packages, "-v", "quiet");
+        if (PreparedFeed is null)
+            await DotnetAsync(Repository.Root, "pack", "PeerPigeon.Actors.sln", "-c", configuration, "-o", Packages, "-v", "quiet");
 
         // Settings above this directory are ignored, and the packages that the repository restored complete the feed.
         string restored = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
@@ -56,6 +59,8 @@ public sealed class Feed : IAsyncLifetime
     public string VersionOf(string package) => Directory.EnumerateFiles(Packages, $"{package}.*.nupkg")
         .Select(file => Path.GetFileNameWithoutExtension(file)[(package.Length + 1)..])
         .Single(version => char.IsAsciiDigit(version[0]));
+
+    public ZipArchive Open(string package) => ZipFile.OpenRead(Path.Combine(Packages, $"{package}.{VersionOf(package)}.nupkg"));
 
     /// <summary>The dependencies of all packages in the feed.</summary>
     public IEnumerable<(string Id, string Version)> Dependencies() => Directory.EnumerateFiles(Packages, "*.nupkg").SelectMany(file =>

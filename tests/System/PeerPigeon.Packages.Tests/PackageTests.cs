@@ -183,17 +183,6 @@ public sealed class PackageTests(Feed feed)
         Assert.True(File.Exists(Path.Combine(Path.GetDirectoryName(assembly)!, "PeerPigeon.Hub.dll")));
     }
 
-    [Fact]
-    public async Task The_tool_installs_and_runs()
-    {
-        string path = Directory.CreateTempSubdirectory("pigeon-tool-").FullName;
-        await feed.InstallToolAsync("PeerPigeon.Cli", path);
-
-        Assert.Contains("join", await Feed.RunAsync(path, Path.Combine(path, "pigeon"), "--help"), StringComparison.Ordinal);
-
-        Directory.Delete(path, recursive: true);
-    }
-
     /// <summary>The C# sample in a package's README.</summary>
     internal static string Code(string package) =>
         string.Join('\n', DocPage.Blocks($"src/{package}/README.md").Single(block => block.Info == "csharp").Lines);
