@@ -25,8 +25,8 @@ public sealed class NamespaceTests
             .Where(file => !Declares(file.Value, Root) && !Declares(file.Value, NamespaceOf(file.Key)))
             .Select(file => file.Key);
 
-        // The parts of a partial class must share a namespace.
-        Assert.Equal(["Compatibility/V030/Tunnel.V030.cs"], misplaced);
+        // The first must be in the global namespace, and the second is part of a partial class.
+        Assert.Equal(["Compatibility/Api/AddAkkaExtensions.cs", "Compatibility/V030/Tunnel.V030.cs"], misplaced.Order(StringComparer.Ordinal));
     }
 
     private static bool IsDeclaredInProject(Type type) => !type.IsNested && type.Namespace?.StartsWith(Root, StringComparison.Ordinal) == true;

@@ -4,7 +4,8 @@ using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
-using Records = System.Collections.Immutable.ImmutableSortedDictionary<PeerPigeon.Protocol.PeerIdentity, PeerPigeon.Actors.Internal.Base.Members.MemberRecord>.Builder;
+using Records = System.Collections.Immutable.ImmutableSortedDictionary<
+    PeerPigeon.Protocol.PeerIdentity, PeerPigeon.Actors.Internal.Base.Members.MemberRecord>.Builder;
 
 namespace PeerPigeon.Actors.Internal.Composition.Monitoring;
 
