@@ -138,6 +138,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public async Task Message_that_keeps_failing_without_an_attempt_limit_is_reported_until_it_is_handled()
     {
         Site shop = await StartSiteAsync("shop");      // it is its own worker
@@ -181,6 +182,7 @@ public sealed class OutboxTests(Postgres postgres) : DatabaseSpec(postgres)
     }
 
     [Theory]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Message_to_all_of_an_offline_sender_keeps_its_row_only_if_it_has_missed_a_member(bool hasJoined)

@@ -7,6 +7,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 public sealed class ProblemTests(Postgres postgres) : DatabaseSpec(postgres)
 {
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public async Task Row_for_a_mistyped_addressee_is_reported_until_it_is_discarded()
     {
         Site shop = await StartSiteAsync("shop");

@@ -10,6 +10,7 @@ public sealed class InterruptedDocumentTests : DocumentBench
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(300);
 
     [Theory]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     [InlineData(5)]
     [InlineData(70)]
     public void Newcomer_gets_the_last_complete_version_however_many_incomplete_ones_followed(int saves)

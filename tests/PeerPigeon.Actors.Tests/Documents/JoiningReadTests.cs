@@ -101,6 +101,7 @@ public sealed class JoiningReadTests : BucketBench
     }
 
     [Theory]
+    [Trait("Category", "Long")]
     [InlineData(NodeType.Server, 2_000)]
     [InlineData(NodeType.Server, 500)]
     [InlineData(NodeType.Member, 2_000)]

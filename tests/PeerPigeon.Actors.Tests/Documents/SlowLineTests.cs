@@ -24,6 +24,7 @@ public sealed class SlowLineTests : DocumentBench
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Waiting_for_copies_of_many_writes_sends_little_more_than_their_ids()
     {
         const int Writes = 3000;

@@ -44,6 +44,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Theory]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     [InlineData(20, Hour, true)]
     [InlineData(20, Hour, false)]
     [InlineData(60, 180, true)]
@@ -76,6 +77,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Paths_to_the_office_return_after_three_hours()
     {
         Open(shops: 20);
@@ -111,6 +113,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Day_without_the_hub_fails_no_request()
     {
         Open(shops: 5);
@@ -220,6 +223,7 @@ public sealed class RecoveryTests : ChainSpec
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Idle_day_of_fifty_leaves_is_cheap()
     {
         Open(shops: 50);

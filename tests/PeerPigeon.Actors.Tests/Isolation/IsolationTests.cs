@@ -17,6 +17,7 @@ public sealed class IsolationTests
     }
 
     [Theory]
+    [Trait("Tier", "Commit")]
     [MemberData(nameof(SeedRange))]
     public void Named_networks_hold_for_every_feature(int seed)
     {

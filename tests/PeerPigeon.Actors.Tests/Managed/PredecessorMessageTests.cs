@@ -196,6 +196,7 @@ public sealed class PredecessorMessageTests : ReplacementSpec
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Copies_give_way_to_the_messages_that_a_slow_sender_sends_again()
     {
         TestPeer deputy = Admit("deputy", "admin"), till = Admit("till");

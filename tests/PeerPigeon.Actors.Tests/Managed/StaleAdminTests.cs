@@ -56,26 +56,12 @@ public sealed class StaleAdminTests : ManagedSpec
         Fails(MeshErrors.NotConnected, () => Remove(Office, _laptop));
     }
 
-    [Theory]
-    [InlineData(60)]
-    [InlineData(24 * 3600)]
-    public void Forced_removal_is_reported_and_repaired_without_a_visit(int seconds)
-    {
-        ForceRemoval();
-        Pass(seconds);
-        MeshRoster.Snapshot damaged = _laptop.Mesh.Roster.GetSnapshot();
-        Assert.Equal(["admitted", "removed", "set"], damaged.Voided.Select(statement => statement.Description.Split(' ')[1]));
-        Assert.Contains("pigeon repair", Assert.Single(damaged.Problems), StringComparison.Ordinal);
+    [Fact]
+    public void Forced_removal_is_reported_and_repaired_without_a_visit() => RepairForcedRemovalAfter(seconds: 60);
 
-        World.Run(() => _laptop.Mesh.Roster.RepairAsync(statementIds: null));
-        Serve(_late);
-        Pass(30);
-
-        Assert.All([_laptop, _shop, _late], peer => Assert.Equal(["laptop", "late", "shop"], NamesAt(peer)));
-        Assert.False(_shop.Mesh.Roster.Check(_shop.Id, "write", "default").IsAllowed);
-        Assert.Empty(_laptop.Mesh.Roster.GetSnapshot().Problems);
-        Assert.Equal("late", Ask(_laptop, To.Name("late")));
-    }
+    [Fact]
+    [Trait("Category", "Long")]
+    public void Forced_removal_can_still_be_repaired_a_day_later() => RepairForcedRemovalAfter(seconds: 24 * 3600);
 
     [Fact]
     public void Member_whose_admission_was_signed_again_no_longer_redeems_its_invitation()
@@ -141,6 +127,24 @@ public sealed class StaleAdminTests : ManagedSpec
 
     private bool Recover(bool force) =>
         ManagedSetup.Recover(ViewOf(_laptop).Managed!, World.RecoveryKey, To.Name("office"), lastValid: null, World.Time.GetUtcNow(), force);
+
+    private void RepairForcedRemovalAfter(int seconds)
+    {
+        ForceRemoval();
+        Pass(seconds);
+        MeshRoster.Snapshot damaged = _laptop.Mesh.Roster.GetSnapshot();
+        Assert.Equal(["admitted", "removed", "set"], damaged.Voided.Select(statement => statement.Description.Split(' ')[1]));
+        Assert.Contains("pigeon repair", Assert.Single(damaged.Problems), StringComparison.Ordinal);
+
+        World.Run(() => _laptop.Mesh.Roster.RepairAsync(statementIds: null));
+        Serve(_late);
+        Pass(30);
+
+        Assert.All([_laptop, _shop, _late], peer => Assert.Equal(["laptop", "late", "shop"], NamesAt(peer)));
+        Assert.False(_shop.Mesh.Roster.Check(_shop.Id, "write", "default").IsAllowed);
+        Assert.Empty(_laptop.Mesh.Roster.GetSnapshot().Problems);
+        Assert.Equal("late", Ask(_laptop, To.Name("late")));
+    }
 
     private void ForceRemoval()
     {

@@ -53,6 +53,7 @@ public sealed class QuietNetworkTests : MessagingSpec
     }
 
     [Theory, InlineData(1), InlineData(4), InlineData(12)]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Partition_after_hours_of_silence_is_noticed_on_both_sides_and_heals(int minority)
     {
         TestPeer[] shops = AddShops(24);

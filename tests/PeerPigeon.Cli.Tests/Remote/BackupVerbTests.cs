@@ -186,6 +186,7 @@ public sealed class BackupVerbTests : IDisposable
         await BackUpAsync(State);
         PeerId id = (await IPeerPigeonMesh.RestoreAsync(Backup, PathOf($"new/{staging}"))).PeerId;
         File.Delete(PathOf($"new/{staging}/lock"));
+        File.Delete(PathOf($"new/{staging}/.gitignore"));
         Directory.CreateDirectory(PathOf("new/restore.former"));
         File.WriteAllText(PathOf("new/restore.former/peer.json"), "former");
         if (movedTo == ".")
@@ -201,6 +202,7 @@ public sealed class BackupVerbTests : IDisposable
     }
 
     [UnixTheory("the deletion of an open file")]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     [InlineData("documents.db", false)]
     [InlineData("documents.db", true)]
     [InlineData("documents.db-wal", false)]

@@ -42,6 +42,7 @@ public sealed class FleetVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public async Task Office_diagnoses_and_repairs_its_shops()
     {
         await RepairsAFailedMessageAsync();

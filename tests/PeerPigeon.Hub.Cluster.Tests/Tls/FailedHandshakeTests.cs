@@ -9,6 +9,7 @@ namespace PeerPigeon.Hub.Cluster.Tests;
 public sealed class FailedHandshakeTests
 {
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public async Task Process_survives_a_dropped_handshake_and_a_certificate_of_another_authority()
     {
         using TestAuthority authority = new(), other = new();

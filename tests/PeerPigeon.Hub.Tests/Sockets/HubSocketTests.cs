@@ -43,6 +43,7 @@ public sealed class HubSocketTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Frames_sent_during_release_do_not_stay_counted_as_pending()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);

@@ -26,6 +26,7 @@ public sealed class ModelTests
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Counters_of_devices_that_restart_daily_stop_growing()
     {
         using var trace = new SimulationTrace();

@@ -23,6 +23,7 @@ public sealed class DurableScenarioTests
         ScenarioAssert.NoViolations(Play(plan: null, seed: 96), "durable", nodes: 6, seed: 96);
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Custodian_drops_an_expired_message_once_its_slow_clock_is_corrected() =>
         ScenarioAssert.NoViolations(Play(plan: null, seed: 75), "durable", nodes: 6, seed: 75);
 

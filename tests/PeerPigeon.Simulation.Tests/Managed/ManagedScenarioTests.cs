@@ -18,6 +18,7 @@ public sealed class ManagedScenarioTests
     }
 
     [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     public void Removal_reaches_every_member_in_time_and_within_its_byte_limit()
     {
         using var trace = new SimulationTrace();

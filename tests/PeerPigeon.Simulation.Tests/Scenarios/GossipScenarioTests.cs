@@ -37,6 +37,7 @@ public sealed class GossipScenarioTests
 
     // A member that falls further behind than the history reaches cannot request what it missed.
     [Theory]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     [InlineData(1UL)]
     [InlineData(2UL)]
     [InlineData(3UL)]

@@ -3,6 +3,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class ScenarioTests
 {
     [Theory]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
     [InlineData("mesh", 8)]
     [InlineData("fallback", 4)]
     [InlineData("flapping", 6)]
@@ -35,7 +36,6 @@ public sealed class ScenarioTests
 
     [Theory]
     [Trait("Category", "Long")]
-    [InlineData("fallback", 20, 3)]
     [InlineData("flapping", 12, 3)]
     [InlineData("both-fell-back", 12, 2)]
     [InlineData("hub-restart", 18, 2)]
@@ -59,6 +59,10 @@ public sealed class ScenarioTests
     [InlineData("services", 8, 4)]
     [InlineData("fleet", 30, 2)]
     public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds) => CheckSeeds(name, nodes, seeds);
+
+    [Fact]
+    [Trait("Category", "Long"), Trait("Tier", "Commit")]
+    public void All_invariants_of_the_fallback_hold_with_every_seed() => CheckSeeds("fallback", nodes: 20, seeds: 3);
 
     // Leaders that beaconed never looked for another part of their network, so two full parts stayed apart.
     [Theory]

@@ -55,6 +55,7 @@ public class SendBudgetTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Sender_refused_while_space_is_freed_is_notified()
     {
         // Less than the low-water mark is buffered, yet the next message is refused: only that refusal shows that a sender is waiting.

@@ -9,6 +9,7 @@ public class EndpointTests
 
     // Steps through the moments after the start by microseconds; at some of them the thread is between two reads of its inbox.
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Endpoint_stops_whenever_it_is_disposed()
     {
         for (var step = 0; step < 1000; step++)

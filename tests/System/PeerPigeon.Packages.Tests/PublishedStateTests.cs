@@ -11,6 +11,7 @@ public sealed class PublishedStateTests(Feed feed)
     private static readonly (string, string) Program = ("Program.cs", PackageTests.Source("Stateful.cs"));
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Package_keeps_the_state_out_of_the_output_and_git_but_not_the_files_of_the_application()
     {
         (string, string)[] files = [Program, ("state/Ann's prices (1).json", "{}"), ("config/peer.json", "{}")];
@@ -31,6 +32,7 @@ public sealed class PublishedStateTests(Feed feed)
     }
 
     [Fact]
+    [Trait("Tier", "Commit")]
     public async Task Project_reference_warns_until_the_targets_are_imported_and_a_published_key_that_is_in_use_stays()
     {
         string reference = $"""

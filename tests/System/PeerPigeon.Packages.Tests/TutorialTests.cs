@@ -9,6 +9,7 @@ public sealed class TutorialTests(Feed feed, ITestOutputHelper output)
     private const string Page = "docs/getting-started.md", Expected = "# ";
 
     [RoutersFact]
+    [Trait("Tier", "Commit")]
     public async Task Every_command_succeeds_and_prints_what_its_comments_show()
     {
         // The fixture has packed the solution, which is all that the first block does.

@@ -9,6 +9,7 @@ public sealed class TabsAndProcessesTests(ChromiumBrowser chromium, OriginalHub 
     private const string Link = "webrtc";
 
     [BrowserTheory]
+    [Trait("Tier", "Commit")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Two_tabs_and_two_processes_in_gaming_exchange_messages_and_a_tab_in_work_receives_none(bool onOriginalHub)

@@ -9,6 +9,7 @@ public sealed class LabPathTests
     public Task Links_leave_a_path_with_a_small_MTU_or_a_DTLS_filter_and_return_to_a_healthy_one() => PlayAsync("bad-paths.conf");
 
     [RoutersFact]
+    [Trait("Tier", "Commit")]
     public Task Peers_behind_routers_connect_directly_where_possible_and_through_the_relay_otherwise() => PlayAsync("routers.conf");
 
     [RoutersFact]

@@ -14,6 +14,7 @@ public sealed class DrillTests(ITestOutputHelper output)
     public static TheoryData<int> Seeds() => SeedRange.From("DRILL_SEEDS");
 
     [Theory]
+    [Trait("Tier", "Commit")]
     [MemberData(nameof(Seeds))]
     public async Task Every_confirmed_sale_is_booked_exactly_once(int seed)
     {

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace Fleet.VirtualTime.Month;
 
 /// <summary>A month in the life of two office instances and 50 shops. This project's README lists the faults and the checks.</summary>
-[Trait("Category", "Long")]
+[Trait("Category", "Long"), Trait("Size", "Month")]
 public sealed class MonthTests(ITestOutputHelper output)
 {
     private const int Days = 30, SalesPerShopAndDay = 10, CommandsPerDay = 12, PollsPerDay = 2;
