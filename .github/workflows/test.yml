@@ -18,38 +18,51 @@ env:
   DOTNET_NOLOGO: "1"
 
 jobs:
+  linux:
+    name: Linux
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    # .ci/run installs Debian's packages, and its labs create network namespaces.
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      - name: Install what the checkout and the SDK need
+        run: |
+          apt-get update -q
+          apt-get install -yq --no-install-recommends ca-certificates curl git libicu72 procps
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the previous release is built from the history
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: .ci/run
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: results-linux
+          path: |
+            artifacts/ci/logs
+            artifacts/ci/trx
+
   test:
     name: ${{ matrix.name }}
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 90
+    timeout-minutes: 45
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { name: Linux, os: ubuntu-latest, portable: "0" }
-          - { name: Linux with the portable code, os: ubuntu-latest, portable: "1" }
-          - { name: Windows, os: windows-latest, portable: "0" }
-          - { name: macOS, os: macos-latest, portable: "0" }
-    env:
-      PEERPIGEON_PORTABLE: ${{ matrix.portable }}
+          - { name: Windows, os: windows-latest }
+          - { name: macOS, os: macos-latest }
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      - name: Build
-        id: build
-        run: dotnet build PeerPigeon.Actors.sln -c Release
-      - name: Test
-        run: dotnet test PeerPigeon.Actors.sln -c Release --no-build --logger trx
-      - name: Long tests
-        if: ${{ !cancelled() && steps.build.outcome == 'success' }}
-        run: dotnet test PeerPigeon.Actors.sln -c Release --no-build --logger trx --filter Category=Long
-      - uses: actions/upload-artifact@v4
-        if: failure()
-        with:
-          name: results-${{ matrix.os }}-${{ matrix.portable }}
-          path: "**/TestResults/*.trx"
+      - run: dotnet test PeerPigeon.Actors.sln -c Release
 
   publish:
     name: pigeon for ${{ matrix.runtime }}

@@ -1,9 +1,17 @@
 #!/usr/bin/env bash
 # Applies each mutant to a copy of the working tree and lets the simulation find it.
 #   tests/Release/mutants/run.sh [--seeds N] [NAME…]      prints, per mutant: the checkers that caught it, the scenario, the first seed
+#   tests/Release/mutants/run.sh --check                  only checks that every patch still applies
 # Exit 3 when one is not caught. A mutant is a patch to src/ that breaks one guarantee.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+
+if [[ "${1:-}" == --check ]]; then
+  for patch in tests/Release/mutants/*.patch; do
+    patch -p1 --dry-run --force --silent <"$patch" || { echo "$patch does not apply any more: create it again" >&2; exit 1; }
+  done
+  exit 0
+fi
 
 seeds=100
 if [[ "${1:-}" == --seeds ]]; then seeds=$2; shift 2; fi

@@ -1,0 +1,39 @@
+"""Facts about the checkout."""
+import hashlib
+import subprocess
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+OUTPUT = ROOT / "artifacts/ci"
+
+
+def git(*arguments: str) -> bytes:
+    return subprocess.run(["git", *arguments], cwd=ROOT, check=True, stdout=subprocess.PIPE).stdout
+
+
+def files(*patterns: str) -> list[Path]:
+    """The files that git does not ignore, relative to the root. A * also matches slashes."""
+    names = git("ls-files", "-z", "--cached", "--others", "--exclude-standard", *patterns).decode().split("\0")
+    return sorted(Path(name) for name in set(names) if (ROOT / name).is_file())
+
+
+def read(path: Path | str) -> str:
+    return (ROOT / path).read_text(encoding="utf-8-sig")
+
+
+def test_projects() -> list[Path]:
+    return [path.parent for path in files("*.csproj") if "<IsTestProject>true" in read(path)]
+
+
+def has_commit(commit: str) -> bool:
+    return subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT, check=False, stderr=subprocess.DEVNULL).returncode == 0
+
+
+def revision() -> str:
+    """The commit, followed by a hash of the uncommitted changes if there are any."""
+    commit = git("rev-parse", "HEAD").decode()[:8]
+    changes = git("diff", "--binary", "HEAD")
+    for name in git("ls-files", "-z", "--others", "--exclude-standard").decode().split("\0"):
+        if (ROOT / name).is_file():
+            changes += name.encode() + (ROOT / name).read_bytes()
+    return f"{commit}+{hashlib.sha256(changes).hexdigest()[:8]}" if changes else commit
