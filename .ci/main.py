@@ -29,6 +29,8 @@ def main(arguments: list[str]) -> bool:
             return check(suites.commit())
         case ["quick", area] if area.lower() in suites.areas():
             return check(suites.quick(area.lower()))
+        case ["quick"]:
+            refuse(f"give an area: {', '.join(sorted(suites.areas()))}")
         case ["quick", *given]:
             refuse(f"'{' '.join(given)}' is not an area; use one of: {', '.join(sorted(suites.areas()))}")
         case ["full", *patterns]:

@@ -49,7 +49,9 @@ def quick(area: str) -> list[Suite]:
     for name in dict.fromkeys([area, "layers"]):
         projects = list(known[name])
         classes = "|".join(f"FullyQualifiedName~{prefix}" for project in projects for prefix in known[name][project])
-        command = dotnet_test(projects, f"(Category!=Long|Tier=Commit)&({classes})")
+        # The commit tests of all features together would exceed this tier's budget.
+        kinds = "Category!=Long" if name == "actors" else "Category!=Long|Tier=Commit"
+        command = dotnet_test(projects, f"({kinds})&({classes})")
         suites.append(Suite(name, command, frozenset(f"project:{project}" for project in projects)))
     return suites
 
@@ -87,8 +89,7 @@ def areas() -> dict[str, dict[Path, list[str]]]:
     for name, project in PROJECTS.items():
         if "System" in project.parts and name != "docs":
             continue
-        if name != "actors":  # too large for one area
-            found[name][project].append(f"{project.name}.")
+        found[name][project].append(f"{project.name}.")
         for source in files(f"{project}/*/*.cs"):
             folder = source.relative_to(project).parts[0].lower()
             for test_class in test_classes(read(source)):

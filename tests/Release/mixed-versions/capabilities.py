@@ -12,7 +12,7 @@ import tempfile
 
 from peers import HANG_GUARD, JsonPeer, expect, start_hub, stop_all, until
 
-LONGEST = 30  # the hub also gets coarse-counts/1
+LISTED = 29  # a leaf's hello also has dht/1, and its hub gets that and coarse-counts/1
 
 
 def capabilities_of_leaf(server: JsonPeer) -> list[str]:
@@ -31,11 +31,11 @@ def play(old: str, new: str, root: pathlib.Path) -> None:
     shop.wait_for("admission", state="member")
     until(lambda: bool(capabilities_of_leaf(office)), "the server does not list the leaf")
     names = capabilities_of_leaf(office)
-    expect(f"the length of {names}", len(names), LONGEST)
+    expect(f"the length of {names}", len(names), LISTED)
     expect("the number of levels", sum(name.startswith("level/") for name in names), 1)
     office("subscribe", topic="sales")
     shop.expect_state(shop.enqueue("sales", "tea", to="office"), "handled")
-    print(f"ok   a leaf with {len(names)} capabilities is listed and served", flush=True)
+    print("ok   a leaf with the longest list is listed and served", flush=True)
 
 
 if len(sys.argv) != 3:

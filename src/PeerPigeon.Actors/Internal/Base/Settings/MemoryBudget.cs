@@ -4,8 +4,8 @@ namespace PeerPigeon.Actors.Internal.Base.Settings;
 
 /// <summary>Divides <c>peerpigeon.memory</c> among the stores, caches and buffers of a peer.</summary>
 /// <remarks>
-/// The shares are ceilings for features that are rarely all full at once, so they add up to more than the whole. <see cref="Runtime.HeapGuard"/> watches the
-/// total. The budget lowers only defaults, because an operator who has changed a limit knows the workload.
+/// The shares are ceilings for features that are rarely all full at once, so they add up to more than the whole. <see cref="Runtime.HeapGuard"/>
+/// watches the total. The budget lowers only defaults, because an operator who has changed a limit knows the workload.
 /// </remarks>
 /// <param name="Bytes">The size of the budget.</param>
 internal sealed record MemoryBudget(long Bytes)
