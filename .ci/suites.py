@@ -62,7 +62,7 @@ def commit() -> list[Suite]:
         mixed_versions("transport", PREVIOUS),
         mixed_versions("capabilities", PREVIOUS),
         *repository_checks(),
-        readme_tests(),
+        readme_tests("analyzers"),
     ]
 
 
@@ -74,6 +74,8 @@ def full() -> list[Suite]:
         *portable_tests(),
         Suite("crashes", ["tests/Release/mixed-versions/crashes.py", PIGEON], BUILT),
         Suite("soak-seeds", pigeon("sim", "soak", "--seeds", "100"), BUILT),
+        # A suite of its own, so that a resumed run does not repeat it.
+        Suite("analyzers", ["dotnet", "build", "PeerPigeon.Actors.sln", "-c", "Release", "-p:RunAnalyzers=true"], BUILT, runs_alone=True),
         readme_tests(),
         *(lab(file) for file in files("hocon/lab/*.conf")),
         soak_lab(),
@@ -130,9 +132,10 @@ def tests(name: str, project: str, selection: str, *needs: str, **environment: s
     return Suite(name, dotnet_test([PROJECTS[project]], selection), all_needs, PREPARED | environment)
 
 
-def readme_tests() -> Suite:
+def readme_tests(*needs: str) -> Suite:
+    """Its build removes the precompiled assemblies from the test projects, so it follows their other suites."""
     [command] = re.findall(r"^dotnet test .*", read("README.md"), re.MULTILINE)
-    return Suite("readme", command.split(), BUILT | {"analyzers"}, PREPARED, runs_alone=True)
+    return Suite("readme", command.split(), BUILT.union(needs), PREPARED, runs_alone=True)
 
 
 def long_tests() -> list[Suite]:
