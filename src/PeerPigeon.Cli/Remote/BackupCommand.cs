@@ -26,7 +26,7 @@ internal static class BackupCommand
             Target, NodeUrl.Option, NodeUrl.Json,
         };
         verb.Sections = NodeVerb.Help(
-            ["PIGEON_TOKEN=$(cat token.txt) pigeon backup shop.backup --node http://127.0.0.1:8080"],
+            ["PIGEON_TOKEN=$(cat token.txt) pigeon backup ~/shop.backup --node http://127.0.0.1:8080"],
             ("The file",
             [
                 "It holds the peer's keys, but not the recovery key. The peer must have a token (--http-token-file), also on this machine.",
@@ -45,7 +45,7 @@ internal static class BackupCommand
         Verb verb = new("restore", "Verify a backup, and restore it into a state directory.") { Source, state, NodeUrl.Json };
         verb.Sections =
         [
-            ("Examples", ["pigeon restore shop.backup --state shop"]),
+            ("Examples", ["pigeon restore ~/shop.backup --state shop"]),
             ("The directory",
             [
                 "Its former state moves to DIR/before-restore-N, and its other files stay. Run this as the user that runs the peer.",

@@ -28,6 +28,9 @@ public sealed class StateExclusionTests : IDisposable
 
         Assert.All(BackupArchive.SmallFiles.Concat(BackupArchive.Databases), name => Assert.True(IsIgnored(name), name));
         Assert.False(IsIgnored("prices.json"));
+        Assert.False(IsIgnored("network.json.schema.json"));
+        Directory.CreateDirectory(Path.Combine(_root, ".git"));
+        Assert.Empty(StateExclusion.FindMissingGitPatterns(_root));
 
         bool IsIgnored(string name) => File.ReadLines(GitIgnore)
             .Any(pattern => System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(pattern, $"/{name}"));
@@ -36,8 +39,8 @@ public sealed class StateExclusionTests : IDisposable
     [Theory]
     [InlineData("bin/\n# peer.json\n", true)]
     [InlineData("*\r\n", false)]
-    [InlineData("bin/\npeer.json", false)]
-    public async Task Existing_gitignore_is_kept_and_reported_unless_it_covers_the_key(string content, bool isReported)
+    [InlineData("bin/\npeer.json", true)]
+    public async Task Existing_gitignore_is_kept_and_reported_unless_it_covers_the_state(string content, bool isReported)
     {
         Directory.CreateDirectory(Path.Combine(_root, ".git"));
         await File.WriteAllTextAsync(GitIgnore, content, Encoding.UTF8);

@@ -2,6 +2,7 @@ namespace PeerPigeon.Packages.Tests;
 
 /// <summary>Runs a web project whose state directory is inside it, and then publishes it.</summary>
 [Collection(nameof(Feed))]
+[Trait("Tier", "Commit")]
 public sealed class PublishedStateTests(Feed feed)
 {
     private const string Web = "Microsoft.NET.Sdk.Web";
@@ -11,7 +12,6 @@ public sealed class PublishedStateTests(Feed feed)
     private static readonly (string, string) Program = ("Program.cs", PackageTests.Source("Stateful.cs"));
 
     [Fact]
-    [Trait("Tier", "Commit")]
     public async Task Package_keeps_the_state_out_of_the_output_and_git_but_not_the_files_of_the_application()
     {
         (string, string)[] files = [Program, ("state/Ann's prices (1).json", "{}"), ("config/peer.json", "{}")];
@@ -19,6 +19,8 @@ public sealed class PublishedStateTests(Feed feed)
         Assert.DoesNotContain(StartWarning, await Feed.DotnetAsync(project, "run", "-c", "Release"), StringComparison.Ordinal);
         Assert.Contains("peer.json", FilesIn(project, "state"), StringComparer.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(project, "state", "network.json"), "{}");
+        Directory.CreateDirectory(Path.Combine(project, "state", "before-restore-1"));
+        await File.WriteAllTextAsync(Path.Combine(project, "state", "before-restore-1", "peer.json"), "{}");
 
         Assert.DoesNotContain(PublishWarning, await PublishAsync(project), StringComparison.Ordinal);
 
@@ -32,7 +34,6 @@ public sealed class PublishedStateTests(Feed feed)
     }
 
     [Fact]
-    [Trait("Tier", "Commit")]
     public async Task Project_reference_warns_until_the_targets_are_imported_and_a_published_key_that_is_in_use_stays()
     {
         string reference = $"""
@@ -56,9 +57,35 @@ public sealed class PublishedStateTests(Feed feed)
         Assert.DoesNotContain(StartWarning, await Feed.DotnetAsync(project, "bin/published/referencing.dll"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task State_in_the_web_root_is_reported()
+    {
+        const string Report = "is in the web root";
+        string assembly = await feed.BuildAsync("web-root", Web, [Program], ("PeerPigeon.Actors", null));
+        string directory = Path.GetDirectoryName(assembly)!;
+
+        Assert.Contains(Report, await Feed.DotnetAsync(directory, assembly, "--state", "wwwroot/mesh"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Report, await Feed.DotnetAsync(directory, assembly, "--state", "wwwroot-state"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Clean_keeps_a_copied_key_that_is_in_use()
+    {
+        string[] withoutTargets = ["-c", "Release", "-p:ExcludeRestorePackageImports=true"];
+        string project = feed.WriteProject("cleaned", Web, "", [Program], ("PeerPigeon.Actors", null));
+        await Feed.DotnetAsync(project, ["run", .. withoutTargets]);
+        await Feed.DotnetAsync(project, ["build", .. withoutTargets]);
+        await Feed.DotnetAsync(Path.Combine(project, "bin/Release/net10.0"), "cleaned.dll");
+
+        await Feed.DotnetAsync(project, "clean", "-c", "Release");
+
+        Assert.DoesNotContain("cleaned.dll", FilesIn(project, "bin"), StringComparer.Ordinal);
+        Assert.Equal(await File.ReadAllTextAsync($"{project}/state/peer.json"), await File.ReadAllTextAsync($"{project}/bin/Release/net10.0/state/peer.json"));
+    }
+
     private static Task<string> PublishAsync(string project) =>
         Feed.DotnetAsync(project, "publish", "--no-restore", "-c", "Release", "-o", "bin/published");
 
     private static string[] FilesIn(string project, string folder) =>
-        [.. new DirectoryInfo(Path.Combine(project, folder)).EnumerateFiles().Select(file => file.Name)];
+        [.. new DirectoryInfo(Path.Combine(project, folder)).EnumerateFiles("*", SearchOption.AllDirectories).Select(file => file.Name)];
 }

@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Hocon;
@@ -40,7 +39,7 @@ public static class PeerPigeonHostingExtensions
         MeshOptions? options = provider?.GetRequiredService<MeshOptionsFactory>().ForMesh(name, configure);
         if (options is null)
             configure(options = new());
-        StateLocation.Resolve(options, provider?.GetService<IHostEnvironment>()?.ContentRootPath, akka);
+        StateLocation.Resolve(options, provider, akka);
         MeshHost host = MeshHost.Create(options);
         provider?.GetRequiredService<OwnedMeshes>().Add(host);
         MeshRegistry.Of(akka).Add(name, options, host.Mesh);

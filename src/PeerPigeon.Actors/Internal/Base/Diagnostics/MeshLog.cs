@@ -27,14 +27,22 @@ public static class MeshLog
     public static readonly LogLine StateInProject = new(
         new(1023, nameof(StateInProject)), LogLevel.WarningLevel,
         "The state directory '{Directory}' is inside the project '{Project}', so building or publishing can copy this peer's private key; "
-        + "move it outside the project and update StatePath or --state, or import PeerPigeon.Actors.targets (docs/state.md)");
+        + "move it outside the project and update StatePath or --state, unless the project has PeerPigeon.Actors.targets, as it does "
+        + "with a package reference (docs/state.md)");
 
-    /// <summary>The state directory is in a git working tree, and its own .gitignore does not cover the key.</summary>
-    /// <remarks>Give the peer a directory of its own, or add the line * to that file.</remarks>
+    /// <summary>The state directory is in a git working tree, and its own .gitignore does not cover the state files.</summary>
+    /// <remarks>Give the peer a directory of its own, or add the lines to that file.</remarks>
     public static readonly LogLine StateInRepository = new(
         new(1024, nameof(StateInRepository)), LogLevel.WarningLevel,
-        "The .gitignore in the state directory '{Directory}' does not list peer.json, so a commit can include this peer's private key; "
-        + "move the state to a directory of its own, or ignore its files (docs/state.md)");
+        "A commit can include the private keys in the state directory '{Directory}'; move the state to a directory of its own, "
+        + "or add these patterns to the .gitignore there, one on each line: {Patterns}");
+
+    /// <summary>The state directory is in the folder from which the host serves static files.</summary>
+    /// <remarks>Move the directory while the peer is stopped. If others could reach the server, replace the key.</remarks>
+    public static readonly LogLine StateInWebRoot = new(
+        new(1025, nameof(StateInWebRoot)), LogLevel.ErrorLevel,
+        "The state directory '{Directory}' is in the web root, so static files can serve this peer's private key to anyone; "
+        + "move it and update StatePath (docs/state.md)");
 
     /// <summary>Another program had the record file open at the start. The peer opens it as soon as it is free.</summary>
     /// <remarks>Exclude the state directory from file backups and virus scans, and use <c>pigeon backup</c>.</remarks>
@@ -455,7 +463,7 @@ public static class MeshLog
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
-        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository,
+        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,

@@ -11,8 +11,9 @@ internal static class StateExclusion
     // The same files as in build/StateDirectories.targets, and the subdirectories of a restore.
     private static readonly string[] StatePatterns =
     [
-        "/peer.json*", "/encryption.json*", "/preferences.json*", "/network.json*", "/members.json*", "/lan.json*", "/records.db*",
-        "/documents.db*", "/roster.log*", "/recovery.key*", "/recovery.pending*", "/history", "/lock", "/before-restore-*/", "/restore.*/",
+        "/peer.json", "/encryption.json", "/preferences.json", "/network.json", "/members.json", "/lan.json", "/*.json.new", "/*.damaged-*",
+        "/records.db*", "/documents.db*", "/roster.log*", "/recovery.key*", "/recovery.pending*", "/history", "/lock",
+        "/before-restore-*/", "/restore.*/",
     ];
 
     /// <summary>Whether the application was built with the package's targets, which exclude state directories.</summary>
@@ -33,22 +34,23 @@ internal static class StateExclusion
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // A full disk must not prevent the start. IsExposedToGit reports the missing file, and the next start tries again.
+            // A full disk must not prevent the start. FindMissingGitPatterns reports the missing file, and the next start tries again.
         }
     }
 
-    /// <summary>Whether the directory is in a git working tree, and its own <c>.gitignore</c> does not cover the key.</summary>
-    public static bool IsExposedToGit(string directory)
+    /// <summary>The lines that the directory's own <c>.gitignore</c> lacks; none if the directory is outside a git working tree.</summary>
+    public static IReadOnlyList<string> FindMissingGitPatterns(string directory)
     {
         if (!SelfAndAncestors(directory).Any(folder => Path.Exists(Path.Combine(folder.FullName, ".git"))))
-            return false;
+            return [];
         try
         {
-            return !File.ReadLines(Path.Combine(directory, GitIgnoreName)).Any(CoversKey);
+            HashSet<string> present = [.. File.ReadLines(Path.Combine(directory, GitIgnoreName)).Select(Normalize)];
+            return present.Contains(Everything) ? [] : [.. StatePatterns.Where(pattern => !present.Contains(Normalize(pattern)))];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return true;
+            return StatePatterns;
         }
     }
 
@@ -58,7 +60,7 @@ internal static class StateExclusion
         .Select(FindProjectIn)
         .FirstOrDefault(project => project is not null);
 
-    private static bool CoversKey(string pattern) => pattern.Trim().TrimStart('/') is Everything or "peer.json" or "peer.json*";
+    private static string Normalize(string pattern) => pattern.TrimEnd().TrimStart('/');
 
     private static string? FindProjectIn(DirectoryInfo folder)
     {

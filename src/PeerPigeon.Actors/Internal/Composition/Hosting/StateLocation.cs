@@ -1,5 +1,8 @@
 using Akka.Event;
 using Akka.Hosting;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
@@ -10,16 +13,19 @@ namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 internal static class StateLocation
 {
     /// <param name="options">The options, whose path is replaced.</param>
-    /// <param name="contentRoot">The host's content root; if null, the current directory.</param>
-    /// <param name="akka">Logs a warning at the start if an earlier location is kept.</param>
-    public static void Resolve(MeshOptions options, string? contentRoot, AkkaConfigurationBuilder akka)
+    /// <param name="services">The host's services; without them, a relative path starts at the current directory.</param>
+    /// <param name="akka">Logs a warning at the start if an earlier location is kept, or if the path is in the web root.</param>
+    public static void Resolve(MeshOptions options, IServiceProvider? services, AkkaConfigurationBuilder akka)
     {
         if (options.StatePath is not { } written || UserPath.ValidateDirectory(written) is not null)
             return;      // MeshOptions.Validate reports an invalid path
+        string? contentRoot = services?.GetService<IHostEnvironment>()?.ContentRootPath;
         (string used, string intended) = Find(written, contentRoot, WorkingDirectory.Find());
         options.StatePath = used;
         if (used != intended)
             akka.WithActors((system, _) => MeshLog.StateKeptInPlace.To(Logging.GetLogger(system, typeof(MeshHost)), used, intended));
+        if (services?.GetService<IWebHostEnvironment>() is { } web && IsInWebRoot(used, web))
+            akka.WithActors((system, _) => MeshLog.StateInWebRoot.To(Logging.GetLogger(system, typeof(MeshHost)), used));
     }
 
     /// <summary>Warns if other users, a build or git can get at the files in a state directory.</summary>
@@ -29,8 +35,8 @@ internal static class StateLocation
             MeshLog.StateExposed.To(log, directory);
         if (!StateExclusion.IsExcludedFromBuild && StateExclusion.FindEnclosingProject(directory) is { } project)
             MeshLog.StateInProject.To(log, directory, project);
-        if (StateExclusion.IsExposedToGit(directory))
-            MeshLog.StateInRepository.To(log, directory);
+        if (StateExclusion.FindMissingGitPatterns(directory) is [_, ..] missing)
+            MeshLog.StateInRepository.To(log, directory, string.Join(' ', missing));
     }
 
     /// <summary>Versions before 0.4.0 resolved the path against the current directory. A key that they left there keeps the peer's id.</summary>
@@ -39,6 +45,14 @@ internal static class StateLocation
         string intended = FullPath(UserPath.ExpandHome(written), contentRoot ?? currentDirectory);
         string? earlier = currentDirectory is null ? null : FullPath(written, currentDirectory);
         return (earlier is not null && File.Exists(Path.Combine(earlier, "peer.json")) ? earlier : intended, intended);
+    }
+
+    private static bool IsInWebRoot(string directory, IWebHostEnvironment web)
+    {
+        // The path is unset while the default folder does not exist.
+        string webRoot = FullPath(string.IsNullOrEmpty(web.WebRootPath) ? "wwwroot" : web.WebRootPath, web.ContentRootPath);
+        string relative = Path.GetRelativePath(webRoot, directory);
+        return !Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..";
     }
 
     private static string FullPath(string path, string? root) => Path.GetFullPath(Path.Combine(root ?? "", path));
