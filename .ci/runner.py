@@ -70,6 +70,7 @@ def run_all(suites: list[Suite], logs: Path, report: Callable[[Run], None]) -> N
                 running.append(Run(waiting.pop(0), logs))
             time.sleep(0.1)
             for run in [run for run in running if run.has_ended()]:
+                stop(run.process)  # a failed suite can leave children behind
                 running.remove(run)
                 report(run)
     finally:

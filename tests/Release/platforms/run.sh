@@ -11,6 +11,7 @@ debian=$(realpath -m "${PIGEON_DEBIAN:-/var/cache/pigeon-debian}")
 
 install_debian() {
   local packages=(wine wine64 qemu-user python3 gcc-mingw-w64-x86-64-win32 libgcrypt-mingw-w64-dev libgnutls30t64 {libstdc++6,libssl3t64}:{amd64,arm64})
+  [[ ! -d $debian/debootstrap ]] || { echo "the installation in $debian was interrupted; unmount anything in it, and delete it" >&2; exit 2; }
   [[ -x $debian/usr/bin/apt-get ]] || debootstrap --variant=minbase trixie "$debian" ${DEBIAN_MIRROR:+"$DEBIAN_MIRROR"}
   if ! chroot "$debian" dpkg --status "${packages[@]}" &>/dev/null; then
     chroot "$debian" dpkg --add-architecture arm64
