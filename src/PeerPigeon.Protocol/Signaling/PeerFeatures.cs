@@ -35,6 +35,9 @@ internal readonly record struct PeerFeatures(int Level)
         return new PeerFeatures(level);
     }
 
+    /// <summary>Whether a capability stands for this level or a lower one. A peer lists only its highest <c>level/N</c>.</summary>
+    public bool Includes(string capability) => LevelOf(capability) is > 0 and int required && Level >= required;
+
     private static int LevelOf(string capability)
     {
         if (capability == Capabilities.Binary)

@@ -136,7 +136,8 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
         // Cached: this is called per link and frame, mostly with the same capability.
         if (capability is null || ReferenceEquals(capability, _cachedCapability))
             return capability is null || _cachedSupport;
-        (_cachedCapability, _cachedSupport) = (capability, _capabilities.Contains(capability));
+        _cachedCapability = capability;
+        _cachedSupport = _capabilities.Contains(capability) || Features.Includes(capability);
         return _cachedSupport;
     }
 
