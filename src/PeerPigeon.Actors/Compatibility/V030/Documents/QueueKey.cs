@@ -29,7 +29,11 @@ internal sealed record QueueKey(PeerId From, PeerId To, DurableId Id, bool IsRec
         QueueKey? key = Of(head);
         bool isOwn = head.Kind == DocumentKind.Note || head.Owner == mesh.Self;
         bool isPayload = head.IsPrivate || head.Kind == DocumentKind.Part;
-        return mesh.Settings.Documents.QueueBytes * (isOwn ? (isPayload ? 1 : 4) : isPayload && key?.To != mesh.Self ? 1 : 2);
+        long limit = mesh.Settings.Documents.QueueBytes;
+        if (isOwn)
+            return isPayload ? limit : limit * 4;
+        bool isPayloadForAnother = isPayload && key?.To != mesh.Self;
+        return isPayloadForAnother ? limit : limit * 2;
     }
 
     public DhtKey In(NetworkName network) =>

@@ -255,7 +255,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     {
         ReadOnlyMemory<byte> whole = flow.First.Bytes, frame = whole;
         int length = whole.Length - flow.Offset;
-        if (flow == _datagrams && remote.Features.ReadsBinaryFrames && link.IsSealed && (flow.Offset > 0 || length > ChunkBytes))
+        bool canFragment = flow == _datagrams && remote.Features.ReadsBinaryFrames && link.IsSealed;
+        bool needsFragments = flow.Offset > 0 || length > ChunkBytes;
+        if (canFragment && needsFragments)
             frame = FrameFragments.Encode(_fragmentedFrames, whole.Span, flow.Offset, length = Math.Min(length, ChunkBytes));
         if (Write(link, new(null, frame), isControl: false, whole) == SendOutcome.Full)
             return 0;
