@@ -3,23 +3,32 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>The dedicated thread for all I/O on the record file. Commits requested during a write are grouped into the next transaction.</summary>
+/// <summary>Runs all I/O on the record file, one step at a time. Commits requested during a write are grouped into the next transaction.</summary>
 internal sealed class RecordWriter
 {
-    private readonly object _gate = new();      // a monitor: the thread waits on it for work
+    private readonly Lock _gate = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _path;
     private readonly TimeSpan _idleDelay;
     private readonly Func<RecordFile> _open;
+    private readonly ITimer _idleTimer;
     private RecordFile? _file;
     private List<PendingChanges> _ready = [];
     private List<Read> _reads = [];
     private bool _isClosing;
+    private bool _isScheduled;
 
     private long _commits, _failures, _written;
     private volatile string? _fault;
 
-    private RecordWriter(string path, TimeSpan idleDelay, Func<RecordFile> open) => (_path, _idleDelay, _open) = (path, idleDelay, open);
+    /// <summary>Each read tries to open the file, until one succeeds.</summary>
+    public RecordWriter(string path, TimeSpan idleDelay, Func<RecordFile> open)
+    {
+        _path = path;
+        _idleDelay = idleDelay;
+        _open = open;
+        _idleTimer = TimeProvider.System.CreateTimer(_ => OnIdle(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 
     /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _fault;
@@ -30,14 +39,6 @@ internal sealed class RecordWriter
 
     public long Written => Interlocked.Read(ref _written);
 
-    /// <summary>Starts the thread. Each read tries to open the file, until one succeeds.</summary>
-    public static RecordWriter Start(string path, TimeSpan idleDelay, Func<RecordFile> open)
-    {
-        RecordWriter writer = new(path, idleDelay, open);
-        new Thread(writer.Run) { IsBackground = true, Name = "pigeon-records" }.Start();
-        return writer;
-    }
-
     /// <summary>Queues the changes for the next transaction; false if the writer is closing.</summary>
     public bool TryEnlist(PendingChanges changes)
     {
@@ -46,7 +47,7 @@ internal sealed class RecordWriter
             if (_isClosing)
                 return false;
             _ready.Add(changes);
-            Monitor.Pulse(_gate);
+            Schedule();
             return true;
         }
     }
@@ -60,7 +61,7 @@ internal sealed class RecordWriter
             if (_isClosing)
                 return Task.FromException<T>(Closed());
             _reads.Add(new(file => Complete(result, read, file), result.SetException));
-            Monitor.Pulse(_gate);
+            Schedule();
             return result.Task;
         }
     }
@@ -71,7 +72,7 @@ internal sealed class RecordWriter
         lock (_gate)
         {
             _isClosing = true;
-            Monitor.Pulse(_gate);
+            Schedule();
         }
 
         return _ended.Task;
@@ -79,13 +80,36 @@ internal sealed class RecordWriter
 
     public RecordStorageException Closed() => new($"'{_path}' is closed");
 
-    private void Run()
+    private void OnIdle()
     {
-        while (TryNext(_file?.Database.HasChanges == true ? _idleDelay : Timeout.InfiniteTimeSpan, out var ready, out var reads))
+        lock (_gate)
+            Schedule();
+    }
+
+    private void Schedule()
+    {
+        if (_isScheduled)
+            return;
+        _isScheduled = true;
+        DiskThreads.Run(RunStep);
+    }
+
+    // Each step queues anew, so that a busy file does not keep a thread from the others.
+    private void RunStep()
+    {
+        if (!TryNext(out List<PendingChanges> ready, out List<Read> reads))
         {
-            // Changes come from a store, which a read has created, so the file is open if there are any.
-            if ((_file ??= TryOpen(reads)) is not { } file)
-                continue;
+            _idleTimer.Dispose();
+            if (_file is not null)
+                Close(_file);
+            _ended.SetResult();
+            return;
+        }
+
+        // Changes come from a store, which a read has created, so the file is open if there are any.
+        _file ??= TryOpen(reads);
+        if (_file is { } file)
+        {
             if (ready.Count + reads.Count == 0)
                 file.Database.OnIdle();
             if (ready.Count > 0)
@@ -93,9 +117,13 @@ internal sealed class RecordWriter
             reads.ForEach(read => read.Run(file));
         }
 
-        if (_file is not null)
-            Close(_file);
-        _ended.SetResult();
+        lock (_gate)
+        {
+            _isScheduled = false;
+            _idleTimer.Change(_file?.Database.HasChanges == true ? _idleDelay : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            if (_ready.Count + _reads.Count > 0 || _isClosing)
+                Schedule();
+        }
     }
 
     private RecordFile? TryOpen(List<Read> reads)
@@ -127,13 +155,11 @@ internal sealed class RecordWriter
         }
     }
 
-    // Returns empty lists after the timeout, and false when the writer is closing and has nothing left to do.
-    private bool TryNext(TimeSpan timeout, out List<PendingChanges> ready, out List<Read> reads)
+    // Returns empty lists for the idle timer, and false when the writer is closing and has nothing left to do.
+    private bool TryNext(out List<PendingChanges> ready, out List<Read> reads)
     {
         lock (_gate)
         {
-            if (_ready.Count + _reads.Count == 0 && !_isClosing)
-                Monitor.Wait(_gate, timeout);
             (ready, _ready) = (_ready, []);
             (reads, _reads) = (_reads, []);
             return ready.Count + reads.Count > 0 || !_isClosing;

@@ -50,7 +50,7 @@ public sealed class SqliteRecordStorage : IRecordStorage
         string path = Path.GetFullPath(file);
         string? warning = null;
         LossReport losses = new(path, loss => warning = loss);
-        var writer = RecordWriter.Start(path, options.IdleDelay, () => RecordFile.Open(path, options, losses));
+        var writer = new RecordWriter(path, options.IdleDelay, () => RecordFile.Open(path, options, losses));
         try
         {
             await writer.ReadAsync(opened =>

@@ -121,7 +121,7 @@ public class DurabilityTests
     public async Task Commits_requested_while_the_disk_is_busy_share_one_transaction()
     {
         using var directory = new StorageDirectory();
-        var writer = RecordWriter.Start(
+        var writer = new RecordWriter(
             directory.File, Timeout.InfiniteTimeSpan, () => RecordFile.Open(directory.File, new(), new(directory.File, Assert.Fail)));
         using var busy = new ManualResetEventSlim();
         var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -98,7 +98,6 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
         }
     }
 
-    /// <summary>A connection is over. Its endpoint stays if it is the peer's first one, because its port may be known.</summary>
     /// <summary>Opens a port on the first endpoint, which has the configured address and lasts as long as the peer.</summary>
     public IDatagramPort? OpenDatagrams(Action<IPEndPoint, byte[]> received)
     {
@@ -116,6 +115,7 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
         return slot;
     }
 
+    /// <summary>A connection is over. Its endpoint stays if it is the peer's first one, because its port may be known.</summary>
     private void Leave(PeerId remote, Slot slot)
     {
         lock (_gate)

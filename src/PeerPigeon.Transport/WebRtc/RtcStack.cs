@@ -9,6 +9,7 @@ namespace PeerPigeon.Transport;
 public sealed class RtcStack : IRtcStack
 {
     private readonly Dictionary<PeerId, PeerEndpoints> _peers = [];
+    private readonly PeerId?[] _portOwners = new PeerId?[FixedPorts];
     private readonly Lock _gate = new();
     /// <summary>The send buffer limit of one connection. Links have their own, much lower limit.</summary>
     private const long SendLimit = 64L << 20;
@@ -20,6 +21,7 @@ public sealed class RtcStack : IRtcStack
     private readonly TimeProvider _time;
     private RtcEndpoint? _first;
     private volatile Action? _firstPathSilent;
+    private bool _hasRunOutOfPorts;
     private bool _isDisposed;
 
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
@@ -42,6 +44,7 @@ public sealed class RtcStack : IRtcStack
             IceServers = [.. options.IceServers.Select(server => server.ToIceServer())],
             RelayOnly = options.RelayOnly,
             HasPacketRelay = true,
+            SharesThread = true,
             PathSilent = () => _firstPathSilent?.Invoke(),
             Group = new(_time),
         };
@@ -95,10 +98,30 @@ public sealed class RtcStack : IRtcStack
         }
     }
 
+    /// <summary>Closes the endpoints of a local peer. Its fixed port goes to the next new peer.</summary>
+    internal async Task ReleaseAsync(PeerId local)
+    {
+        PeerEndpoints? endpoints;
+        lock (_gate)
+        {
+            if (!_peers.Remove(local, out endpoints))
+                return;
+        }
+
+        await Task.WhenAll(endpoints.TakeAll().Select(endpoint => endpoint.DisposeAsync().AsTask()));
+        lock (_gate)
+        {
+            if (Array.IndexOf(_portOwners, local) is >= 0 and var index)
+                _portOwners[index] = null;
+        }
+    }
+
     // Only a peer's first endpoint has a fixed port. The first peer gets the endpoint that is already bound.
     private PeerEndpoints CreateEndpoints(PeerId local)
     {
-        int index = _peers.Count;
+        int index = Array.IndexOf(_portOwners, null);
+        if (index >= 0)
+            _portOwners[index] = local;
         var isFirst = true;
         RtcOptions options = index == 0 ? _options : _options with { Group = new(_time) };
         return new(pathSilent =>
@@ -123,10 +146,13 @@ public sealed class RtcStack : IRtcStack
         int port = _options.Port + index;
         if (_options.Port == 0)
             return Open(options, port: 0);
+        // One warning is enough for a process with hundreds of meshes.
+        if (index < 0 && Interlocked.Exchange(ref _hasRunOutOfPorts, true))
+            return Open(options, port: 0);
         string reason = $"the meshes of a process get at most {FixedPorts} consecutive ports, up to {IPEndPoint.MaxPort}";
         try
         {
-            if (index < FixedPorts && port <= IPEndPoint.MaxPort)
+            if (index >= 0 && port <= IPEndPoint.MaxPort)
                 return Open(options, port);
         }
         catch (SocketException e)

@@ -89,10 +89,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport, IDatagramTransport
             return;
         foreach (WebRtcAttempt attempt in _attempts.Keys)
             attempt.Dispose();
-        foreach (WebRtcLink link in _links.Keys)
-            link.Close("transport disposed");
-        var closed = Task.WhenAll(_links.Keys.Select(link => link.Completion));
-        await closed.WaitAsync(Options.CloseTimeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CloseAsync([.. _links.Keys], "transport disposed");
         await _stack.DisposeAsync();
     }
 
@@ -101,6 +98,14 @@ public sealed class WebRtcLinkTransport : ILinkTransport, IDatagramTransport
 
     /// <summary>The endpoints of a local peer; null with a custom stack.</summary>
     internal PeerEndpoints? EndpointsOf(PeerId local) => (_stack as RtcStack)?.EndpointsOf(local);
+
+    /// <summary>Lets the links of a local peer that has left finish closing, and then closes its sockets.</summary>
+    internal async Task ReleaseAsync(PeerId local)
+    {
+        await CloseAsync([.. _links.Keys.Where(link => link.Local == local)], "mesh closed");
+        if (_stack is RtcStack stack)
+            await stack.ReleaseAsync(local);
+    }
 
     internal IRtcConnection Connect(WebRtcAttempt attempt, LinkHandshake handshake) =>
         handshake.Traversal is { } traversal && EndpointsOf(handshake.Local) is { } endpoints
@@ -127,6 +132,14 @@ public sealed class WebRtcLinkTransport : ILinkTransport, IDatagramTransport
     {
         if (_attempts.TryRemove(attempt, out _))
             Counters.Exit();
+    }
+
+    private async Task CloseAsync(WebRtcLink[] links, string reason)
+    {
+        foreach (WebRtcLink link in links)
+            link.Close(reason);
+        var closed = Task.WhenAll(links.Select(link => link.Completion));
+        await closed.WaitAsync(Options.CloseTimeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private WebRtcAttempt Begin(LinkHandshake handshake, ILinkAttemptObserver observer, out bool isAdmitted)

@@ -54,6 +54,12 @@ public sealed record RtcOptions
     /// <summary>Wraps the endpoint's socket, for fault injection in tests.</summary>
     internal Func<IDatagramSocket, IDatagramSocket> WrapSocket { get; init; } = static socket => socket;
 
+    /// <summary>Creates the poller of the endpoint's thread, for fault injection in tests.</summary>
+    internal Func<ISocketPoller> CreatePoller { get; init; } = DatagramSockets.CreatePoller;
+
+    /// <summary>Whether the endpoint may share its thread with others. Its observers must then never block.</summary>
+    internal bool SharesThread { get; init; }
+
     /// <summary>Whether connections judge their paths by data. Tests turn it off to stand in for browsers and version 0.3.0.</summary>
     internal bool MonitorsPaths { get; init; } = true;
 

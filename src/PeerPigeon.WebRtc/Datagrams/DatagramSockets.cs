@@ -41,6 +41,23 @@ internal static class DatagramSockets
         }
     }
 
+    /// <summary>Waits for the datagrams of a single socket, and receives them. A timeout of -1 waits indefinitely.</summary>
+    public static int Receive(this IDatagramSocket socket, IDatagramSink sink, long timeoutMicros) =>
+        socket.Socket.Poll(PlainSocketPoller.ToSelectTimeout(timeoutMicros), SelectMode.SelectRead) ? socket.Receive(sink) : 0;
+
+    /// <summary>Creates the best poller that the system has.</summary>
+    public static ISocketPoller CreatePoller()
+    {
+        try
+        {
+            return Platform.UsesLinuxFeatures ? new LinuxSocketPoller() : new PlainSocketPoller();
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return new PlainSocketPoller();
+        }
+    }
+
     /// <summary>The bound, non-blocking socket that <see cref="Bind"/> builds on.</summary>
     public static Socket Open(IPEndPoint local)
     {

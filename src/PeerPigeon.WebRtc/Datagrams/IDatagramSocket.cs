@@ -1,8 +1,13 @@
+using System.Net.Sockets;
+
 namespace PeerPigeon.WebRtc;
 
-/// <summary>One UDP socket. Only <see cref="Wake"/> may be called from any thread; the rest is the engine thread's.</summary>
+/// <summary>One UDP socket, for one thread at a time.</summary>
 internal interface IDatagramSocket : IDisposable
 {
+    /// <summary>The underlying socket, to wait for datagrams.</summary>
+    Socket Socket { get; }
+
     /// <summary>The bound address; an unspecified address (0.0.0.0, ::) means every interface.</summary>
     UdpAddress Local { get; }
 
@@ -13,22 +18,18 @@ internal interface IDatagramSocket : IDisposable
     long DroppedSends { get; }
 
     /// <summary>
-    /// Waits for datagrams, a call of <see cref="Wake"/> or the timeout, and passes each datagram to <paramref name="sink"/>. The number of datagrams
-    /// per call is limited, so that a flood cannot starve other work.
+    /// Passes the datagrams that have arrived to <paramref name="sink"/>, without waiting. The number of datagrams per call is limited, so that a
+    /// flood cannot starve other work.
     /// </summary>
-    /// <param name="sink">Called once per datagram, inside this call.</param>
-    /// <param name="timeoutMicros">0 does not wait; a negative value waits indefinitely.</param>
+    /// <param name="sink">Called once per datagram. It must not receive itself, because the sockets of a thread share a buffer.</param>
     /// <returns>The number of datagrams that were passed to the sink.</returns>
-    int Receive(IDatagramSink sink, long timeoutMicros);
+    int Receive(IDatagramSink sink);
 
     /// <summary>
     /// Sends <paramref name="datagrams"/>: datagrams of <paramref name="segment"/> bytes one after the other, the last may be shorter.
     /// </summary>
     /// <remarks>Never blocks and never throws for network errors: datagrams that cannot be sent are dropped and counted.</remarks>
     void Send(UdpAddress to, ReadOnlySpan<byte> datagrams, int segment);
-
-    /// <summary>Interrupts the current or the next <see cref="Receive"/>. It is thread-safe, and cheap to call often.</summary>
-    void Wake();
 }
 
 /// <summary>Receives the datagrams that a socket has read.</summary>

@@ -12,13 +12,9 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     private const int MaxDatagram = 65_536;
 
     private readonly Socket _socket;
-    private readonly Socket _wakeSocket;
-    private readonly List<Socket> _ready = new(2);
-    private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(MaxDatagram);
     private readonly SocketAddress _from;
     private readonly SocketAddress _to;
     private readonly bool _isIPv6;
-    private int _woken;
 
     /// <param name="socket">A bound, non-blocking socket, which this object then owns.</param>
     public PlainDatagramSocket(Socket socket)
@@ -28,8 +24,10 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
         _from = new(socket.AddressFamily, SocketAddressFormat.SizeOf(socket.AddressFamily));
         _to = new(socket.AddressFamily, SocketAddressFormat.SizeOf(socket.AddressFamily));
         Local = UdpAddress.From((IPEndPoint)socket.LocalEndPoint!);
-        _wakeSocket = CreateWakeSocket();
     }
+
+    /// <inheritdoc />
+    public Socket Socket => _socket;
 
     /// <inheritdoc />
     public UdpAddress Local { get; }
@@ -40,21 +38,22 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     /// <inheritdoc />
     public long DroppedSends { get; private set; }
 
-    /// <summary>The wake-up socket, exposed so that tests can drop its datagrams.</summary>
-    internal Socket WakeSocket => _wakeSocket;
+    [field: ThreadStatic]
+    private static byte[] Buffer => field ??= GC.AllocateUninitializedArray<byte>(MaxDatagram);
 
     /// <inheritdoc />
-    public int Receive(IDatagramSink sink, long timeoutMicros)
+    public int Receive(IDatagramSink sink)
     {
-        _ready.Clear();
-        _ready.Add(_socket);
-        _ready.Add(_wakeSocket);
-        Socket.Select(_ready, null, null, timeoutMicros < 0 ? -1 : WholeMillis(timeoutMicros));
-        if (_ready.Contains(_wakeSocket))
-            ConsumeWakeUp();
-        else if (_ready.Count == 0)
-            Interlocked.Exchange(ref _woken, 0);   // a lost wake-up datagram must not block later wake-ups
-        return _ready.Contains(_socket) ? Drain(sink) : 0;
+        int count = 0;
+        do
+        {
+            if (ReceiveOne() is not (>= 0 and var length))
+                break;
+            count++;
+            sink.OnDatagram(SocketAddressFormat.TakeSender(_from, _socket.AddressFamily), Buffer.AsSpan(0, length));
+        }
+        while (count < MaxBatch && _socket.Available > 0);
+        return count;
     }
 
     /// <inheritdoc />
@@ -70,66 +69,14 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     }
 
     /// <inheritdoc />
-    public void Wake()
-    {
-        if (Interlocked.Exchange(ref _woken, 1) != 0)
-            return;
-        try
-        {
-            _wakeSocket.Send([1]);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            Volatile.Write(ref _woken, 0);   // disposed meanwhile, or the system is out of memory: the next call tries again
-        }
-    }
-
-    /// <inheritdoc />
-    public void Dispose()
-    {
-        _socket.Dispose();
-        _wakeSocket.Dispose();
-    }
-
-    /// <summary>Creates a loopback socket connected to itself. Sending to it wakes a thread that is blocked in Select.</summary>
-    private static Socket CreateWakeSocket()
-    {
-        var wakeSocket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
-        wakeSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        wakeSocket.Connect(wakeSocket.LocalEndPoint!);
-        return wakeSocket;
-    }
-
-    /// <summary>Rounds up, because some systems round down to milliseconds, which would turn a short wait into a busy loop.</summary>
-    private static int WholeMillis(long micros) => (int)Math.Min((micros + 999) / 1_000, int.MaxValue / 1_000) * 1_000;
-
-    private void ConsumeWakeUp()
-    {
-        Span<byte> one = stackalloc byte[1];
-        _wakeSocket.Receive(one, SocketFlags.None, out _);   // an empty socket is fine too
-        Interlocked.Exchange(ref _woken, 0);
-    }
-
-    private int Drain(IDatagramSink sink)
-    {
-        int count = 0;
-        do
-        {
-            if (ReceiveOne() is not (>= 0 and var length))
-                break;
-            count++;
-            sink.OnDatagram(SocketAddressFormat.TakeSender(_from, _socket.AddressFamily), _buffer.AsSpan(0, length));
-        }
-        while (count < MaxBatch && _socket.Available > 0);
-        return count;
-    }
+    public void Dispose() => _socket.Dispose();
 
     /// <returns>-1 if no datagram is available, or the system reports the error of an earlier send.</returns>
     private int ReceiveOne()
     {
         try
         {
-            return _socket.ReceiveFrom(_buffer, SocketFlags.None, _from);
+            return _socket.ReceiveFrom(Buffer, SocketFlags.None, _from);
         }
         catch (SocketException)
         {

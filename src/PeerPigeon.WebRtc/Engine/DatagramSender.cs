@@ -12,7 +12,8 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
     private const int MaxBatchBytes = 65_000;
     private const int MaxDatagram = 8_192 + 64;
 
-    private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes);
+    [field: ThreadStatic]
+    private static byte[] Buffer => field ??= GC.AllocateUninitializedArray<byte>(BufferBytes);
 
     /// <summary>Sends the datagrams that a connection may send now.</summary>
     /// <returns>False if it used up its byte quota for this loop iteration.</returns>
@@ -23,7 +24,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         {
             if (BufferBytes - batch.End < MaxDatagram)
                 Send(now, connection, ref batch, next: 0);
-            int length = connection.Poll(now, _buffer.AsSpan(batch.End), out IcePath to);
+            int length = connection.Poll(now, Buffer.AsSpan(batch.End), out IcePath to);
             if (length == 0)
             {
                 Send(now, connection, ref batch, next: 0);
@@ -50,7 +51,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         if (batch.End > batch.Start)
         {
             counters.DatagramsOut += batch.Count;
-            Span<byte> datagrams = _buffer.AsSpan(batch.Start, batch.End - batch.Start);
+            Span<byte> datagrams = Buffer.AsSpan(batch.Start, batch.End - batch.Start);
             if (batch.Path.Relay == 0)
                 socket.Send(batch.Path.Remote, datagrams, batch.Segment);
             else if (batch.Path.IsPacketRelay)

@@ -8,6 +8,9 @@ internal sealed class Inbox(Action wake)
     private readonly ConcurrentQueue<Item> _items = new();
     private int _asleep;
 
+    /// <summary>Whether no item has arrived since <see cref="MaySleep"/> returned true.</summary>
+    public bool IsAsleep => Volatile.Read(ref _asleep) == 1;
+
     /// <summary>Queues an action, which receives the current time.</summary>
     public void Post(Action<long> action) => Add(new(action, default, IsBinary: false));
 

@@ -5,8 +5,8 @@ using System.Security.Cryptography;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The event loop of an endpoint, on a dedicated thread. Each iteration runs posted work and due timers, sends pending datagrams, and then waits for
-/// incoming datagrams or the next deadline.
+/// The state of an endpoint, which its <see cref="EngineThread"/> drives. Each iteration receives datagrams, runs posted work and due timers, and
+/// sends pending datagrams.
 /// </summary>
 internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposable
 {
@@ -16,14 +16,8 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     /// <summary>The most posted work items per iteration, so that datagrams are not starved.</summary>
     private const int WorkItemsPerIteration = 4096;
 
-    /// <summary>The longest wait in microseconds, which bounds the delay if a wake-up is lost.</summary>
-    private const long LongestSleep = 1_000_000;
-
     /// <summary>Microseconds between two reactions to silent paths: many connections go silent together.</summary>
     private const long SilenceInterval = 1_500_000;
-
-    /// <summary>How long to back off after the socket wait itself failed.</summary>
-    private static readonly TimeSpan SocketErrorBackoff = TimeSpan.FromMilliseconds(10);
 
     /// <summary>How long shutdown waits for the final messages to TURN servers over TCP. Those connections time out earlier.</summary>
     private static readonly TimeSpan TurnCloseTimeout = TimeSpan.FromSeconds(2);
@@ -41,13 +35,13 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     private readonly DatagramSender _sender;
     private readonly MdnsCandidateResolver _names;
     private readonly DtlsContext _dtls;
+    private readonly EngineThread _thread;
     private List<ConnectionDriver> _dirty = [];
     private List<ConnectionDriver> _flushing = [];
     private HashSet<UdpAddress> _announced = [];      // without the ports that a NAT chose
     private long _now;
     private long _nextSilenceAt;
     private int _connectionCount;
-    private bool _isBatch;
     private volatile bool _isStopping;
 
     /// <summary>Binds the socket; <see cref="Start"/> does the rest.</summary>
@@ -59,7 +53,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         _socket = options.WrapSocket(DatagramSockets.Bind(new(options.Bind, options.Port), options.Sockets));
         try
         {
-            _inbox = new(_socket.Wake);
+            _inbox = new(() => _thread!.Wake());
             _hosts = new(options, _socket.Local, Warnings.Report);
             _servers = new(options.IceServers, _socket.Local, random, this);
             _sender = new(_socket, _servers, _connections, counters);
@@ -69,6 +63,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
                     : null,
                 _inbox, counters);
             _dtls = DtlsContext.Create(options.Dtls, time.GetUtcNow());
+            _thread = EngineThread.Reserve(options);
         }
         catch
         {
@@ -105,17 +100,57 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     /// <summary>The results from the STUN and TURN servers so far. Thread-safe.</summary>
     public (bool IsMapped, TurnFault? TurnFault) ServerStatus => (_servers.IsMapped, _servers.TurnFault);
 
+    public Socket Socket => _socket.Socket;
+
+    /// <summary>Whether work was left over by the last iteration, or has been posted since.</summary>
+    public bool HasWork => !_inbox.IsAsleep;
+
     bool IIceServerHost.IsIPv6Only => _hosts.IsIPv6Only;
 
-    /// <summary>Starts the thread.</summary>
-    public void Start() => new Thread(Run) { IsBackground = true, Name = "webrtc" }.Start();
+    public void Start()
+    {
+        // Cache the addresses now, in case listing them fails later.
+        Post(now => _hosts.Current(now));
+        _thread.Add(this);
+    }
 
-    /// <summary>Ends every connection, and the thread. No connection may be added any more.</summary>
+    /// <param name="isReadable">Whether the socket has datagrams.</param>
+    /// <returns>The microseconds until the next deadline; null if the engine has ended.</returns>
+    public long? RunIteration(bool isReadable)
+    {
+        _inbox.Awake();
+        if (isReadable)
+            Receive();
+
+        _now = Now();
+        bool hasMoreWork = RunPostedWork();
+        while (_timers.TryTake(_now, out ConnectionDriver? due))
+            Guard(due, static (connection, now) => connection.OnDue(now));
+        if (_servers.Due <= _now)
+            Try(_servers.OnDeadline);
+        Flush();
+
+        if (_isStopping)
+        {
+            CloseAll();
+            Free();
+            return null;
+        }
+
+        long now = Now();
+        long deadline = Math.Min(_timers.Next, _servers.Due);
+        if (hasMoreWork || _dirty.Count > 0 || deadline <= now)
+            return 0;
+        return _inbox.MaySleep() ? deadline - now : 0;
+    }
+
+    /// <summary>Ends every connection, and closes the socket. No connection may be added any more.</summary>
     public async ValueTask DisposeAsync()
     {
         _isStopping = true;
         Post(static _ => { });
         await _done.Task;
+        await _servers.WaitForCloseAsync().WaitAsync(TurnCloseTimeout, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Takes a fresh connection. From any thread.</summary>
@@ -220,12 +255,6 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
 
     void IDatagramSink.OnDatagram(UdpAddress from, Span<byte> datagram)
     {
-        if (!_isBatch)
-        {
-            _isBatch = true;
-            _now = Now();
-        }
-
         _counters.DatagramsIn++;
         try
         {
@@ -275,35 +304,6 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
 
     private long Now() => _time.GetElapsedTime(_group.Began).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    private void Run()
-    {
-        try
-        {
-            // Cache the addresses now, in case listing them fails later.
-            Try(now => _hosts.Current(now));
-            while (!_isStopping)
-                RunIteration();
-            CloseAll();
-        }
-        finally
-        {
-            Free();
-            _done.TrySetResult();
-        }
-    }
-
-    private void RunIteration()
-    {
-        _now = Now();
-        bool more = RunPostedWork();
-        while (_timers.TryTake(_now, out ConnectionDriver? due))
-            Guard(due, static (connection, now) => connection.OnDue(now));
-        if (_servers.Due <= _now)
-            Try(_servers.OnDeadline);
-        Flush();
-        Wait(more || _dirty.Count > 0);
-    }
-
     private void CloseAll()
     {
         while (RunPostedWork())
@@ -322,9 +322,9 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         _servers.Dispose();
         foreach (ConnectionDriver connection in (ConnectionDriver[])[.. _connections.All])
             RemoveConnection(connection);
-        Try(_ => _servers.WaitForCloseAsync().Wait(TurnCloseTimeout));
         _socket.Dispose();
         _dtls.Dispose();
+        _done.SetResult();
     }
 
     private bool RunPostedWork()
@@ -357,30 +357,17 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         MarkDirty(connection);
     }
 
-    private void Wait(bool isBusy)
+    private void Receive()
     {
-        long timeout = 0;
-        if (!isBusy)
-        {
-            timeout = Math.Clamp(Math.Min(_timers.Next, _servers.Due) - Now(), 0, LongestSleep);
-            // The work item that signals shutdown may already have been consumed.
-            if (timeout != 0 && (_isStopping || !_inbox.MaySleep()))
-                timeout = 0;
-        }
-
-        _isBatch = false;
+        _now = Now();
         try
         {
-            _socket.Receive(this, timeout);
+            _socket.Receive(this);
         }
         catch (SocketException e)
         {
-            // Out of memory or file descriptors. That is temporary, and an exception on this thread would end the process.
             Warnings.ReportFault(e);
-            Thread.Sleep(SocketErrorBackoff);
         }
-
-        _inbox.Awake();
     }
 
     private void Dispatch(IcePath path, Span<byte> datagram)

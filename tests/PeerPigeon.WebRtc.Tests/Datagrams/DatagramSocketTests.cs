@@ -6,21 +6,6 @@ namespace PeerPigeon.WebRtc.Tests;
 
 public sealed class PlainDatagramSocketTests() : DatagramSocketTests(DatagramSocketKind.Plain)
 {
-    [Fact]
-    public async Task Lost_wake_up_does_not_block_later_ones()
-    {
-        using var socket = (PlainDatagramSocket)DatagramSockets.Bind(new(IPAddress.Loopback, 0), DatagramSocketKind.Plain);
-        var nobody = new NoSink();
-        socket.Wake();
-        Assert.Equal(1, await socket.WakeSocket.ReceiveAsync(new byte[1]).WaitAsync(Side.WaitLimit));
-        Assert.Equal(0, socket.Receive(nobody, 1_000));
-
-        Task<int> waiting = Task.Run(() => socket.Receive(nobody, -1));
-        socket.Wake();
-
-        Assert.Equal(0, await waiting.WaitAsync(Side.WaitLimit));
-    }
-
     [Theory]
     [InlineData("192.0.2.7")]       // as macOS reports it
     [InlineData("::ffff:192.0.2.7")]
@@ -33,11 +18,6 @@ public sealed class PlainDatagramSocketTests() : DatagramSocketTests(DatagramSoc
 
         Assert.Equal(UdpAddress.From(IPAddress.Parse("192.0.2.7"), 3478), SocketAddressFormat.TakeSender(received, AddressFamily.InterNetworkV6));
         Assert.Equal(SocketAddressFormat.IPv6Bytes, received.Size);
-    }
-
-    private sealed class NoSink : IDatagramSink
-    {
-        public void OnDatagram(UdpAddress from, Span<byte> datagram) => Assert.Fail("nobody sends");
     }
 }
 
@@ -157,56 +137,6 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public async Task Wake_from_another_thread_ends_a_wait()
-    {
-        using IDatagramSocket socket = Bind();
-        for (int i = 0; i < 20; i++)
-        {
-            Task<int> waiting = Task.Run(() => socket.Receive(new RecordingSink(), -1));
-            socket.Wake();
-            Assert.Equal(0, await waiting.WaitAsync(HangGuard));
-        }
-    }
-
-    [Fact]
-    public async Task Wake_before_a_wait_ends_only_that_wait()
-    {
-        using IDatagramSocket socket = Bind(), other = Bind();
-        for (int i = 0; i < 1_000; i++)
-            socket.Wake();
-        Assert.Equal(0, await Task.Run(() => socket.Receive(new RecordingSink(), -1)).WaitAsync(HangGuard));
-
-        Task<int> next = Task.Run(() => socket.Receive(new RecordingSink(), -1));
-        other.Send(socket.Local, [1], 1);
-
-        Assert.Equal(1, await next.WaitAsync(HangGuard));
-    }
-
-    [Fact]
-    public async Task No_wake_up_is_lost_when_many_threads_call_Wake()
-    {
-        const int PerThread = 5_000;
-        using IDatagramSocket socket = Bind();
-        int produced = 0;
-        Task[] producers = [.. Enumerable.Range(0, 3).Select(_ => Task.Run(() =>
-        {
-            for (int i = 0; i < PerThread; i++)
-            {
-                Interlocked.Increment(ref produced);
-                socket.Wake();
-            }
-        }))];
-
-        await Task.Run(() =>
-        {
-            var sink = new RecordingSink();
-            while (Volatile.Read(ref produced) < 3 * PerThread)
-                socket.Receive(sink, -1);
-        }).WaitAsync(HangGuard);
-        await Task.WhenAll(producers);
-    }
-
-    [Fact]
     public void Receive_with_zero_timeout_returns_nothing_when_idle()
     {
         using IDatagramSocket socket = Bind();
@@ -285,7 +215,6 @@ public abstract class DatagramSocketTests
         Assert.Throws<SocketException>(() => DatagramSockets.Bind(first.Local.ToEndPoint(), _kind));
         first.Dispose();
         first.Dispose();
-        first.Wake();
 
         using IDatagramSocket second = DatagramSockets.Bind(first.Local.ToEndPoint(), _kind);
         Assert.Equal(first.Local, second.Local);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc.Tests;
 
@@ -11,7 +12,7 @@ public sealed class FaultySystemTests
     [Fact]
     public async Task An_endpoint_whose_wake_ups_are_lost_still_answers_and_ends()
     {
-        var deaf = new RtcEndpoint(Loopback with { WrapSocket = static socket => new NoWakeUpSocket(socket) });
+        var deaf = new RtcEndpoint(Loopback with { CreatePoller = static () => new NoWakeUpPoller() });
         await using var other = new RtcEndpoint(Loopback);
 
         (DataChannel channel, _) = await Side.ConnectAsync(new(other), new(deaf));
@@ -23,7 +24,7 @@ public sealed class FaultySystemTests
     [Fact]
     public async Task Endpoint_continues_after_a_socket_wait_fails()
     {
-        await using var tired = new RtcEndpoint(Loopback with { WrapSocket = static socket => new NoWakeUpSocket(socket) { Failures = 3 } });
+        await using var tired = new RtcEndpoint(Loopback with { CreatePoller = static () => new NoWakeUpPoller { Failures = 3 } });
         await using var other = new RtcEndpoint(Loopback);
 
         (DataChannel channel, _) = await Side.ConnectAsync(new(other), new(tired));
@@ -88,29 +89,30 @@ public sealed class FaultySystemTests
         await Side.Settle(() => endpoint.Connections == 0);
     }
 
-    /// <summary>A real socket whose wake-ups are lost, all of them.</summary>
-    private sealed class NoWakeUpSocket(IDatagramSocket socket) : IDatagramSocket
+    /// <summary>A real poller whose wake-ups are all lost.</summary>
+    private sealed class NoWakeUpPoller : ISocketPoller
     {
+        private readonly ISocketPoller _poller = DatagramSockets.CreatePoller();
+
         /// <summary>The number of waits that fail before one succeeds.</summary>
         public int Failures { get; set; }
 
-        public UdpAddress Local => socket.Local;
+        public void Watch(Socket[] sockets) => _poller.Watch(sockets);
 
-        public int MaxSegments => socket.MaxSegments;
+        public void Wait(long timeoutMicros)
+        {
+            if (Failures-- > 0)
+                throw new SocketException((int)SocketError.NoBufferSpaceAvailable);
+            _poller.Wait(timeoutMicros);
+        }
 
-        public long DroppedSends => socket.DroppedSends;
-
-        public int Receive(IDatagramSink sink, long timeoutMicros) => Failures-- > 0
-            ? throw new System.Net.Sockets.SocketException((int)System.Net.Sockets.SocketError.NoBufferSpaceAvailable)
-            : socket.Receive(sink, timeoutMicros);
-
-        public void Send(UdpAddress to, ReadOnlySpan<byte> datagrams, int segment) => socket.Send(to, datagrams, segment);
+        public bool IsReadable(int index) => _poller.IsReadable(index);
 
         public void Wake()
         {
             // lost
         }
 
-        public void Dispose() => socket.Dispose();
+        public void Dispose() => _poller.Dispose();
     }
 }

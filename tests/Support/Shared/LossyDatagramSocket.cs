@@ -9,6 +9,8 @@ internal sealed class LossyDatagramSocket(IDatagramSocket socket) : IDatagramSoc
     private readonly HashSet<(bool IsSent, byte ContentType, byte Message)> _flights = [];
     private IDatagramSink? _sink;
 
+    public System.Net.Sockets.Socket Socket => socket.Socket;
+
     public UdpAddress Local => socket.Local;
 
     public int MaxSegments => socket.MaxSegments;
@@ -17,10 +19,10 @@ internal sealed class LossyDatagramSocket(IDatagramSocket socket) : IDatagramSoc
 
     public static IDatagramSocket FivePercent(IDatagramSocket socket) => new LossyDatagramSocket(socket);
 
-    public int Receive(IDatagramSink sink, long timeoutMicros)
+    public int Receive(IDatagramSink sink)
     {
         _sink = sink;
-        return socket.Receive(this, timeoutMicros);
+        return socket.Receive(this);
     }
 
     public void Send(UdpAddress to, ReadOnlySpan<byte> datagrams, int segment)
@@ -38,8 +40,6 @@ internal sealed class LossyDatagramSocket(IDatagramSocket socket) : IDatagramSoc
         if (!IsLost(datagram, isSent: false))
             _sink!.OnDatagram(from, datagram);
     }
-
-    public void Wake() => socket.Wake();
 
     public void Dispose() => socket.Dispose();
 

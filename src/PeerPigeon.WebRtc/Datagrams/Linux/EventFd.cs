@@ -21,9 +21,6 @@ internal sealed unsafe class EventFd : SafeHandle
 
     public int File => (int)handle;
 
-    /// <summary>Whether <see cref="Signal"/> was called since <see cref="Reset"/>.</summary>
-    public bool IsSignaled => Volatile.Read(ref _signaled) != 0;
-
     /// <summary>Signals the event. Thread-safe; only the first call after <see cref="Reset"/> makes a system call.</summary>
     public void Signal()
     {
@@ -48,7 +45,7 @@ internal sealed unsafe class EventFd : SafeHandle
     }
 
     /// <summary>
-    /// Resets the event after a poll or <see cref="IsSignaled"/> reported it. Writes made before <see cref="Signal"/> are visible afterwards.
+    /// Resets the event after a poll has reported it. Writes made before <see cref="Signal"/> are visible afterwards.
     /// </summary>
     public void Reset()
     {

@@ -16,8 +16,6 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
 
     private readonly Socket _socket;
     private readonly int _file;
-    private readonly EventFd _wakeEvent = new();
-    private readonly ReceiveBatch _batch = new();
     private readonly bool _isIPv6;
     private bool _segmenting;
     private bool _batching = true;
@@ -41,6 +39,9 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     }
 
     /// <inheritdoc />
+    public Socket Socket => _socket;
+
+    /// <inheritdoc />
     public UdpAddress Local { get; }
 
     /// <inheritdoc />
@@ -49,22 +50,18 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     /// <inheritdoc />
     public long DroppedSends { get; private set; }
 
-    /// <inheritdoc />
-    public int Receive(IDatagramSink sink, long timeoutMicros)
-    {
-        int messages = _batch.Receive(_file);
-        bool wasWoken = false;
-        if (messages == 0 && timeoutMicros != 0 && !_wakeEvent.IsSignaled)
-        {
-            wasWoken = Wait(timeoutMicros);
-            messages = _batch.Receive(_file);
-        }
+    // Its finalizer frees it after the thread has ended.
+    [field: ThreadStatic]
+    private static ReceiveBatch Batch => field ??= new();
 
-        if (wasWoken || _wakeEvent.IsSignaled)
-            _wakeEvent.Reset();
+    /// <inheritdoc />
+    public int Receive(IDatagramSink sink)
+    {
+        ReceiveBatch batch = Batch;
+        int messages = batch.Receive(_file);
         int count = 0;
         for (int i = 0; i < messages; i++)
-            count += _batch.Deliver(i, _isIPv6, sink);
+            count += batch.Deliver(i, _isIPv6, sink);
         return count;
     }
 
@@ -89,30 +86,11 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     }
 
     /// <inheritdoc />
-    public void Wake() => _wakeEvent.Signal();
-
-    /// <inheritdoc />
-    public void Dispose()
-    {
-        _socket.Dispose();
-        _wakeEvent.Dispose();
-        _batch.Dispose();
-    }
+    public void Dispose() => _socket.Dispose();
 
     private static int Segments(int bytes, int segment) => (bytes + segment - 1) / segment;
 
     private void TrySetOption(int level, int option, int value) => _ = LibC.setsockopt(_file, level, option, &value, sizeof(int));
-
-    /// <returns>Whether the wake-up event was signaled.</returns>
-    private bool Wait(long timeoutMicros)
-    {
-        LibC.PollEntry* entries = stackalloc LibC.PollEntry[2];
-        entries[0] = new() { File = _file, Wanted = LibC.PollIn };
-        entries[1] = new() { File = _wakeEvent.File, Wanted = LibC.PollIn };
-        var time = new LibC.TimeSpec { Seconds = (nint)(timeoutMicros / 1_000_000), Nanos = (nint)(timeoutMicros % 1_000_000 * 1_000) };
-        _ = LibC.ppoll(entries, 2, timeoutMicros < 0 ? null : &time, null);   // an interrupted poll counts as a wake-up
-        return entries[1].Happened != 0;
-    }
 
     private void SendChunk(byte* name, byte* bytes, int length, int segment)
     {
