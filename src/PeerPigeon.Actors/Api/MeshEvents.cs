@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
+using Akka.Event;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors.Internal.Base.Serialization;
 using PeerPigeon.Protocol;
@@ -77,14 +78,14 @@ public sealed record MeshBinary(
 /// <param name="PeerId">The remote peer.</param>
 /// <param name="NetworkName">The network to which the link belongs.</param>
 /// <param name="Link">The kind of link: <c>direct</c>, <c>memory</c> or <c>webrtc</c>.</param>
-public sealed record PeerLinked(PeerId PeerId, NetworkName NetworkName, string Link);
+public sealed record PeerLinked(PeerId PeerId, NetworkName NetworkName, string Link) : IDeadLetterSuppression;
 
 /// <summary>Event data for a link that closed.</summary>
 /// <param name="PeerId">The remote peer.</param>
 /// <param name="NetworkName">The network to which the link belonged.</param>
 /// <param name="Link">The kind of link.</param>
 /// <param name="Reason">A human-readable reason.</param>
-public sealed record PeerUnlinked(PeerId PeerId, NetworkName NetworkName, string Link, string Reason);
+public sealed record PeerUnlinked(PeerId PeerId, NetworkName NetworkName, string Link, string Reason) : IDeadLetterSuppression;
 
 /// <summary>The kind of change in a <see cref="MeshStatusChanged"/>. The names match the <c>statusChanged</c> event of PeerPigeon 1.1.3.</summary>
 public enum MeshStatusChange

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -46,12 +47,12 @@ public sealed record MeshMember(
 }
 
 /// <summary>Event data for a member that was added to this peer's membership view.</summary>
-public sealed record MemberJoined(MeshMember Member);
+public sealed record MemberJoined(MeshMember Member) : IDeadLetterSuppression;
 
 /// <summary>Event data for a member that left the network or is considered failed.</summary>
 /// <param name="PeerId">The id of the member.</param>
 /// <param name="NetworkName">The network.</param>
-public sealed record MemberLeft(PeerId PeerId, NetworkName NetworkName)
+public sealed record MemberLeft(PeerId PeerId, NetworkName NetworkName) : IDeadLetterSuppression
 {
     /// <summary>The name that the member claimed, or null.</summary>
     public string? Name { get; init; }

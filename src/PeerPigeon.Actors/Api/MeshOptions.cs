@@ -222,5 +222,5 @@ public sealed class MeshOptions
 
     internal string? GivenNetworkName { get; private set; }
 
-    internal bool? GivenAllowGlobalFallback { get; private set; }
+    internal bool? GivenAllowGlobalFallback { get; set; }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -41,6 +42,12 @@ public sealed record SendOptions(bool Carry = false)
     /// </summary>
     public string? Group { get; init; }
 
+    /// <summary>
+    /// Whether the message waits for a link, for up to a minute (<c>outbox.age</c>), while the peer has none. The default is true. If false, the call
+    /// fails at once with <see cref="MeshErrors.OutboxExpired"/> in an empty network.
+    /// </summary>
+    public bool WaitForLink { get; init; } = true;
+
     /// <summary>Whether the call completes without waiting for a slow link.</summary>
     internal bool IsUrgent { get; init; }
 
@@ -51,7 +58,7 @@ public sealed record SendOptions(bool Carry = false)
 /// <summary>The result of a broadcast that a link has accepted.</summary>
 /// <param name="MessageId">The id of the message: 32 lower-case hexadecimal characters.</param>
 /// <param name="NetworkName">The network in which the message was sent.</param>
-public sealed record SentMessage(string MessageId, NetworkName NetworkName)
+public sealed record SentMessage(string MessageId, NetworkName NetworkName) : IDeadLetterSuppression
 {
     /// <summary>The delivery confirmations if <see cref="SendOptions.Track"/> was set; otherwise null.</summary>
     public SentConfirmations? Confirmations { get; init; }
@@ -77,4 +84,4 @@ public sealed record SentConfirmations(ImmutableArray<TimeSpan> After, bool IsCa
 /// <param name="MessageId">The id of the message.</param>
 /// <param name="NetworkName">The network in which the message was sent.</param>
 /// <param name="Acknowledged">Whether the recipient acknowledged it. Always false for a PeerPigeon 1.1.3 peer, which cannot acknowledge.</param>
-public sealed record SentDirectMessage(string MessageId, NetworkName NetworkName, bool Acknowledged);
+public sealed record SentDirectMessage(string MessageId, NetworkName NetworkName, bool Acknowledged) : IDeadLetterSuppression;

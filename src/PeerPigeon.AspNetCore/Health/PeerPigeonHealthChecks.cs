@@ -18,6 +18,10 @@ public static class PeerPigeonHealthChecks
     /// degraded while the mesh has any of the problems of <see cref="IPeerPigeonMesh.GetProblems"/>, such as no server, a full disk or failed
     /// messages. Its data has the depth of the durable queues and, under <c>problems</c>, the text of any problems.
     /// </summary>
+    /// <remarks>
+    /// Without a name, the checks also cover the host's rooms, and are degraded while any has trouble. In a host without a default mesh, they fail
+    /// only if they fail for every mesh.
+    /// </remarks>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>
     public static IHealthChecksBuilder AddPeerPigeon(this IHealthChecksBuilder builder, string mesh = MeshRegistry.DefaultName)
@@ -25,12 +29,22 @@ public static class PeerPigeonHealthChecks
         ArgumentNullException.ThrowIfNull(builder);
         string suffix = mesh.Length == 0 ? "" : $"-{mesh}";
         return builder
-            .Add(new($"peerpigeon-live{suffix}", services => new Live(HealthOf(services, mesh)), failureStatus: null, [LiveTag]))
-            .Add(new($"peerpigeon-ready{suffix}", services => new Ready(HealthOf(services, mesh)), failureStatus: null, [ReadyTag]));
+            .Add(new($"peerpigeon-live{suffix}", services => CheckOf(services, mesh, health => new Live(health)), failureStatus: null, [LiveTag]))
+            .Add(new($"peerpigeon-ready{suffix}", services => CheckOf(services, mesh, health => new Ready(health)), failureStatus: null, [ReadyTag]));
     }
 
-    private static MeshHealth HealthOf(IServiceProvider services, string mesh) =>
-        MeshHealth.Of(services.GetRequiredService<MeshRegistry>().Get(mesh), services.GetService<TimeProvider>() ?? TimeProvider.System);
+    private static IHealthCheck CheckOf(IServiceProvider services, string name, Func<MeshHealth, IHealthCheck> create)
+    {
+        MeshRegistry registry = services.GetRequiredService<MeshRegistry>();
+        TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        IHealthCheck Check(IPeerPigeonMesh mesh) => create(MeshHealth.Of(mesh, time));
+
+        if (name != MeshRegistry.DefaultName)
+            return Check(registry.Get(name));
+        return registry.TryGet(name, out IPeerPigeonMesh? main)
+            ? new RoomsHealthCheck(Check(main), [.. registry.Rooms.Select(room => (room.Name, Check(room.Mesh)))])
+            : new RoomsHealthCheck(main: null, [.. registry.List().Select(mesh => (mesh.Key, Check(mesh.Value)))]);
+    }
 
     private sealed class Live(MeshHealth health) : IHealthCheck
     {

@@ -62,6 +62,15 @@ internal static class StatusText
         : status.Hub.IsOwnAddress ? "Waiting for others"
         : "Hub unreachable, trying again";
 
+    /// <summary>The size of the active network, including this peer. Legacy peers are not members, so only links and the hub show them.</summary>
+    public static int CountPeers(IPeerPigeonMesh mesh)
+    {
+        MeshStatus status = mesh.GetStatus();
+        int atHub = status.IsInFallbackMode ? 0 : status.Hub.HomeCount ?? 0;
+        int linked = mesh.GetPeers().Count(link => link.NetworkName == status.NetworkName);
+        return Math.Max(mesh.GetMembers().Estimate, Math.Max(atHub, linked + 1));
+    }
+
     /// <summary>A round-trip time; a dash if it is unknown.</summary>
     public static string RoundTrip(double? milliseconds) =>
         milliseconds is { } known ? string.Create(CultureInfo.InvariantCulture, $"{Math.Round(known, known < 10 ? 1 : 0)} ms") : "–";

@@ -14,7 +14,7 @@ public static class DashboardEndpoints
 {
     private static readonly string[] Paths =
     [
-        "/", "/network", "/mesh", "/members", "/messages", "/queue", "/data", "/log", "/hub", "/peer", "/peer/{file}", "/token",
+        "/", "/network", "/mesh", "/members", "/messages", "/queue", "/data", "/log", "/rooms", "/hub", "/peer", "/peer/{file}", "/token",
         "/_dashboard/{**file}", "/_blazor/{**rest}", "/_framework/{**rest}",
     ];
 
@@ -32,7 +32,7 @@ public static class DashboardEndpoints
             throw new ArgumentException($"path '{path}' must begin with '/'", nameof(path));
         DashboardState state = endpoints.ServiceProvider.GetService<DashboardState>()
             ?? throw new InvalidOperationException("call services.AddPeerPigeonDashboard() before MapPeerPigeonDashboard()");
-        if (state.Mesh is null && state.Hub is null)
+        if (state is { Mesh: null, Hub: null, Registry: null })
             throw new InvalidOperationException(
                 "the dashboard has nothing to show; add a mesh (WithPeerPigeon) or a hub (WithPeerPigeonHub), or set DashboardOptions.Mesh");
 

@@ -43,7 +43,10 @@ public static class DashboardServices
             ActorSystem? system = provider.GetService<ActorSystem>();
             return new DashboardState(
                 options, mesh, () => provider.GetService<HubGate>() ?? (system is null ? null : HubExtension.Find(system)), system,
-                provider.GetRequiredService<TimeProvider>());
+                provider.GetRequiredService<TimeProvider>())
+            {
+                Registry = options.Mesh is null ? meshes : null,
+            };
         });
         services.AddSingleton<IHubPage, DashboardHubPage>();
         return services;

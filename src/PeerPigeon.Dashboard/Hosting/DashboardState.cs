@@ -37,6 +37,19 @@ internal sealed class DashboardState : IDisposable
     /// <summary>The peer's feed; null on a host that has only a hub.</summary>
     public MeshFeed? Mesh { get; }
 
+    /// <summary>The host's meshes and rooms; null if the options name the one mesh to show.</summary>
+    public MeshRegistry? Registry { get; init; }
+
+    /// <summary>Whether rooms are open, or are all that the host can show.</summary>
+    public bool ShowsRooms => Registry is { Rooms.Count: > 0 } || (Mesh is null && Hub is null);
+
+    /// <summary>The path of the page that is shown first.</summary>
+    public string StartPage => Mesh switch
+    {
+        null => ShowsRooms ? "rooms" : "hub",
+        _ => IsManaged ? "members" : "network",
+    };
+
     /// <summary>Whether the peer's home network is managed.</summary>
     public bool IsManaged => Mesh is { } feed && FleetTable.IsManaged(feed.Mesh);
 

@@ -55,8 +55,11 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
     /// <inheritdoc cref="MeshSystem.Start" />
     public (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) Start(
         MeshOptions options, MeshSettings settings, PeerId self, Uri hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
-        Action<PeerPigeonMesh> watch) =>
-        _meshes.Start(options, settings, self, hub, ports, formerIds, isUnlisted, watch);
+        Action<PeerPigeonMesh> watch)
+    {
+        (PeerPigeonMesh mesh, MeshCounters counters) = _meshes.Start(options, settings, self, hub, ports, formerIds, isUnlisted, watch);
+        return (mesh, counters, mesh.Actor.Result);
+    }
 
     /// <summary>Checks signatures for the peers here.</summary>
     public ISignatureVerifier Verifier => verifier;

@@ -67,6 +67,9 @@ public sealed class DeterministicRuntime
     /// <summary>The number of work items run so far: messages, continuations and timers.</summary>
     public long Steps { get; private set; }
 
+    /// <summary>Runs tasks as work items that belong to no simulated process.</summary>
+    internal TaskScheduler Tasks => _tasks;
+
     internal VirtualScheduler Scheduler { get; }
 
     /// <summary>Rejects access from other threads while one thread drives the system.</summary>

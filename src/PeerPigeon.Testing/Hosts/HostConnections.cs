@@ -21,8 +21,9 @@ internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, 
             if (_isCut)
                 throw new IOException($"machine '{machine.Name}' has crashed");
             world.Partitions.Place(self, machine);
-            _meshes.Add((self, world.Links.CreateTransport(self)));
-            return new(this, [_meshes[^1].Links], usesLan ? lan.PortOf(self) : null);
+            ILinkTransport links = world.Links.CreateTransport(self);
+            _meshes.Add((self, links));
+            return new(this, [links], usesLan ? lan.PortOf(self) : null, () => ReleaseAsync(self, links));
         }
     }
 
@@ -63,6 +64,18 @@ internal sealed class HostConnections(RealTimeWorld world, TestMachine machine, 
     }
 
     private bool IsOnline => !Volatile.Read(ref _isCut) && world.Partitions.ReachesHubs(machine);
+
+    private ValueTask ReleaseAsync(PeerId peer, ILinkTransport links)
+    {
+        lock (_gate)
+        {
+            if (_isCut)
+                return ValueTask.CompletedTask;
+            _meshes.Remove((peer, links));
+        }
+
+        return links.DisposeAsync();
+    }
 
     private TestHub Reach(Uri hub) => IsOnline ? world.Hubs.FirstOrDefault(known => known.Address == hub) ?? world.Hub : throw Unreachable(hub);
 

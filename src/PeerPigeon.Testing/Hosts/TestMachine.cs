@@ -73,6 +73,10 @@ public sealed class TestMachine
     /// <exception cref="InvalidOperationException">No host is running, or it has no default mesh.</exception>
     public IPeerPigeonMesh Mesh => Services.GetRequiredService<IPeerPigeonMesh>();
 
+    /// <summary>The meshes and rooms of the current host. A restart replaces it.</summary>
+    /// <exception cref="InvalidOperationException">No host is running.</exception>
+    public MeshRegistry Registry => Services.GetRequiredService<MeshRegistry>();
+
     internal HostRun? Running => _run is { HasEnded: false, Started.IsCompleted: true } run ? run : null;
 
     /// <summary>Before the first start, creates a managed network whose first admin is this machine.</summary>
@@ -210,7 +214,7 @@ public sealed class TestMachine
 
     /// <inheritdoc />
     public override string ToString() => Running?.Services?.GetService<MeshRegistry>() is { } meshes
-        ? $"{Name}: " + string.Join("; ", meshes.Options.Keys.Select(name => PeerDescription.Of(meshes.Get(name), isRunning: true)))
+        ? $"{Name}: " + string.Join("; ", meshes.List().Select(mesh => PeerDescription.Of(mesh.Value, isRunning: true)))
         : $"{Name}: {(IsRunning ? "running" : "not running")} {_run?.Failure?.Message}".TrimEnd();
 
     internal Task RetireAsync()

@@ -20,7 +20,7 @@ internal sealed class MeshSystem(ActorSystem system)
     /// <summary>Makes the next mesh of a peer a process of its own, which can crash.</summary>
     public RuntimeTaskScheduler StartProcess(PeerId peer) => Runtime.StartProcess(_supervisor.Path / peer.ToString());
 
-    /// <summary>Starts a mesh. This call drives the runtime.</summary>
+    /// <summary>Starts a mesh. This call drives the runtime, unless it is made inside it; calls of the mesh then wait for its actor.</summary>
     /// <param name="options">The host's options. A state directory is ignored.</param>
     /// <param name="settings">The settings of its actors.</param>
     /// <param name="self">Its peer id.</param>
@@ -30,9 +30,10 @@ internal sealed class MeshSystem(ActorSystem system)
     /// <param name="isUnlisted">Whether hubs omit its network from their listings.</param>
     /// <param name="watch">Called with the mesh before it starts.</param>
     /// <param name="handlers">Runs its event handlers; null to run them inline.</param>
-    public (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) Start(
+    /// <param name="room">The name of a mesh that is opened at run time.</param>
+    public (PeerPigeonMesh Mesh, MeshCounters Counters) Start(
         MeshOptions options, MeshSettings settings, PeerId self, Uri? hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
-        Action<PeerPigeonMesh>? watch = null, IHandlers? handlers = null)
+        Action<PeerPigeonMesh>? watch = null, IHandlers? handlers = null, string? room = null)
     {
         NetworkName network = NetworkName.Parse(options.NetworkName);
         if (options.NetworkKey is not null)
@@ -64,16 +65,30 @@ internal sealed class MeshSystem(ActorSystem system)
         };
         var context = new MeshContext(self, ports, settings, new())
         {
-            FormerIds = formerIds, NetworkSecret = options.NetworkSecret, Hubs = options.Hubs,
+            FormerIds = formerIds, NetworkSecret = options.NetworkSecret, Hubs = options.Hubs, Room = room,
         };
         var mesh = new PeerPigeonMesh(view);
         watch?.Invoke(mesh);
-        object answer = Runtime.Run(
-            () => _supervisor.Ask<object>(new MeshSupervisor.StartMesh(context, view, isUnlisted), Timeout.InfiniteTimeSpan),
-            TimeSpan.FromSeconds(1));
-        if (answer is not MeshSupervisor.MeshStarted { Mesh: var actor })
-            throw new InvalidOperationException(((MeshProtocol.Refused)answer).Message);
-        mesh.Attach(actor, settings.Router.InFlight);
-        return (mesh, context.Counters, actor);
+        if (Runtime.Thread.IsDriving)
+            _ = AttachLaterAsync();
+        else
+            Attach(Runtime.Run(StartActorAsync, TimeSpan.FromSeconds(1)));
+        return (mesh, context.Counters);
+
+        Task<object> StartActorAsync() => _supervisor.Ask<object>(new MeshSupervisor.StartMesh(context, view, isUnlisted), Timeout.InfiniteTimeSpan);
+
+        async Task AttachLaterAsync() => Attach(await StartActorAsync());
+
+        void Attach(object answer)
+        {
+            if (answer is MeshProtocol.Refused refused)
+            {
+                InvalidOperationException error = new(refused.Message);
+                mesh.Fail(error);
+                throw error;
+            }
+
+            mesh.Attach(((MeshSupervisor.MeshStarted)answer).Mesh, settings.Router.InFlight);
+        }
     }
 }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Streams;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Protocol;
@@ -20,20 +19,22 @@ public sealed class TestPeer
     private readonly MeshOptions _options;
     private readonly IPeerKey? _key;
     private ILinkTransport _links = null!;
-    private IActorRef _actor = ActorRefs.Nobody;
     private PeerPigeonMesh _mesh = null!;
     private RuntimeTaskScheduler _process = null!;
     private MeshPubSub? _pubSub;
     private bool _hasMaterializer;
 
-    internal TestPeer(TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub, VirtualRosterStore roster)
+    internal TestPeer(
+        TestWorld world, MeshOptions options, IPeerKey? key, TestHub hub, string lan, bool usesHub, VirtualRosterStore roster,
+        string? room = null, TestState? state = null)
     {
         _world = world;
         _options = options;
         _key = key;
+        Room = room;
         (Hub, Lan, UsesHub) = (hub, lan, usesHub);
         if (options.StatePath is not null)
-            State =
+            State = state ??
                 new(new(world.Time.GetUtcNow, (delay, action) => world.System.Scheduler.Advanced.ScheduleOnce(delay, action))) { Roster = roster };
         Id = key?.Id ?? PeerId.Parse(options.PeerId!);
         StartProcess();
@@ -76,6 +77,9 @@ public sealed class TestPeer
     /// <exception cref="InvalidOperationException">The peer has no <see cref="MeshOptions.StatePath"/>.</exception>
     public int DiskRows => RequiredState.Disk.Rows;
 
+    /// <summary>The name of its room; null for a peer that was added to the world directly.</summary>
+    internal string? Room { get; }
+
     /// <summary>Its identity key; null if it has an explicit id.</summary>
     internal IPeerKey? Key => _key;
 
@@ -114,23 +118,8 @@ public sealed class TestPeer
     /// detects after a minute or two.</param>
     public void Crash(bool isNoticed = true)
     {
-        if (!IsRunning)
-            return;
-        // Throws before anything has changed if called from an actor or an event handler.
-        _world.Runtime.RunUntilIdle(maxSteps: 0);
-        _process.HasEnded = true;
-        _world.Advance(TimeSpan.Zero);
-        IsRunning = false;
-        State?.Disk.Crash();
-        _world.Links.Crash(_links);
-        _world.Segment(Lan).Crash(Id, isNoticed);
-        foreach (TestHub hub in _world.Hubs)
-            hub.OnCrashed(Id, isNoticed);
-
-        // Disconnect the peer before stopping its actors, so that messages sent during shutdown are not delivered.
-        _world.Advance(DisconnectDelay);
-        _actor.Tell(PoisonPill.Instance);
-        _world.Runtime.RunUntilIdle();
+        if (IsRunning)
+            CrashTogether(_world, [this], isNoticed);
     }
 
     /// <summary>Stops the peer as a host does: its running handlers finish within 30 s, it sends a goodbye, and its process ends.</summary>
@@ -138,13 +127,7 @@ public sealed class TestPeer
     {
         if (!IsRunning)
             return;
-        _world.Run(async () =>
-        {
-            using var timeout = new CancellationTokenSource(ShutdownTimeout, _world.Time);
-            await _mesh.DrainHandlersAsync(timeout.Token);
-            await _mesh.FlushFinallyAsync(timeout.Token);
-            await _mesh.DisconnectAsync();
-        });
+        _world.Run(LeaveNetworkAsync);
         Crash();
     }
 
@@ -153,8 +136,11 @@ public sealed class TestPeer
     /// If <see cref="MeshOptions.StatePath"/> is set to any text, it also keeps its documents, durable messages, records and encryption keys on a
     /// simulated disk of its own. No file is written.
     /// </remarks>
+    /// <exception cref="InvalidOperationException">The peer belongs to a room.</exception>
     public void Start()
     {
+        if (Room is not null)
+            throw new InvalidOperationException($"the peer {Id} belongs to the room '{Room}'; open that room again instead");
         if (!IsRunning)
             StartProcess();
     }
@@ -176,27 +162,74 @@ public sealed class TestPeer
     /// <inheritdoc />
     public override string ToString() => PeerDescription.Of(_mesh, IsRunning);
 
-    // Running a stream blocks its thread until the materializer's actor has started, and a world has only one thread.
-    private MeshPubSub StartPubSub()
+    /// <summary>Crashes running peers in one instant, as the meshes of one process.</summary>
+    internal static void CrashTogether(TestWorld world, TestPeer[] peers, bool isNoticed)
     {
-        _ = _world.System.Materializer();
-        if (!_hasMaterializer && !_world.Runtime.Thread.IsDriving)
+        // Throws before anything has changed if called from an actor or an event handler.
+        world.Runtime.RunUntilIdle(maxSteps: 0);
+        Array.ForEach(peers, peer => peer._process.HasEnded = true);
+        world.Advance(TimeSpan.Zero);
+        Array.ForEach(peers, peer => peer.CutOff(isNoticed));
+
+        // Disconnect the peers before stopping their actors, so that messages sent during shutdown are not delivered.
+        world.Advance(DisconnectDelay);
+        Array.ForEach(peers, peer => peer._mesh.Actor.Result.Tell(PoisonPill.Instance));
+        world.Runtime.RunUntilIdle();
+    }
+
+    /// <summary>Takes the place of <see cref="Leave"/> for a room, which closes while the world is being driven.</summary>
+    internal async Task CloseAsync()
+    {
+        IActorRef actor = await _mesh.Actor;
+        if (IsRunning)
         {
-            _world.Runtime.RunUntilIdle();
-            _hasMaterializer = true;
+            await PubSub.Mediator.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan);
+            await LeaveNetworkAsync();
+            await _links.DisposeAsync();
+            IsRunning = false;
+            actor.Tell(PoisonPill.Instance);
         }
 
-        return _pubSub ??= new(_world.System, _mesh, actorName: null);
+        await actor.WatchAsync();
+    }
+
+    private async Task LeaveNetworkAsync()
+    {
+        using var timeout = new CancellationTokenSource(ShutdownTimeout, _world.Time);
+        await _mesh.DrainHandlersAsync(timeout.Token);
+        await _mesh.FlushFinallyAsync(timeout.Token);
+        await _mesh.DisconnectAsync();
+    }
+
+    private void CutOff(bool isNoticed)
+    {
+        IsRunning = false;
+        State?.Disk.Crash();
+        _world.Links.Crash(_links);
+        _world.Segment(Lan).Crash(Id, isNoticed);
+        foreach (TestHub hub in _world.Hubs)
+            hub.OnCrashed(Id, isNoticed);
+    }
+
+    private MeshPubSub StartPubSub()
+    {
+        if (!_hasMaterializer)
+        {
+            _world.StartMaterializer();
+            _hasMaterializer = !_world.Runtime.Thread.IsDriving;
+        }
+
+        return _pubSub ??= new(_world.System, _mesh, actorName: null, Room);
     }
 
     private void StartProcess()
     {
         _links = _world.Links.CreateTransport(Id);
-        (_mesh, _actor, _process) = _world.Begin(this, _options, _key, _links);
+        (_mesh, _process) = _world.Begin(this, _options, _key, _links);
         _mesh.StorageFault = () => State?.IsFull == true ? "the disk is full" : null;
         Time = new ProcessTime(_world.Time, _process, () => ClockOffset);
         (IsRunning, _pubSub) = (true, null);
-        if (_options.AutoConnect)
+        if (_options.AutoConnect && Room is null)
             _ = _world.Begin(() => _mesh.ConnectAsync());
     }
 }

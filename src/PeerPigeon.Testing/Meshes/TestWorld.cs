@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Streams;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Actors;
 using PeerPigeon.Actors.Internal.Base.Access;
@@ -70,6 +71,7 @@ public sealed class TestWorld : IDisposable
         Links = new(Runtime.TimeProvider, _random.NextUInt64());
         _meshes = new(system);
         Hub = AddHub("hub");
+        SystemMeshes.Of(system).Registry = new TestService(this, services: null).Registry;
     }
 
     /// <summary>The actor system of the hubs and peers. The service under test may create its own actors in it.</summary>
@@ -90,7 +92,7 @@ public sealed class TestWorld : IDisposable
     /// <summary>All hubs, in the order in which they were added.</summary>
     public IReadOnlyList<TestHub> Hubs => _hubs;
 
-    /// <summary>All peers, in the order in which they were added.</summary>
+    /// <summary>All peers, in the order in which they were added. A room is one of them until it closes.</summary>
     public IReadOnlyList<TestPeer> Peers => _peers;
 
     /// <summary>Adds a hub.</summary>
@@ -139,6 +141,14 @@ public sealed class TestWorld : IDisposable
     /// <exception cref="ValidationException">An option is missing or invalid.</exception>
     public TestPeer AddFirstAdmin(Action<MeshOptions> configure) => Add("lan", configure, usesHub: true, RecoveryKey);
 
+    /// <summary>Adds a simulated process that opens rooms at run time.</summary>
+    /// <param name="services">The services for the scoped handlers of its rooms.</param>
+    public TestService AddService(IServiceProvider? services = null)
+    {
+        StartMaterializer();
+        return new(this, services);
+    }
+
     /// <summary>The recovery key of this world's managed networks.</summary>
     internal IPeerKey RecoveryKey => field ??= _keys.Create();
 
@@ -151,8 +161,7 @@ public sealed class TestWorld : IDisposable
         var options = new MeshOptions();
         configure(options);
         options.Validate();
-        TestHub hub = options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
-            ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
+        TestHub hub = HubOf(options);
         (IPeerKey? key, VirtualRosterStore roster) = (options.PeerId is null ? _keys.Create() : null, new());
         if (recoveryKey is not null)
         {
@@ -165,6 +174,31 @@ public sealed class TestWorld : IDisposable
         _peers.Add(peer);
         return peer;
     }
+
+    /// <summary>Starts the peer of a room, without connecting it.</summary>
+    /// <param name="name">The name of the room.</param>
+    /// <param name="options">Its options.</param>
+    /// <param name="earlier">The last peer that has used its state directory, if any.</param>
+    internal TestPeer AddRoom(string name, MeshOptions options, TestPeer? earlier)
+    {
+        IPeerKey? key = options.PeerId is null ? earlier?.Key ?? _keys.Create() : null;
+        var peer = new TestPeer(this, options, key, HubOf(options), "lan", usesHub: true, new VirtualRosterStore(), name, earlier?.State);
+        _peers.Add(peer);
+        return peer;
+    }
+
+    internal void RemoveRoom(TestPeer peer) => _peers.Remove(peer);
+
+    // Running a stream blocks its thread until the materializer's actor has started, and a world has only one thread.
+    internal void StartMaterializer()
+    {
+        _ = System.Materializer();
+        if (!Runtime.Thread.IsDriving)
+            Runtime.RunUntilIdle();
+    }
+
+    private TestHub HubOf(MeshOptions options) => options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
+            ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
 
     /// <summary>Cuts the links between the given peers and all others. Hub connections are not affected.</summary>
     /// <param name="some">The peers on one side of the partition.</param>
@@ -219,7 +253,7 @@ public sealed class TestWorld : IDisposable
             Runtime.Terminate();
     }
 
-    internal (PeerPigeonMesh Mesh, IActorRef Actor, RuntimeTaskScheduler Process) Begin(
+    internal (PeerPigeonMesh Mesh, RuntimeTaskScheduler Process) Begin(
         TestPeer peer, MeshOptions options, IPeerKey? key, ILinkTransport links)
     {
         RuntimeTaskScheduler process = _meshes.StartProcess(peer.Id);
@@ -239,11 +273,11 @@ public sealed class TestWorld : IDisposable
             Lan = settings.Lan is null ? null : Segment(peer.Lan).PortOf(peer.Id),
             WallClock = () => Time.GetUtcNow() + peer.ClockOffset,
         };
-        (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
+        (PeerPigeonMesh mesh, _) = _meshes.Start(
             options, settings, peer.Id, !peer.UsesHub ? null : managed?.Hubs.All.FirstOrDefault() ?? peer.Hub.Address,
             peer.State?.Attach(ports) ?? ports, formerIds: [],
-            options.IsUnlisted(options.AllowGlobalFallback), handlers: new ProcessHandlers(process));
-        return (mesh, actor, process);
+            options.IsUnlisted(options.AllowGlobalFallback), handlers: new ProcessHandlers(process), room: peer.Room);
+        return (mesh, process);
     }
 
     /// <summary>The LAN of this name.</summary>

@@ -48,7 +48,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         });
         Process[] workers = [.. Enumerable.Range(0, 3).Select(Start)];
         using var load = new CancellationTokenSource(HangGuard * 5, TimeProvider.System);
-        await MeshEventFeed.ReadAsync(caller, load.Token).FirstAsync(_ => caller.GetMembers().Members.Length == 3, load.Token);
+        await MeshEventFeed.ReadAsync(caller, includesLinks: false, load.Token).FirstAsync(_ => caller.GetMembers().Members.Length == 3, load.Token);
         Task[] callers = [.. Enumerable.Range(0, Callers).Select(_ => CallAsync(caller, load.Token))];
         await Task.WhenAll(workers.Select(worker => Served(worker.Id).Task)).WaitAsync(HangGuard);
 

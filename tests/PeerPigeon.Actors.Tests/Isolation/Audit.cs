@@ -37,7 +37,7 @@ internal sealed class Audit
             _ledger.Require(link.NetworkName.IsGlobal && app.Prohibition is null, Rule.Isolated, "links", $"{app}: {link}");
 
         IReadOnlyList<QueuedMessage> queue = _world.Run(() => app.Mesh.Queue.ListAsync(new() { Limit = 1000 }));
-        foreach (Mark mark in _ledger.Marks.Where(mark => mark.MessageId is not null && mark.Sender.Peer == app.Peer))
+        foreach (Mark mark in _ledger.Marks.Where(mark => mark.MessageId is not null && mark.Sender.Name == app.Name))
         {
             QueuedMessage? listed = queue.FirstOrDefault(message => message.MessageId == mark.MessageId);
             _ledger.Require(listed is null || mark.Home == app.Home, Rule.Isolated, "queue", mark);
@@ -106,7 +106,7 @@ internal sealed class Audit
     {
         _ledger.Trace($"  {logged.LogSource}: {logged.Message} {logged.Cause}");
         _ledger.Require(logged is not Error, Rule.Accounted, "error", $"{logged.Message} {logged.Cause}");
-        if (logged.Message is LogMessage { Format: var template } && template == MeshLog.PublicationsDropped.Template)
+        if (logged.Message is LogMessage { Format: var template } && template.EndsWith(MeshLog.PublicationsDropped.Template, StringComparison.Ordinal))
             _drops.Add((logged.LogSource, $"{logged.Message}", _ledger.Now));
     }
 }

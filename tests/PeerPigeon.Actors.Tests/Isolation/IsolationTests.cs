@@ -19,10 +19,16 @@ public sealed class IsolationTests
     [Theory]
     [Trait("Tier", "Commit")]
     [MemberData(nameof(SeedRange))]
-    public void Named_networks_hold_for_every_feature(int seed)
+    public void Named_networks_hold_for_every_feature(int seed) => Run(seed, usesRooms: false);
+
+    [Theory]
+    [MemberData(nameof(SeedRange))]
+    public void Named_networks_hold_for_rooms_that_open_and_close(int seed) => Run(seed, usesRooms: true);
+
+    private static void Run(int seed, bool usesRooms)
     {
         using StreamWriter? trace = Environment.GetEnvironmentVariable("ISOLATION_TRACE") is { } prefix ? new($"{prefix}{seed}.txt") : null;
-        using Scenario scenario = new(Seeds.Of((ulong)seed), trace);
+        using Scenario scenario = new(Seeds.Of((ulong)seed), trace, usesRooms);
 
         Ledger ledger = scenario.Run();
 

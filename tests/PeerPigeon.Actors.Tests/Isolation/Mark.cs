@@ -32,7 +32,7 @@ internal sealed class Mark(int number, Feature feature, Application sender, Date
 
     public HashSet<Application> SeenBy { get; } = [];
 
-    public bool ReachedAnotherPeer => SeenBy.Any(other => other.Peer != sender.Peer);
+    public bool ReachedAnotherPeer => SeenBy.Any(other => other.Name != sender.Name);
 
     /// <summary>The links that have accepted a broadcast or binary message.</summary>
     public MeshPeer[] Links { get; set; } = [];

@@ -22,18 +22,24 @@ internal sealed class Scenario : IDisposable
     private readonly Workload _workload;
     private readonly Audit _audit;
     private readonly List<Application> _runs = [];
+    private readonly TestService? _service;
+    private readonly Dictionary<string, MeshOptions> _rooms = new(StringComparer.Ordinal);
 
-    public Scenario(ulong seed, TextWriter? trace)
+    /// <param name="seed">Determines the run.</param>
+    /// <param name="trace">Receives each event.</param>
+    /// <param name="usesRooms">Whether the peers are rooms of one service, which close and open instead of stopping and starting.</param>
+    public Scenario(ulong seed, TextWriter? trace, bool usesRooms)
     {
         // Without damping, peers fall back as often late in the run as early.
         _world = new(seed, "akka { stdout-loglevel = OFF, loggers = [] }\npeerpigeon.fallback.flap-window = 0");
         (_random, _ledger) = (new((int)seed), new(_world.Time, trace));
         (_workload, _audit) = (new(_ledger, _random, _runs), new(_world, _ledger, _runs));
         _world.Links.Tap = OnFrame;
+        _service = usesRooms ? _world.AddService() : null;
     }
 
     /// <summary>The latest run of each peer.</summary>
-    private Application[] Current => [.. _runs.Where(run => run.Mesh == run.Peer.Mesh)];
+    private Application[] Current => [.. _runs.Where(run => run == _runs.FindLast(other => other.Name == run.Name))];
 
     /// <summary>The amount that marks an addition to a counter with its network.</summary>
     public static long UnitOf(NetworkName network) => (long)Math.Pow(MaxAdditions, Array.IndexOf(Networks, network.Value) % 5);
@@ -79,12 +85,28 @@ internal sealed class Scenario : IDisposable
 
     private Application Add(string name, Action<MeshOptions> configure, Func<Action<MeshOptions>, TestPeer>? add = null) => Attach(
         name,
-        (add ?? _world.AddPeer)(mesh =>
+        (add ?? AddPeer)(mesh =>
         {
             (mesh.Name, mesh.StatePath, mesh.AllowGlobalFallback, mesh.Buckets) = (name, name, true, ["default", Watchers.Bucket]);
             mesh.Tags["site"] = name;
             configure(mesh);
         }));
+
+    private TestPeer AddPeer(Action<MeshOptions> configure)
+    {
+        if (_service is null)
+            return _world.AddPeer(configure);
+        MeshOptions options = new();
+        configure(options);
+        _rooms[options.Name!] = options;
+        return OpenRoom(options.Name!);
+    }
+
+    private TestPeer OpenRoom(string name)
+    {
+        MeshHandle room = _world.Run(() => _service!.Registry.OpenAsync(name, _rooms[name]));
+        return _world.Peers.Single(peer => peer.Mesh == room.Mesh);
+    }
 
     private Application Attach(string name, TestPeer peer)
     {
@@ -159,7 +181,9 @@ internal sealed class Scenario : IDisposable
         _ledger.Trace($"{app} {(isClean ? "stops" : "crashes")}");
         Do(() => _workload.Burst(app));
         app.EndStay();
-        if (isClean)
+        if (isClean && _service?.Registry.Rooms.SingleOrDefault(room => room.Name == app.Name) is { } handle)
+            _world.Run(() => handle.DisposeAsync().AsTask());
+        else if (isClean)
             app.Peer.Leave();
         else
             app.CrashedAt = _ledger.Now;
@@ -168,6 +192,8 @@ internal sealed class Scenario : IDisposable
 
     private Application Restart(Application app)
     {
+        if (_rooms.ContainsKey(app.Name))
+            return Attach(app.Name, OpenRoom(app.Name));
         app.Peer.Start();
         return Attach(app.Name, app.Peer);
     }

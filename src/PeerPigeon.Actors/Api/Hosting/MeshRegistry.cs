@@ -7,8 +7,8 @@ using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Looks up the meshes of a host by their registered names. The default mesh has the empty name.</summary>
-public sealed class MeshRegistry
+/// <summary>Opens meshes at run time, and looks up all meshes of a host by name. The default mesh has the empty name.</summary>
+public sealed partial class MeshRegistry
 {
     // Akka.Hosting passes only the builder to an extension method, so the registry is keyed by the builder.
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, MeshRegistry> Registries = [];
@@ -25,12 +25,26 @@ public sealed class MeshRegistry
         ? mesh
         : throw new InvalidOperationException(name.Length == 0
             ? "no mesh is registered; call WithPeerPigeon(mesh => …) inside AddAkka, and let the host start"
-            : $"no mesh '{name}' is registered; call WithPeerPigeon(\"{name}\", mesh => …) inside AddAkka, and let the host start");
+            : $"no mesh '{name}' is registered; call WithPeerPigeon(\"{name}\", mesh => …) inside AddAkka, and let the host start, "
+                + "or open it with OpenAsync");
 
     /// <summary>Tries to get the mesh with the given name.</summary>
-    public bool TryGet(string name, [NotNullWhen(true)] out IPeerPigeonMesh? mesh) => _meshes.TryGetValue(name, out mesh);
+    public bool TryGet(string name, [NotNullWhen(true)] out IPeerPigeonMesh? mesh)
+    {
+        mesh = _meshes.GetValueOrDefault(name) ?? _rooms.GetValueOrDefault(name)?.Handle?.Mesh;
+        return mesh is not null;
+    }
 
-    /// <summary>The options with which each mesh was created.</summary>
+    /// <summary>The declared meshes and the open rooms, ordered by name.</summary>
+    internal KeyValuePair<string, IPeerPigeonMesh>[] List() =>
+        [.. _meshes.Concat(Rooms.Select(room => KeyValuePair.Create(room.Name, room.Mesh))).OrderBy(mesh => mesh.Key, StringComparer.Ordinal)];
+
+    /// <summary>Gets a mesh for the service container, which would keep a room after it has closed.</summary>
+    internal IPeerPigeonMesh GetDeclared(string name) => _rooms.ContainsKey(name)
+        ? throw new InvalidOperationException($"the room '{name}' is not a keyed service, because it can close; use MeshRegistry.Get or its handle")
+        : Get(name);
+
+    /// <summary>The options with which each declared mesh was created.</summary>
     internal IReadOnlyDictionary<string, MeshOptions> Options => _options;
 
     /// <summary>The services of the host, once a mesh has been created or resolved through them.</summary>
@@ -47,6 +61,7 @@ public sealed class MeshRegistry
             throw new InvalidOperationException("the mesh was resolved inside the AddAkka delegate or by a dependency of its options, before it exists; resolve services that need it in WithActors, or after the host has started");
         MeshRegistry meshes = BuilderScope.Run(services, provider => provider.GetService<AkkaConfigurationBuilder>()) is { } akka ? Of(akka) : new();
         meshes.Services = services;
+        meshes._environment = HostedRooms.Of(services, meshes.RoomConfiguration);
         return meshes;
     }
 

@@ -4,7 +4,6 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
-using PeerPigeon.Actors.Internal.Composition.PubSub;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Actors;
@@ -39,8 +38,7 @@ public static class PeerPigeonHostingExtensions
         MeshOptions? options = provider?.GetRequiredService<MeshOptionsFactory>().ForMesh(name, configure);
         if (options is null)
             configure(options = new());
-        StateLocation.Resolve(options, provider, akka);
-        MeshHost host = MeshHost.Create(options);
+        MeshHost host = MeshHost.Create(options, provider);
         provider?.GetRequiredService<OwnedMeshes>().Add(host);
         MeshRegistry.Of(akka).Add(name, options, host.Mesh);
         MeshRegistry.Of(akka).Services ??= provider;
@@ -49,13 +47,11 @@ public static class PeerPigeonHostingExtensions
         return akka
             .AddHocon(MeshSettings.Reference, HoconAddMode.Append)
             .AddHocon(HostsLifetime, HoconAddMode.Append)
-            .WithActors(async (system, registry, services) =>
+            .WithActors(async (_, registry, services) =>
             {
                 await starter.StartInTurnAsync(services.GetService<IServiceProvider>());
-                MeshPubSub pubSub = PubSubExtension.Of(system).Meshes[name] = new(system, host.Mesh, $"pigeon-mediator-{host.Mesh.PeerId}");
-                host.Mediator = pubSub.Mediator;
                 if (name == MeshRegistry.DefaultName)
-                    registry.Register<MeshPubSub>(pubSub.Mediator);
+                    registry.Register<MeshPubSub>(host.PubSub!.Mediator);
             });
     }
 
@@ -100,14 +96,38 @@ public static class PeerPigeonHostingExtensions
         ArgumentNullException.ThrowIfNull(configuration);
         MeshConfiguration section = new(configuration);
         return akka
-            .AddHocon(section.Settings.Config, HoconAddMode.Prepend)
-            .WithActors((system, _) => UnknownSettings.Warn(system, section.Settings.Unknown))
+            .WithSettings(section)
             .WithPeerPigeon(name, options =>
             {
                 section.Bind(options);
                 configure?.Invoke(options);
             });
     }
+
+    /// <summary>Reads the settings, and the default options of the rooms that <see cref="MeshRegistry"/> opens. It adds no mesh.</summary>
+    /// <remarks><c>NetworkName</c> is ignored. With a <c>StatePath</c>, each room gets a directory in its folder <c>rooms</c>.</remarks>
+    /// <inheritdoc cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)" />
+    public static AkkaConfigurationBuilder WithPeerPigeonRooms(this AkkaConfigurationBuilder akka, IConfiguration configuration)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(configuration);
+        MeshConfiguration section = new(configuration);
+
+        // A mistake should stop the host's start, and not each room later.
+        const string AnyRoom = "room";
+        MeshOptions defaults = new() { NetworkName = AnyRoom };
+        RoomOptions.Bind(section, AnyRoom, defaults);
+        defaults.Validate();
+        if (defaults.NetworkKey is null && BuilderScope.Services is { } services)
+            MisspeltOptions.Refuse(services, AnyRoom, defaults, usedSecrets: []);
+
+        MeshRegistry.Of(akka).RoomConfiguration = section;
+        return akka.WithSettings(section).AddHocon(HostsLifetime, HoconAddMode.Append);
+    }
+
+    private static AkkaConfigurationBuilder WithSettings(this AkkaConfigurationBuilder akka, MeshConfiguration section) => akka
+        .AddHocon(section.Settings.Config, HoconAddMode.Prepend)
+        .WithActors((system, _) => UnknownSettings.Warn(system, section.Settings.Unknown));
 }
 
 /// <summary>The key of <see cref="MeshSupervisor"/> in the actor registry.</summary>

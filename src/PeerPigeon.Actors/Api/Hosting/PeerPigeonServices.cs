@@ -35,7 +35,7 @@ public static partial class PeerPigeonServices
 
     /// <summary>
     /// Registers <see cref="IPeerPigeonMesh"/>, also by key, and <see cref="MeshRegistry"/>, for the meshes that <c>WithPeerPigeon</c> adds inside
-    /// your <c>AddAkka</c>.
+    /// your <c>AddAkka</c>, and for the rooms that the registry opens. In a host without an actor system, the first room starts one.
     /// </summary>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services)
     {
@@ -58,9 +58,10 @@ public static partial class PeerPigeonServices
         // The meshes are created with the builder of the actor system. Resolving a mesh before the host starts creates the builder early.
         services.AddSingleton<OwnedMeshes>();
         services.AddSingleton(MeshRegistry.Of);
+        OwnActorSystem.Register(services);
         services.AddSingleton(provider => provider.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName));
         services.AddKeyedSingleton(
-            KeyedService.AnyKey, (provider, key) => provider.GetRequiredService<MeshRegistry>().Get(key as string ?? key!.ToString()!));
+            KeyedService.AnyKey, (provider, key) => provider.GetRequiredService<MeshRegistry>().GetDeclared(key as string ?? key!.ToString()!));
         return services;
     }
 

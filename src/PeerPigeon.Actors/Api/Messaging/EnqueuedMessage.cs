@@ -1,3 +1,4 @@
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -6,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <param name="MessageId">Identifies it in <see cref="IPeerPigeonMesh.WaitForReceiptAsync"/> and <see cref="TopicMessage{T}.MessageId"/>.</param>
 /// <param name="To">The id of the addressee. For a work queue or several addressees, it is the default id, which is all zeros.</param>
 /// <param name="ExpiresAt">When it expires, on the sender's clock; <see cref="DateTimeOffset.MaxValue"/> if it does not.</param>
-public sealed record EnqueuedMessage(string MessageId, PeerId To, DateTimeOffset ExpiresAt)
+public sealed record EnqueuedMessage(string MessageId, PeerId To, DateTimeOffset ExpiresAt) : IDeadLetterSuppression
 {
     /// <summary>Whether this is an earlier message with the same <see cref="CallOptions.DeduplicationKey"/>, so nothing was enqueued.</summary>
     public bool IsDuplicate { get; init; }

@@ -13,7 +13,7 @@ public sealed partial class MeshPubSub
     /// <remarks>A topic carries one type. A second type for the same actor and topic fails with <see cref="MeshErrors.Conflict"/>.</remarks>
     public sealed record Subscribe<T>(string Topic, IActorRef Subscriber, ReceiveOptions? Options = null) : IRegistration
     {
-        Registration IRegistration.Key => new(Subscriber, Topic, IsHandler: false);
+        Registration IRegistration.Key => new(Subscriber, Topic, RegistrationKind.Subscription);
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
             mailbox.ForwardAsync(
@@ -39,7 +39,7 @@ public sealed partial class MeshPubSub
                 : throw new ArgumentOutOfRangeException(nameof(value), value, "RedeliverAfter must be positive and at most one day");
         } = TimeSpan.FromMinutes(1);
 
-        Registration IRegistration.Key => new(Handler, Topic, IsHandler: true);
+        Registration IRegistration.Key => new(Handler, Topic, RegistrationKind.Handler);
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop)
         {
@@ -57,10 +57,16 @@ public sealed partial class MeshPubSub
     /// </summary>
     public sealed record SubscribeToEvents(IActorRef Subscriber) : IRegistration
     {
-        Registration IRegistration.Key => new(Subscriber, Topic: null, IsHandler: false);
+        /// <summary>
+        /// Whether the actor also receives <see cref="PeerLinked"/> and <see cref="PeerUnlinked"/>. A PeerPigeon 1.1.3 peer is never a member, so
+        /// only its link shows it. The default is false.
+        /// </summary>
+        public bool IncludeLinks { get; init; }
+
+        Registration IRegistration.Key => new(Subscriber, Topic: null, RegistrationKind.Events);
 
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
-            mailbox.ForwardAsync(MeshEventFeed.ReadAsync(mesh, stop), _ => null, stop);
+            mailbox.ForwardAsync(MeshEventFeed.ReadAsync(mesh, IncludeLinks, stop), _ => null, stop);
     }
 
     /// <summary>
@@ -109,8 +115,12 @@ public sealed partial class MeshPubSub
     public sealed record UnsubscribeAck(string? Topic, IActorRef Subscriber) : IDeadLetterSuppression;
 
     /// <summary>The first message of <see cref="SubscribeToEvents"/>: the status, and the members of the active network.</summary>
-    public sealed record CurrentState(MeshStatus Status, ImmutableArray<MeshMember> Members);
+    public sealed record CurrentState(MeshStatus Status, ImmutableArray<MeshMember> Members) : IDeadLetterSuppression
+    {
+        /// <summary>The open links, if <see cref="SubscribeToEvents.IncludeLinks"/> is set.</summary>
+        public ImmutableArray<MeshPeer> Links { get; init; } = [];
+    }
 
     /// <summary>The peer fell back, returned, changed its home network, or gained or lost its hub connection.</summary>
-    public sealed record NetworkChanged(MeshStatus Status);
+    public sealed record NetworkChanged(MeshStatus Status) : IDeadLetterSuppression;
 }

@@ -20,11 +20,11 @@ public sealed partial class MeshPubSub
     private readonly IPeerPigeonMesh _mesh;
     private readonly IScheduler _scheduler;
 
-    internal MeshPubSub(ActorSystem system, PeerPigeonMesh mesh, string? actorName)
+    internal MeshPubSub(ActorSystem system, PeerPigeonMesh mesh, string? actorName, string? room = null)
     {
         (_mesh, _scheduler) = (mesh, system.Scheduler);
         // A system actor, so that the user's actors can publish from PostStop.
-        Mediator = ((ExtendedActorSystem)system).SystemActorOf(MediatorActor.Props(mesh), actorName);
+        Mediator = ((ExtendedActorSystem)system).SystemActorOf(MediatorActor.Props(mesh, room), actorName);
         mesh.View.Ending.Ended.UnsafeRegister(_ => Mediator.Tell(PoisonPill.Instance, ActorRefs.NoSender), null);
     }
 
@@ -33,7 +33,7 @@ public sealed partial class MeshPubSub
 
     /// <summary>Gets the instance for a mesh of the actor system.</summary>
     /// <param name="system">The actor system of the host.</param>
-    /// <param name="meshName">The name given to <c>WithPeerPigeon</c>, if any.</param>
+    /// <param name="meshName">The name given to <c>WithPeerPigeon</c> or <c>OpenAsync</c>, if any.</param>
     /// <exception cref="InvalidOperationException">No such mesh has started.</exception>
     public static MeshPubSub Get(ActorSystem system, string meshName = MeshRegistry.DefaultName) =>
         PubSubExtension.Of(system).Meshes.GetValueOrDefault(meshName) ?? throw new InvalidOperationException(

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
 using PeerPigeon.Actors.Internal.Base.Context;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Sending;
@@ -27,6 +29,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
 
     /// <summary>The configured hubs, in order of preference. An explicit connect may name a hub that is not listed.</summary>
     public ImmutableArray<Uri> Hubs { get; init; } = [];
+
+    /// <summary>The name of a mesh that was opened at run time; null for a declared one.</summary>
+    internal string? Room { get; init; }
 
     /// <summary>The actors that have registered for a kind of datagram in all networks. They also learn of the on-demand links.</summary>
     internal ImmutableSortedDictionary<UnicastKind, IActorRef> Receivers { get; init; } = ImmutableSortedDictionary<UnicastKind, IActorRef>.Empty;
@@ -88,6 +93,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
+
+    /// <summary>Creates the log of one of the mesh's actors.</summary>
+    internal ILoggingAdapter LogOf(IActorContext actor) => RoomLog.Wrap(actor.GetLogger(), Room);
 
     /// <summary>Whether to compress on a link, or on the overlay if it is null. Within a LAN, compressing takes longer than sending.</summary>
     internal bool CompressesOn(ILink? link) =>

@@ -1,5 +1,6 @@
 using Akka.Event;
 using Microsoft.Extensions.Logging;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using LogLevel = Akka.Event.LogLevel;
 
 namespace PeerPigeon.Actors;
@@ -17,7 +18,11 @@ public sealed record LogLine(EventId Id, LogLevel Level, string Template)
     /// <param name="arguments">One for each placeholder, in order.</param>
     internal void To(ILoggingAdapter log, Exception? cause, params object?[] arguments)
     {
-        if (log.IsEnabled(Level))
+        if (!log.IsEnabled(Level))
+            return;
+        if (log is RoomLog { Room: var room })
+            log.Log(Level, cause, "[{Room}] " + Template, [room, .. arguments, Id]);
+        else
             log.Log(Level, cause, Template, [.. arguments, Id]);
     }
 

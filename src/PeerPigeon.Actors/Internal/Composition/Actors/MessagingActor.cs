@@ -36,7 +36,7 @@ internal sealed class MessagingActor : GuardedActor, IWithTimers
     private MessagingActor(MeshContext mesh, MeshView view, SortedDictionary<NetworkName, NetworkStarted> started)
     {
         (_view, _started) = (view, started);
-        _context = new(mesh, Context.System.Scheduler, Context.GetLogger());
+        _context = new(mesh, Context.System.Scheduler, mesh.LogOf(Context));
         view.Endpoints.Start(_context);
         _clock = new(this, Context.System.Scheduler);
         _random = new(mesh.Ports.NewRandom);

@@ -37,7 +37,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly IActorRef _members;
     private readonly IActorRef _dht;
     private readonly IActorRef _streams;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly Random _random;
     private readonly RemotePeers _peers;
     private readonly NetworkTopology _topology;
@@ -68,6 +68,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     public NetworkActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef signaling, NetworkMemory? memory)
     {
         ArgumentNullException.ThrowIfNull(mesh);
+        _log = mesh.LogOf(Context);
         (_mesh, _network, _meshActor) = (mesh = mesh.WithOwnFaultFlag(), network, application);
         _random = mesh.Ports.NewRandom();
         _router = Context.Watch(Context.ActorOf(NetworkRouterActor.Props(mesh, network, application, memory), "router"));

@@ -15,11 +15,11 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>
-/// Implements the public API on top of a <see cref="MeshActor"/>: turns calls into messages and replies into results, and raises the events.
-/// </summary>
-/// <remarks>A call that is made before the host has started the mesh waits for that, and soon starts it itself.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
+/// <summary>Opens a mesh without a host, with <see cref="OpenAsync(MeshOptions, CancellationToken)"/>.</summary>
+/// <remarks>
+/// Use its instances through <see cref="IPeerPigeonMesh"/>. They turn calls into messages to a <see cref="MeshActor"/>, and raise the events. A call
+/// that is made before the host has started the mesh waits for that, and soon starts it itself.
+/// </remarks>
 public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 {
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
@@ -39,6 +39,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     /// <summary>Creates a mesh whose actor has not started yet.</summary>
     /// <param name="view">The view to which the actor publishes its state.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public PeerPigeonMesh(MeshView view) : this(view, preferenceWriter: null)
     {
     }
@@ -175,9 +176,11 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Sets the mesh's actor once it has started.</summary>
     /// <param name="actor">The mesh's actor.</param>
     /// <param name="mostInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Attach(IActorRef actor, int mostInFlight) => _calls.Attach(actor, mostInFlight);
 
     /// <summary>Makes all calls fail with this exception, because the actor did not start.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public void Fail(Exception reason) => _calls.Fail(reason);
 
     /// <summary>The first step of a shutdown: withdraws the request handlers, and waits for the running ones.</summary>

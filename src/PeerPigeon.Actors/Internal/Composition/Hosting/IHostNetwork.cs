@@ -17,6 +17,7 @@ internal interface IHostNetwork
 /// <param name="Signaling">Opens hub connections.</param>
 /// <param name="Links">The kinds of links, the preferred one first.</param>
 /// <param name="Lan">Null if LAN discovery is off.</param>
+/// <param name="ReleaseAsync">Frees what belongs to this mesh, after its actors have stopped.</param>
 /// <param name="Traversal">Null on a simulated network.</param>
 internal sealed record MeshConnectors(
-    ISignalingConnector Signaling, ImmutableArray<ILinkTransport> Links, ILanPort? Lan, NatTraversal? Traversal = null);
+    ISignalingConnector Signaling, ImmutableArray<ILinkTransport> Links, ILanPort? Lan, Func<ValueTask> ReleaseAsync, NatTraversal? Traversal = null);

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Access;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Serialization;
@@ -23,15 +24,11 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Owns the resources of one mesh (key, state directory and stores), starts its actor and shuts it down gracefully.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The cancellation sources have no timers.")]
-internal sealed class MeshHost
+internal sealed partial class MeshHost
 {
     private const string SerializationCheckUnsupported = "akka.actor.serialize-messages is on, but the actors of a mesh exchange sockets and "
         + "callbacks, which cannot be serialized; turn it off in a host that calls WithPeerPigeon";
 
-    private static readonly TimeSpan LastCallsTimeout = TimeSpan.FromSeconds(2), DisconnectTimeout = TimeSpan.FromSeconds(6);
-
-    private readonly CancellationTokenSource _leaving = new(), _closing = new();
-    private readonly Lazy<Task> _drained;
     private readonly MeshOptions _options;
     private readonly PeerState? _state;
     private readonly PreferenceWriter? _keeper;
@@ -47,6 +44,9 @@ internal sealed class MeshHost
     private ITimer? _keyExpiry;
     private readonly IDisposable _traced;
     private IDisposable? _metered;
+    private MeshConnectors? _connectors;
+    private ShutdownSequence? _shutdown;
+    private IActorRef? _actor;
 
     private MeshHost(MeshOptions options, PeerId self, PeerState? state, EcdsaPeerKey? key, EffectiveMeshOptions choices, ManagedNetwork? managed)
     {
@@ -54,6 +54,7 @@ internal sealed class MeshHost
         _state = state;
         _key = key;
         _drained = new(() => Mesh!.DrainAsync(_leaving.Token));
+        _closed = new(LeaveAndReleaseAsync);
         HubUrlTokens tokens = new();
         Uri? hub = choices.Hub is null ? null : tokens.Remove(choices.Hub);
         _view = new(new()
@@ -97,20 +98,31 @@ internal sealed class MeshHost
 
     public PeerPigeonMesh Mesh { get; }
 
-    /// <summary>The mediator, whose mailbox may hold the last messages of the user's actors.</summary>
-    public IActorRef? Mediator { get; set; }
+    /// <summary>Null until the mesh has started.</summary>
+    public MeshPubSub? PubSub { get; private set; }
+
+    /// <inheritdoc cref="MeshContext.Room" />
+    private string? Room { get; init; }
+
+    private Action<ILoggingAdapter>? WarnOfLocation { get; init; }
 
     private RosterFiles? RosterFiles { get; init; }
 
     /// <summary>Whether the options of this member of a managed network would, without its state directory, select an unmanaged one.</summary>
     private bool NamesUnmanagedNetwork { get; init; }
 
-    public static MeshHost Create(MeshOptions options)
+    /// <param name="options">The options, whose state path is made absolute.</param>
+    /// <param name="services">The services of the host; null without one.</param>
+    /// <param name="room">The name of a mesh that is opened at run time; null for a declared one.</param>
+    public static MeshHost Create(MeshOptions options, IServiceProvider? services = null, string? room = null)
     {
+        Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
         options.Validate();
         PeerId given = options.PeerId is null ? default : PeerId.Parse(options.PeerId);
 
-        PeerState? state = options.StatePath is null ? null : UnstartedStateDirectories.Open(options.StatePath);
+        // A room starts at once, so it neither takes a directory over nor gives one up.
+        Func<string, PeerState> open = room is null ? UnstartedStateDirectories.Open : PeerState.Open;
+        PeerState? state = options.StatePath is null ? null : open(options.StatePath);
         try
         {
             EcdsaPeerKey? key = options.PeerId is null ? state?.Key ?? EcdsaPeerKey.Create() : null;
@@ -127,7 +139,10 @@ internal sealed class MeshHost
             // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
                 state.Save(state.Preferences.WithId(self));
-            return new(options, self, state, key, choices, managed) { RosterFiles = files, NamesUnmanagedNetwork = isNamed && managed is not null };
+            return new(options, self, state, key, choices, managed)
+            {
+                RosterFiles = files, NamesUnmanagedNetwork = isNamed && managed is not null, Room = room, WarnOfLocation = warnOfLocation,
+            };
         }
         catch
         {
@@ -147,24 +162,10 @@ internal sealed class MeshHost
         return cipher;
     }
 
-    /// <summary>Called when the host is disposed. A mesh that never started fails its calls and releases its state directory.</summary>
-    public void Release()
-    {
-        _view.EarlyStart.Disable();
-        if (Interlocked.Exchange(ref _isClaimed, true))
-            return;
-        Mesh.Fail(new MeshException(MeshErrors.NotConnected, "the mesh has not started, and its host is disposed"));
-        _traced.Dispose();
-        // Preferences set before the start must be on disk before another mesh opens the directory. The write runs on another thread and depends on
-        // nothing else, so blocking here is safe.
-        _keeper?.CloseAsync().GetAwaiter().GetResult();
-        _state?.Dispose();
-    }
-
     /// <summary>Starts the mesh.</summary>
     /// <param name="system">The actor system to run in.</param>
     /// <param name="supervisor">The parent actor of all meshes.</param>
-    /// <param name="shutdown">Stops the mesh once it has started.</param>
+    /// <param name="shutdown">Closes the mesh when the host or the actor system stops.</param>
     /// <param name="network">Replaces the sockets in a test.</param>
     public async Task StartAsync(ActorSystem system, IActorRef supervisor, ShutdownSequence shutdown, IHostNetwork? network = null)
     {
@@ -173,10 +174,14 @@ internal sealed class MeshHost
         {
             if (system.Settings.SerializeAllMessages)
                 throw new ConfigurationException(SerializationCheckUnsupported);
-            if (_state is not null)
+            if (_state is not null && Room is null)
                 UnstartedStateDirectories.Start(_options.StatePath!, _state);
+            // First, so that a stopping host waits for this start, and no two meshes get the sockets of one id.
+            shutdown.Add(this);
+            _shutdown = shutdown;
             UndeliveredMessages.Watch(system);
-            ILoggingAdapter log = Logging.GetLogger(system, typeof(MeshHost));
+            ILoggingAdapter log = RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), Room);
+            WarnOfLocation?.Invoke(log);
             foreach (string warning in new[] { _state?.Warning, RosterFiles?.Warning }.OfType<string>())
                 MeshLog.StateDamaged.To(log, warning);
             if (_keeper is not null)
@@ -199,6 +204,7 @@ internal sealed class MeshHost
                 MeshLog.ManagedNetworkNamed.To(log, _options.NetworkName);
             WarnOfFallback(log);
             MeshConnectors connectors = network?.Connect(Mesh.PeerId, usesLan: settings.Lan is not null) ?? await OpenSocketsAsync(system, settings);
+            _connectors = connectors;
             if (_options.StatePath is { } directory)
             {
                 StateLocation.WarnIfExposed(directory, log);
@@ -257,71 +263,41 @@ internal sealed class MeshHost
             {
                 FormerIds = _state?.FormerIds(Mesh.PeerId) ?? [],
                 NetworkSecret = _options.NetworkSecret,
+                Room = Room,
                 Hubs = [.. _options.Hubs.Select(_view.HubTokens.Remove).Distinct()],
             };
             // The mesh actor starts asynchronously, but the status must show losses as soon as the host has started.
             _view.SetCounters(context.Counters);
             bool unlisted = _options.IsUnlisted(_view.Status.AllowGlobalFallback);
             object answer = await supervisor.Ask<object>(
-                new MeshSupervisor.StartMesh(context, _view, unlisted), TimeSpan.FromSeconds(10), CancellationToken.None);
+                new MeshSupervisor.StartMesh(context, _view, unlisted), Timeout.InfiniteTimeSpan, _givingUp.Token);
             if (answer is not MeshSupervisor.MeshStarted started)
                 throw new InvalidOperationException(((MeshProtocol.Refused)answer).Message);
 
+            _actor = started.Mesh;
+            // The name of a stopped actor is not free at once, and a room may reopen with the same id.
+            PubSub = new(system, Mesh, Room is null ? $"pigeon-mediator-{Mesh.PeerId}" : null, Room);
             _metered = MeshMeters.Add(_view, context.Counters, () => Mesh.StorageFault() is not null);
             // Before Attach, so that calls which have waited for the start find the mesh connecting.
-            Task connecting = _options is { AutoConnect: true, ProgramConnects: false } && (!_options.Hubs.IsEmpty || settings.Lan is not null)
-                ? Mesh.ConnectAsync(hub: null, CancellationToken.None)
-                : Task.CompletedTask;
+            Task connecting = _options.ProgramConnects ? Task.CompletedTask : AutoConnectAsync();
             Mesh.Attach(started.Mesh, settings.Router.InFlight);
             _view.Ports.Start();
-            shutdown.Add(this);
             await connecting;
+            _started.SetResult(true);
         }
         catch (Exception error)
         {
             Mesh.Fail(error);
-            await CloseStateAsync();
+            await UndoStartAsync();
             throw;
         }
     }
 
-    /// <summary>Withdraws the request handlers, and completes when the running ones have finished. Calls still work.</summary>
-    public Task DrainAsync() => _drained.Value;
-
-    /// <summary>Sends what is queued, disconnects and closes the state directory. Call it once. Calls that are still waiting then fail.</summary>
-    /// <param name="timeout">Ends the sending.</param>
-    public async Task LeaveAsync(CancellationToken timeout)
+    /// <summary>Starts to connect, if the options ask for that and give a way.</summary>
+    public Task AutoConnectAsync()
     {
-        try
-        {
-            await _leaving.CancelAsync();
-            await DrainAsync();
-            // PostStop cannot await its calls.
-            await FinishCallsAsync().WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
-            await CommitQueueAsync();
-            await Mesh.FlushFinallyAsync(timeout);
-            await Mesh.DisconnectAsync(CancellationToken.None).WaitAsync(DisconnectTimeout, TimeProvider.System, CancellationToken.None)
-                .ConfigureAwait(SuppressThrowing);
-            await CommitQueueAsync();
-            // Other members may already count this peer's copies of their documents.
-            await AskStorageAsync(new StorageProtocol.CommitDocuments());
-        }
-        finally
-        {
-            _view.Ending.End();
-            await CloseStateAsync();
-        }
-    }
-
-    /// <summary>Takes the place of <see cref="LeaveAsync"/> in a simulated crash: it sends nothing, and cancels the handlers.</summary>
-    public async Task AbortAsync()
-    {
-        await _leaving.CancelAsync();
-        _view.Ending.End();
-        await CloseStateAsync();
-        // The test undoes the writes of a handler that ignores its token, but only those that precede the end of this call.
-        await _view.Endpoints.Running.WhenIdle().WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None)
-            .ConfigureAwait(SuppressThrowing);
+        bool canConnect = !_options.Hubs.IsEmpty || _context!.Settings.Lan is not null;
+        return _options.AutoConnect && canConnect ? Mesh.ConnectAsync(hub: null, CancellationToken.None) : Task.CompletedTask;
     }
 
     private async Task<MeshConnectors> OpenSocketsAsync(ActorSystem system, MeshSettings settings)
@@ -332,31 +308,18 @@ internal sealed class MeshHost
         _view.Overlay.PublishDtls(webRtc?.Dtls);
         ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
         NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
-        // Disposed later than the rest of the mesh's state, because relayed links need it until they have all closed.
-        system.RegisterOnTermination(traversal.Dispose);
         Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
         if (settings.Lan is not null)
             webRtc?.EndpointsOf(Mesh.PeerId)?.OfferLinkLocal();
-        return new(signaling, links, settings.Lan is { } lan ? sockets.LanOf(lan) : null, traversal);
-    }
+        return new(signaling, links, settings.Lan is { } lan ? sockets.LanOf(lan) : null, ReleaseAsync, traversal);
 
-    // Otherwise the durable messages that the drained handlers have completed would be delivered again after the next start.
-    private Task CommitQueueAsync() =>
-        _view.Queue.Usage is null ? Task.CompletedTask : AskStorageAsync(new MeshProtocol.UseStorage(new StorageProtocol.CommitQueue()));
-
-    private async Task AskStorageAsync(object message)
-    {
-        if (_view.Queue.Storage is not { } storage)
-            return;
-        Task answered = storage.Ask(message, CancellationToken.None);
-        await answered.WaitAsync(LastCallsTimeout, TimeProvider.System, CancellationToken.None).ConfigureAwait(SuppressThrowing);
-    }
-
-    private async Task FinishCallsAsync()
-    {
-        if (Mediator is { } mediator)
-            await mediator.Ask<ActorIdentity>(new Identify(null), LastCallsTimeout, _view.Ending.Ended);
-        await Mesh.WhenIdleAsync();
+        // Relayed links need the traversal until they have all closed.
+        async ValueTask ReleaseAsync()
+        {
+            if (webRtc is not null)
+                await webRtc.ReleaseAsync(Mesh.PeerId);
+            traversal.Dispose();
+        }
     }
 
     // Fallback is on by default. Warn a user who never chose it that messages meant for the home network will reach other peers.
@@ -372,28 +335,5 @@ internal sealed class MeshHost
             if (!Mesh.IsFallbackChosen)
                 MeshLog.FellBackUnasked.To(log, change.Status.OriginalNetworkName);
         }
-    }
-
-    private async Task CloseStateAsync()
-    {
-        _view.Ports?.Dispose();
-        _metered?.Dispose();
-        _traced.Dispose();
-        if (_keeper is not null)
-            await _keeper.CloseAsync();
-        _context?.Ports.Members.Save(_context.Stamp(TimeProvider.System.GetUtcNow()));
-        await Task.WhenAll(new[] { _lanFile, _membersFile }.OfType<BackgroundFile>().Select(file => file.CloseAsync()));
-        if (_records is not null)
-            await _records.DisposeAsync();
-        if (_documents is not null)
-        {
-            await _closing.CancelAsync();
-            await AskStorageAsync(new Identify(null));      // waits for the message in progress, which may still read the file
-            await _documents.DisposeAsync();
-        }
-
-        _keyExpiry?.Dispose();
-        _cipher?.Dispose();
-        _state?.Dispose();
     }
 }

@@ -42,6 +42,11 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
     public MeshOptions ForMesh(string name, Action<MeshOptions> configure) =>
         (_built.GetValueOrDefault(name) ?? _built.GetOrAdd(name, Build(name, configure, Validations))).Copy();
 
+    /// <summary>The given options of a room override its section and the <c>Configure</c> calls, but not <c>PostConfigure</c>.</summary>
+    public MeshOptions ForRoom(string name, MeshOptions given, MeshConfiguration? section) => Build(
+        name, section is null ? null : options => RoomOptions.Bind(section, name, options), Validations,
+        last: options => RoomOptions.Apply(given, options));
+
     /// <summary>Refuses to start a mesh that has missed its options, or that is open while a configured secret protects no mesh.</summary>
     /// <param name="name">The mesh that is about to start.</param>
     /// <param name="meshes">The options that the host's meshes use, by name.</param>
@@ -82,14 +87,15 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
         (nameof(options.Invitation), options.Invitation),
     }.Where(secret => !string.IsNullOrWhiteSpace(secret.Value));
 
-    private MeshOptions Build(string name, Action<MeshOptions>? configure, IEnumerable<IValidateOptions<MeshOptions>> validations)
+    private MeshOptions Build(
+        string name, Action<MeshOptions>? configure, IEnumerable<IValidateOptions<MeshOptions>> validations, Action<MeshOptions>? last = null)
     {
         // A later step that assigns a missing configuration value must not open the network, so the secrets are noted after each step.
         HashSet<string> given = new(StringComparer.Ordinal);
         void Note(MeshOptions current) => given.UnionWith(SecretsOf(current).Select(secret => secret.Option));
         ConfigureNamedOptions<MeshOptions> own = new(name, configure), note = new(name, Note);
         MeshOptions options = new OptionsFactory<MeshOptions>(
-            Setups.SelectMany(step => new[] { step == Placeholder ? own : step, note }),
+            Setups.Append(new ConfigureNamedOptions<MeshOptions>(name, last)).SelectMany(step => new[] { step == Placeholder ? own : step, note }),
             PostConfigures.SelectMany(step => new[] { step, new PostConfigureOptions<MeshOptions>(name, Note) }),
             validations).Create(name);
         given.ExceptWith(SecretsOf(options).Select(secret => secret.Option));

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
@@ -47,23 +46,6 @@ internal sealed class MeshStarter(string name, MeshHost host, MeshRegistry meshe
         }
     }
 
-    private static IActorRef Supervisor(ExtendedActorSystem system, ShutdownSequence shutdown)
-    {
-        var registry = ActorRegistry.For(system);
-        lock (registry)
-        {
-            if (registry.TryGet<MeshesKey>(out IActorRef found))
-                return found;
-            // Warn once here, because all meshes of an actor system share its settings.
-            UnknownSettings.Warn(system);
-            shutdown.Attach(system);
-            // A system actor outlives the user's actors, which may send until their PostStop.
-            IActorRef supervisor = system.SystemActorOf(MeshSupervisor.Props(), "pigeon");
-            registry.Register<MeshesKey>(supervisor);
-            return supervisor;
-        }
-    }
-
     private bool TryBegin()
     {
         View.EarlyStart.Disable();
@@ -72,11 +54,11 @@ internal sealed class MeshStarter(string name, MeshHost host, MeshRegistry meshe
 
     private async Task StartAsync(IServiceProvider services)
     {
-        ShutdownSequence shutdown = services.GetService<ShutdownSequence>() ?? throw new InvalidOperationException(Unreachable);
+        if (services.GetService<ShutdownSequence>() is null)
+            throw new InvalidOperationException(Unreachable);
         services.GetRequiredService<MeshOptionsFactory>().EnsureApplied(name, meshes.Options);
         HandlerRegistration.AttachAll(services, name, host.Mesh);
-        var system = (ExtendedActorSystem)services.GetRequiredService<ActorSystem>();
-        await host.StartAsync(system, Supervisor(system, shutdown), shutdown, services.GetService<IHostNetwork>());
+        await SystemMeshes.Of(services.GetRequiredService<ActorSystem>()).StartAsync(name, host, services);
     }
 
     private async Task ReleaseHandlersAfterAsync(Task hostStarting)

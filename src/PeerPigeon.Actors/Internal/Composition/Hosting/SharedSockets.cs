@@ -68,11 +68,20 @@ internal sealed class SharedSockets : IExtension
     public Task<ImmutableArray<ILinkTransport>> LinksAsync()
     {
         lock (_starting)
-            return _links ??= StartAsync();
+        {
+            // A port that was in use for one room may be free for the next.
+            if (_links is null or { IsFaulted: true })
+                _links = StartAsync();
+            return _links;
+        }
     }
 
     private async Task<ImmutableArray<ILinkTransport>> StartAsync()
     {
+        foreach (ILinkTransport earlier in _opened)
+            await earlier.DisposeAsync();
+        _opened.Clear();
+
         foreach (string kind in LinkSettings.Kinds(_read))
         {
             if (kind == WebRtcLinkTransport.KindName)

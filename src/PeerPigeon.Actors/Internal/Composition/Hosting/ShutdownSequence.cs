@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka;
 using Akka.Actor;
 using Microsoft.Extensions.Hosting;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
@@ -14,7 +15,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     // After the host's timeout, neighbours should still get a leave notice, or they wait for their failure detectors.
     private static readonly TimeSpan FinalGracePeriod = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentQueue<MeshHost> _meshes = [];
+    private readonly ConcurrentDictionary<PeerId, MeshHost> _meshes = [];
     private readonly TaskCompletionSource _actorsStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _hostStarting = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,17 +30,30 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
 
     public bool IsStopping => _isHostStopping || lifetime?.ApplicationStopping.IsCancellationRequested == true;
 
-    /// <summary>Adds a mesh that has started.</summary>
+    /// <summary>Adds a mesh that is about to start.</summary>
+    /// <exception cref="InvalidOperationException">The meshes are already leaving, or another one has its id.</exception>
     public void Add(MeshHost mesh)
     {
-        _meshes.Enqueue(mesh);
-        lifetime?.ApplicationStopping.Register(() => _ = mesh.DrainAsync());
+        lock (_gate)
+        {
+            if (_leaving is not null)
+                throw new InvalidOperationException("the mesh cannot start, because its host or actor system is stopping");
+            if (!_meshes.TryAdd(mesh.Mesh.PeerId, mesh))
+                throw new InvalidOperationException($"a mesh of peer {mesh.Mesh.PeerId} is already running in this process; give each its own id");
+        }
+
+        if (IsStopping)
+            _ = mesh.DrainAsync();
     }
+
+    /// <summary>Removes a mesh that has released everything.</summary>
+    public void Remove(MeshHost mesh) => _meshes.TryRemove(mesh.Mesh.PeerId, out _);
 
     /// <summary>Ties the sequence to the actor system, before its first mesh starts.</summary>
     public void Attach(ExtendedActorSystem system)
     {
         _system = system;
+        lifetime?.ApplicationStopping.Register(() => _ = DrainAsync());
         var phases = CoordinatedShutdown.Get(system);
         phases.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "peerpigeon-withdraw-handlers", () =>
         {
@@ -59,7 +73,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     /// <param name="timeout">The host's timeout.</param>
     public async Task StopActorsAsync(Func<Task> stop, CancellationToken timeout)
     {
-        _waitsForServices = _isHostStopping && !_meshes.IsEmpty;
+        _waitsForServices = _isHostStopping && _system is not null;
         if (_waitsForServices)
             await UntilAsync(Task.WhenAny(_stoppingSystem = stop(), _actorsStopped.Task), timeout);
         else
@@ -83,7 +97,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     {
         _hostTimeout = cancellationToken;
         _isHostStopping = true;
-        if (_meshes.IsEmpty)
+        if (_system is null)
             return;
         // A service may ignore the timeout and keep waiting for a call, which then has to fail.
         cancellationToken.Register(() => _ = LeaveAsync());
@@ -95,10 +109,10 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         _servicesStopped.TrySetResult();
-        if (_meshes.IsEmpty)
+        if (_system is null)
             return;
         Task finished = Task.WhenAll(
-            LeaveAsync(), _stoppingSystem ?? Task.CompletedTask, _actorsStopped.Task.IsCompleted ? _system!.WhenTerminated : Task.CompletedTask);
+            LeaveAsync(), _stoppingSystem ?? Task.CompletedTask, _actorsStopped.Task.IsCompleted ? _system.WhenTerminated : Task.CompletedTask);
         await UntilAsync(finished, cancellationToken);
         using var gracePeriod = new CancellationTokenSource(FinalGracePeriod, TimeProvider.System);
         await UntilAsync(finished, gracePeriod.Token);
@@ -128,18 +142,18 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
         }
     }
 
-    private Task DrainAsync() => Task.WhenAll(_meshes.Select(mesh => mesh.DrainAsync()));
+    private Task DrainAsync() => Task.WhenAll(_meshes.Values.Select(mesh => mesh.DrainAsync()));
 
     private async Task OnActorsStoppedAsync()
     {
-        await Task.WhenAll(_meshes.Select(mesh => mesh.Mesh.View.Ending.WaitForTransport()));
+        await Task.WhenAll(_meshes.Values.Select(mesh => mesh.Mesh.View.Ending.WaitForTransport()));
         _actorsStopped.TrySetResult();
         if (_waitsForServices)
             await _servicesStopped.Task;
         await LeaveAsync();
     }
 
-    private Task LeaveAsync() => EndMeshesAsync(mesh => mesh.LeaveAsync(_hostTimeout));
+    private Task LeaveAsync() => EndMeshesAsync(mesh => mesh.CloseAsync(_hostTimeout));
 
     private Task EndMeshesAsync(Func<MeshHost, Task> end)
     {
@@ -150,7 +164,13 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     private async Task EndAllAsync(Func<MeshHost, Task> end)
     {
         await Task.Yield();      // out of the lock
-        await Task.WhenAll(_meshes.Select(end));
-        await SharedSockets.Of(_system!).CloseAsync();
+        try
+        {
+            await Task.WhenAll(_meshes.Values.Select(end));
+        }
+        finally
+        {
+            await SharedSockets.Of(_system!).CloseAsync();
+        }
     }
 }

@@ -1,5 +1,4 @@
 using Akka.Event;
-using Akka.Hosting;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -14,18 +13,22 @@ internal static class StateLocation
 {
     /// <param name="options">The options, whose path is replaced.</param>
     /// <param name="services">The host's services; without them, a relative path starts at the current directory.</param>
-    /// <param name="akka">Logs a warning at the start if an earlier location is kept, or if the path is in the web root.</param>
-    public static void Resolve(MeshOptions options, IServiceProvider? services, AkkaConfigurationBuilder akka)
+    /// <returns>Logs a warning if an earlier location is kept, or if the path is in the web root.</returns>
+    public static Action<ILoggingAdapter>? Resolve(MeshOptions options, IServiceProvider? services)
     {
         if (options.StatePath is not { } written || UserPath.ValidateDirectory(written) is not null)
-            return;      // MeshOptions.Validate reports an invalid path
+            return null;      // MeshOptions.Validate reports an invalid path
+
         string? contentRoot = services?.GetService<IHostEnvironment>()?.ContentRootPath;
         (string used, string intended) = Find(written, contentRoot, WorkingDirectory.Find());
         options.StatePath = used;
-        if (used != intended)
-            akka.WithActors((system, _) => MeshLog.StateKeptInPlace.To(Logging.GetLogger(system, typeof(MeshHost)), used, intended));
-        if (services?.GetService<IWebHostEnvironment>() is { } web && IsInWebRoot(used, web))
-            akka.WithActors((system, _) => MeshLog.StateInWebRoot.To(Logging.GetLogger(system, typeof(MeshHost)), used));
+        return log =>
+        {
+            if (used != intended)
+                MeshLog.StateKeptInPlace.To(log, used, intended);
+            if (services?.GetService<IWebHostEnvironment>() is { } web && IsInWebRoot(used, web))
+                MeshLog.StateInWebRoot.To(log, used);
+        };
     }
 
     /// <summary>Warns if other users, a build or git can get at the files in a state directory.</summary>

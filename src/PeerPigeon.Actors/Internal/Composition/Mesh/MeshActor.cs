@@ -31,7 +31,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly MeshContext _mesh;
     private readonly MeshView _view;
     private readonly bool _unlisted;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly IActorRef _signaling;
     private readonly IActorRef _networks;
     private readonly NetworkDispatch _dispatch;
@@ -68,6 +68,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(view);
+        _log = mesh.LogOf(Context);
         mesh = mesh.WithOwnFaultFlag();
         (_view, _unlisted, _subscriptions, _hubs) = (view, unlisted, retained.Subscriptions, mesh.Hubs);
         view.SetCounters(mesh.Counters);

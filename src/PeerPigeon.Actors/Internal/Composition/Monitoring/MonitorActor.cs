@@ -26,11 +26,12 @@ internal sealed class MonitorActor : GuardedActor, IWithTimers
     private readonly ProblemList _problems;
     private readonly MemberTracker _members;
     private readonly RosterWatch? _watch;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private ImmutableArray<Uri> _hubs;
 
     private MonitorActor(MeshContext mesh, MeshView view)
     {
+        _log = mesh.LogOf(Context);
         (_mesh, _view, _hubs, _clock) = (mesh, view, mesh.Hubs, new(this, Context.System.Scheduler));
         (_problems, _members) = (view.Problems = new(mesh, view, Context.System.Scheduler), new(mesh, view.Overlay, _clock));
         _watch = RosterWatch.Start(mesh.Ports.Managed, Self);

@@ -1,18 +1,19 @@
 using Akka.Actor;
 using Akka.Event;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
 
 namespace PeerPigeon.Actors;
 
 /// <summary>Translates the messages of <see cref="MeshPubSub"/> into calls of the mesh, and ends the registrations of stopped actors.</summary>
-internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
+internal sealed class MediatorActor(IPeerPigeonMesh mesh, string? room) : UntypedActor
 {
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log = RoomLog.Wrap(Context.GetLogger(), room);
     private readonly Dictionary<Registration, (IRegistration Command, SubscriberMailbox Mailbox, CancellationTokenSource Stop)> _active = [];
     private readonly Dictionary<IActorRef, CancellationTokenSource> _watched = [];
 
-    public static Props Props(IPeerPigeonMesh mesh) => ActorFactory<MediatorActor>.Props(() => new MediatorActor(mesh));
+    public static Props Props(IPeerPigeonMesh mesh, string? room) => ActorFactory<MediatorActor>.Props(() => new MediatorActor(mesh, room));
 
     protected override void OnReceive(object message)
     {
@@ -21,6 +22,7 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
             case IMediatorCall m: _ = ReplyAsync(m, m.RunAsync(mesh), ReplyTo); break;
             case IRegistration m: OnRegister(m); break;
             case MeshPubSub.Unsubscribe m: OnUnsubscribe(m); break;
+            case MeshPubSub.UnsubscribeFromMessages m: OnUnsubscribe(m); break;
             case Terminated m: OnTerminated(m.ActorRef); break;
             default: Unhandled(message); break;
         }
@@ -39,10 +41,12 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
             if (earlier is not null && earlier.GetType() != command.GetType())
                 throw Conflict(earlier, command);
             // A restarted actor registers again. It keeps its queued messages, but needs the current state again.
-            if (key.Topic is null || !command.Equals(earlier))
+            if (key.Kind == RegistrationKind.Events || !command.Equals(earlier))
                 Start(command);
             if (key.Topic is not null)
                 ReplyTo?.Tell(new MeshPubSub.SubscribeAck(key.Topic, key.Actor));
+            else if (key.Kind == RegistrationKind.Messages)
+                ReplyTo?.Tell(new MeshPubSub.SubscribeToMessagesAck(key.Actor));
         }
         catch (Exception error) when (error is MeshException or ArgumentException)
         {
@@ -79,8 +83,14 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
 
     private void OnUnsubscribe(MeshPubSub.Unsubscribe command)
     {
-        EndAll(key => key.Has(command.Topic) && key.Actor.Equals(command.Subscriber));
+        EndAll(key => key.Kind != RegistrationKind.Messages && key.Has(command.Topic) && key.Actor.Equals(command.Subscriber));
         ReplyTo?.Tell(new MeshPubSub.UnsubscribeAck(command.Topic, command.Subscriber));
+    }
+
+    private void OnUnsubscribe(MeshPubSub.UnsubscribeFromMessages command)
+    {
+        EndAll(key => key.Kind == RegistrationKind.Messages && key.Actor.Equals(command.Subscriber));
+        ReplyTo?.Tell(new MeshPubSub.UnsubscribeAck(Topic: null, command.Subscriber));
     }
 
     private void EndAll(Func<Registration, bool> matches)
@@ -101,7 +111,8 @@ internal sealed class MediatorActor(IPeerPigeonMesh mesh) : UntypedActor
         }
         catch (Exception error)
         {
-            Fail(command, error, replyTo, mustLog: replyTo is null);
+            bool isAwaited = replyTo is not (null or ActorRefWithCell { Underlying.IsTerminated: true });
+            Fail(command, error, isAwaited ? replyTo : null, mustLog: !isAwaited);
         }
     }
 

@@ -19,12 +19,22 @@ internal interface IRegistration : INoSerializationVerificationNeeded
     Task RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop);
 }
 
-/// <summary>Identifies an actor's subscription or handler. The topic is null for its events.</summary>
-internal readonly record struct Registration(IActorRef Actor, string? Topic, bool IsHandler)
+internal enum RegistrationKind
+{
+    Subscription,
+    Handler,
+    Events,
+
+    /// <summary>Broadcasts and direct messages.</summary>
+    Messages,
+}
+
+/// <summary>Identifies one feed of an actor. The topic is null for events and messages.</summary>
+internal readonly record struct Registration(IActorRef Actor, string? Topic, RegistrationKind Kind)
 {
     public bool Has(string? topic) => Topics.Comparer.Equals(Topic, topic);
 
-    public bool Equals(Registration other) => Equals(Actor, other.Actor) && Has(other.Topic) && IsHandler == other.IsHandler;
+    public bool Equals(Registration other) => Equals(Actor, other.Actor) && Has(other.Topic) && Kind == other.Kind;
 
     public override int GetHashCode() => (Actor?.GetHashCode() ?? 0) ^ (Topic is null ? 0 : Topics.Comparer.GetHashCode(Topic));
 }

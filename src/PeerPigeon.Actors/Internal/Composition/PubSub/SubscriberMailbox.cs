@@ -48,7 +48,11 @@ internal sealed class SubscriberMailbox
         await foreach (T message in messages.WithCancellation(stop))
         {
             await WaitForRoomAsync(stop);
-            if (durableOf(message) is not { } durable)
+            Delivery? durable = durableOf(message);
+            // The mediator learns of the stop later, and the buffered messages would all become dead letters.
+            if (durable is null && IsTerminated)
+                return;
+            if (durable is null)
                 _actor.Tell(message, ActorRefs.NoSender);
             else if (!await TryProcessAsync(message))
                 durable.Completion?.TrySetResult(new(0, ReplyStatus.Failed, Body: "the actor has stopped or restarted"u8.ToArray()));

@@ -30,6 +30,9 @@ public static class MeshMeters
 
     private static readonly string[] Paths = [MeshPeer.DirectPath, MeshPeer.RelayPath];
 
+    private static readonly Lock Gate = new();
+    private static readonly List<Series> Counters = [];
+
     private static ImmutableArray<MeteredMesh> _meshes = [];
     private static ImmutableArray<BridgeCounters> _bridges = [];
 
@@ -112,13 +115,15 @@ public static class MeshMeters
     /// <summary>Reports a mesh until the returned registration is disposed.</summary>
     internal static IDisposable Add(MeshView view, MeshCounters counters, Func<bool> isStorageFailing)
     {
-        MeteredMesh mesh = new(view, counters, isStorageFailing);
-        ImmutableInterlocked.Update(ref _meshes, static (all, one) => all.Add(one), mesh);
-        return new Registration(() =>
+        lock (Gate)
         {
-            ImmutableInterlocked.Update(ref _meshes, static (all, one) => all.Remove(one), mesh);
-            mesh.Dispose();
-        });
+            // The choice is final, because a counter must not move between time series when another mesh closes.
+            HashSet<string> named = [.. _meshes.Where(other => other.HasOwnSeries).Select(other => other.Network)];
+            named.Add(view.Status.OriginalNetworkName.Value);
+            MeteredMesh mesh = new(view, counters, isStorageFailing) { HasOwnSeries = named.Count <= MaxNetworks };
+            _meshes = _meshes.Add(mesh);
+            return new Registration(() => Remove(mesh));
+        }
     }
 
     /// <summary>Reports a bridge until the returned registration is disposed.</summary>
@@ -126,6 +131,18 @@ public static class MeshMeters
     {
         ImmutableInterlocked.Update(ref _bridges, static (all, one) => all.Add(one), bridge);
         return new Registration(() => ImmutableInterlocked.Update(ref _bridges, static (all, one) => all.Remove(one), bridge));
+    }
+
+    private static void Remove(MeteredMesh mesh)
+    {
+        lock (Gate)
+        {
+            _meshes = _meshes.Remove(mesh);
+            if (!mesh.HasOwnSeries)
+                Counters.ForEach(series => series.Retire(mesh));
+        }
+
+        mesh.Dispose();
     }
 
     private static void DefineGossip()
@@ -238,30 +255,58 @@ public static class MeshMeters
 
     private static void Gauge(string name, string unit, string description, Func<MeteredMesh, long> read) =>
         (name.StartsWith("peerpigeon.dht.", StringComparison.Ordinal) ? Dht : Mesh).CreateObservableUpDownCounter(
-            name, () => Read(read), unit, description);
+            name, Observe([new Series(read)]), unit, description);
 
-    private static void Counter(Meter meter, string name, string unit, string description, Func<MeteredMesh, long> read) =>
-        meter.CreateObservableCounter(name, () => Read(read), unit, description);
+    private static void Counter(Meter meter, string name, string unit, string description, Func<MeteredMesh, long> read)
+    {
+        Series series = new(read);
+        Counters.Add(series);
+        meter.CreateObservableCounter(name, Observe([series]), unit, description);
+    }
 
     private static void Tagged(
         Meter meter, string name, string unit, string description, string tag,
         string[] values, bool isCounter, Func<MeteredMesh, Func<int, long>> read)
     {
-        IEnumerable<Measurement<long>> Observe() => ByNetwork().SelectMany(network => values.Select((value, i) => new Measurement<long>(
-            network.Sum(mesh => read(mesh)(i)), new("network", network.Key), new(tag, value))));
-        if (isCounter)
-            meter.CreateObservableCounter(name, Observe, unit, description);
-        else
-            meter.CreateObservableUpDownCounter(name, Observe, unit, description);
+        Series[] series = [.. values.Select((value, i) => new Series(mesh => read(mesh)(i), KeyValuePair.Create(tag, (object?)value)))];
+        if (!isCounter)
+        {
+            meter.CreateObservableUpDownCounter(name, Observe(series), unit, description);
+            return;
+        }
+
+        Counters.AddRange(series);
+        meter.CreateObservableCounter(name, Observe(series), unit, description);
     }
 
-    private static IEnumerable<Measurement<long>> Read(Func<MeteredMesh, long> read) => ByNetwork().Select(network =>
-        new Measurement<long>(network.Sum(read), new KeyValuePair<string, object?>("network", network.Key)));
+    private static Func<IEnumerable<Measurement<long>>> Observe(Series[] series) => () =>
+    {
+        lock (Gate)
+            return [.. ByNetwork().SelectMany(network => series.Select(one => one.Measure(network)))];
+    };
 
     private static IGrouping<string, MeteredMesh>[] ByNetwork()
     {
-        HashSet<string> named = [.. _meshes.Select(mesh => mesh.Network).Distinct(StringComparer.Ordinal).Take(MaxNetworks)];
-        return [.. _meshes.GroupBy(mesh => named.Contains(mesh.Network) ? mesh.Network : OtherNetworks, StringComparer.Ordinal)];
+        // Meshes that shared a network can switch to different ones, so the limit applies here too.
+        IEnumerable<string> networks = _meshes.Where(mesh => mesh.HasOwnSeries).Select(mesh => mesh.Network);
+        HashSet<string> named = [.. networks.Distinct(StringComparer.Ordinal).Take(MaxNetworks)];
+        return [.. _meshes.GroupBy(mesh => mesh.HasOwnSeries && named.Contains(mesh.Network) ? mesh.Network : OtherNetworks, StringComparer.Ordinal)];
+    }
+
+    /// <summary>One figure of every mesh, summed by network.</summary>
+    private sealed class Series(Func<MeteredMesh, long> read, params KeyValuePair<string, object?>[] tags)
+    {
+        private long _retired;
+
+        /// <summary>Keeps the count of a closed mesh in <see cref="OtherNetworks"/>, because a counter that falls looks like a restart.</summary>
+        public void Retire(MeteredMesh mesh) => _retired += read(mesh);
+
+        public Measurement<long> Measure(IGrouping<string, MeteredMesh> network)
+        {
+            long retired = network.Key == OtherNetworks ? _retired : 0;
+            KeyValuePair<string, object?>[] all = [KeyValuePair.Create("network", (object?)network.Key), .. tags];
+            return new(network.Sum(read) + retired, all);
+        }
     }
 
     private sealed class Registration(Action end) : IDisposable

@@ -30,6 +30,9 @@ internal sealed class MeteredMesh : IDisposable
     /// <summary>The home network.</summary>
     public string Network => _view.Status.OriginalNetworkName.Value;
 
+    /// <summary>False if it counts towards <see cref="MeshMeters.OtherNetworks"/>.</summary>
+    public bool HasOwnSeries { get; init; }
+
     public int Members => _view.Members.Estimate;
 
     public long Fallbacks => Interlocked.Read(ref _fallbacks);

@@ -28,7 +28,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly NetworkName _network;
     private readonly IActorRef _router;
     private readonly IActorRef? _membership;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly DhtMembers _members;
     private readonly DhtShards _shards;
     private readonly DhtRequests _requests;
@@ -55,6 +55,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     /// <param name="members">The network's membership actor; if null, only neighbours are known.</param>
     public DhtActor(MeshContext mesh, NetworkName network, IActorRef router, IActorRef? members)
     {
+        _log = mesh.LogOf(Context);
         (_mesh, _network, _router, _membership) = (mesh, network, router, members);
         DhtSettings settings = mesh.Settings.Dht;
         Random random = mesh.Ports.NewRandom();

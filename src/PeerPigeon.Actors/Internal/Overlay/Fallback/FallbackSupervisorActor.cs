@@ -27,7 +27,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private readonly IActorRef _globalRouter;
     private readonly FallbackMemory _memory;
     private readonly Random _random;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private HomeFacts _facts;
     private FallbackState? _state;      // null while no network is monitored
     private Assessed? _reported;
@@ -45,6 +45,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter, FallbackMemory memory)
     {
+        _log = mesh.LogOf(Context);
         (_mesh, _networks, _signaling, _globalRouter, _memory) = (mesh, networks, signaling, globalRouter, memory);
         _random = mesh.Ports.NewRandom();
         _facts = new(mesh, Home, memory, Now);

@@ -34,7 +34,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly IActorRef _meshActor;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly ActorClock _clock;
     private readonly LanCredentials _credentials;
     private readonly LanCallbacks _callbacks;
@@ -50,6 +50,7 @@ internal sealed class LanActor : GuardedActor, IWithTimers
 
     private LanActor(MeshContext mesh, NetworkName network, IActorRef meshActor)
     {
+        _log = mesh.LogOf(Context);
         (_mesh, _network, _meshActor) = (mesh, network, meshActor);
         _clock = new(this, MonotonicTime.Of(Context.System.Scheduler));
         _credentials = new(LanKey.Of(network, mesh.Ports.Networks, mesh.NetworkSecret), mesh.Ports.Key!, mesh.Ports.Verifier);

@@ -23,7 +23,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;
     private readonly RemoteEnd _remote;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly LinkHandshakes _handshakes;
     private readonly LinkOutput _output;
     private readonly LinkProbes _probes;
@@ -52,6 +52,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
 
     private RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router, IActorRef streams)
     {
+        _log = mesh.LogOf(Context);
         IActorRef parent = Context.Parent, self = Self;
         ActorClock clock = new(this, MonotonicTime.Of(Context.System.Scheduler)), wallClock = new(this, Context.System.Scheduler);
         _mesh = mesh;

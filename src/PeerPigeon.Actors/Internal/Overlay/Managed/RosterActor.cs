@@ -36,7 +36,7 @@ internal sealed class RosterActor : GuardedActor, IWithTimers, IWithUnboundedSta
 
     private RosterActor(MeshContext mesh, ManagedNetwork network, OverlayView view, Memory memory)
     {
-        ILoggingAdapter log = Context.GetLogger();
+        ILoggingAdapter log = mesh.LogOf(Context);
         (_network, _memory, _clock) = (network, memory, new(this, Context.System.Scheduler));
         _administration = new(network, () => mesh.Stamp(_clock.Now));
         _requests = new(mesh, network, Send, _clock, log);

@@ -28,7 +28,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly MeshContext _mesh;
     private readonly NetworkName _network;
     private readonly IActorRef _meshActor;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly Dictionary<string, IActorRef> _handlers = new(StringComparer.Ordinal);
     private readonly NetworkMemory _memory;
     private readonly ManagedNetwork? _managed;
@@ -70,6 +70,7 @@ public sealed partial class NetworkRouterActor : GuardedActor, IWithTimers
     public NetworkRouterActor(MeshContext mesh, NetworkName network, IActorRef application, NetworkMemory? memory)
     {
         ArgumentNullException.ThrowIfNull(mesh);
+        _log = mesh.LogOf(Context);
         IScheduler scheduler = Context.System.Scheduler;
         (_mesh, _network, _meshActor) = (mesh = mesh.WithWallClock(scheduler), network, application);
         Random random = mesh.Ports.NewRandom();

@@ -22,7 +22,9 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
     /// <summary>Queues a publication. The publisher always gets a reply, now or later.</summary>
     public void Add(IPublication command, IActorRef replyTo)
     {
-        if (!_outbox.TryAdd((command, replyTo), clock.Now, command.WaitsUntil))
+        if (!command.Options.WaitForLink)
+            replyTo.Tell(new PublishFailed(MeshErrors.OutboxExpired, $"no link is open in network '{network}', and WaitForLink is false"));
+        else if (!_outbox.TryAdd((command, replyTo), clock.Now, command.WaitsUntil))
         {
             replyTo.Tell(new PublishFailed(
                 MeshErrors.OutboxFull,
@@ -60,7 +62,8 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
         {
             waiting.Asker.Tell(new PublishFailed(
                 MeshErrors.OutboxExpired,
-                $"no link opened in network '{network}' within {_settings.OutboxAge.TotalSeconds:0.###} s (outbox.age); the status says whether other peers are known, and why they cannot be reached"));
+                $"no link opened in network '{network}' within {_settings.OutboxAge.TotalSeconds:0.###} s (outbox.age); the status says whether "
+                + "other peers are known, and why they cannot be reached. To fail at once in an empty network, turn off SendOptions.WaitForLink"));
         }
 
         if (_outbox.Count == 0)

@@ -26,7 +26,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly MeshContext _mesh;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly ILoggingAdapter _log;
     private readonly Random _random;
     private readonly HubBackoff _backoff;
     private readonly HubMemory _memory;
@@ -46,6 +46,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private SignalingActor(MeshContext mesh, HubMemory memory, StrongBox<Connect?> wanted)
     {
+        _log = mesh.LogOf(Context);
         (_mesh, _memory, _wanted) = (mesh, memory, wanted);
         _random = mesh.Ports.NewRandom();
         _backoff = new(mesh.Settings.Signaling.Reconnect, _random);

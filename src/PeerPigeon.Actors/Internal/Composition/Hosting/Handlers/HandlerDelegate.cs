@@ -12,14 +12,17 @@ internal sealed class HandlerDelegate
     private readonly Parameter[] _parameters;
     private readonly Func<object?, ValueTask<object?>> _await;
 
+    /// <param name="pattern">The topic, for errors.</param>
+    /// <param name="handler">The application's delegate.</param>
+    /// <param name="room">The room that it belongs to; null for a declared mesh.</param>
     /// <exception cref="ArgumentException">The signature is not supported.</exception>
-    public HandlerDelegate(string pattern, Delegate handler)
+    public HandlerDelegate(string pattern, Delegate handler, MeshHandle? room = null)
     {
         MethodInfo invoke = handler.GetType().GetMethod(nameof(Action.Invoke))!;
         ParameterInfo[] formal = invoke.GetParameters(), declared = handler.Method.GetParameters();
 
         // The method has the names and attributes. If it is an extension method, its first parameter is already bound.
-        _parameters = Array.ConvertAll(declared.Length >= formal.Length ? declared[^formal.Length..] : formal, one => new Parameter(one));
+        _parameters = Array.ConvertAll(declared.Length >= formal.Length ? declared[^formal.Length..] : formal, one => new Parameter(one, room));
         if (FindFault(handler, invoke.ReturnType) is { } fault)
             throw new ArgumentException($"the handler of '{pattern}' {fault}", nameof(handler));
         (_handler, _invoker, _await) = (handler, MethodInvoker.Create(invoke), AwaiterOf(invoke.ReturnType));
@@ -30,7 +33,7 @@ internal sealed class HandlerDelegate
     public Type ValueType { get; }
 
     /// <summary>The parameters that dependency injection must supply.</summary>
-    public IEnumerable<Parameter> RequiredServices => _parameters.Where(one => one is { IsMessage: false, IsToken: false, IsOptional: false });
+    public IEnumerable<Parameter> RequiredServices => _parameters.Where(one => one is { IsService: true, IsOptional: false });
 
     /// <returns>The reply, or null if the delegate returns none.</returns>
     public ValueTask<object?> InvokeAsync(object message, IServiceProvider services, CancellationToken cancel)
@@ -75,8 +78,8 @@ internal sealed class HandlerDelegate
             : null;
     }
 
-    /// <summary>A parameter of the delegate: the message, the token or a service.</summary>
-    internal sealed class Parameter(ParameterInfo info)
+    /// <summary>A parameter of the delegate: the message, the token, the room or a service.</summary>
+    internal sealed class Parameter(ParameterInfo info, MeshHandle? room)
     {
         public string? Name => info.Name;
 
@@ -90,8 +93,16 @@ internal sealed class HandlerDelegate
 
         public object? Key { get; } = info.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
 
+        public bool IsService => !IsMessage && !IsToken && !IsRoom;
+
+        // The container would supply the default mesh, and so send a room's replies to another network.
+        private bool IsRoom => room is not null && Key is null && IsMeshType;
+
+        private bool IsMeshType => Type == typeof(MeshHandle) || Type == typeof(IPeerPigeonMesh);
+
         public object? Resolve(IServiceProvider services) => (Key, IsOptional) switch
         {
+            _ when IsRoom => Type == typeof(MeshHandle) ? room : room!.Mesh,
             (null, false) => services.GetRequiredService(Type),
             (null, true) => services.GetService(Type) ?? info.DefaultValue,
             (_, false) => services.GetRequiredKeyedService(Type, Key),

@@ -1,34 +1,50 @@
+using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors.Internal.Features.Messaging;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
 
-/// <summary>One call of <c>AddMeshHandler</c>. It is a service of the host.</summary>
+/// <summary>One call of <c>AddMeshHandler</c>, which is a service of the host, or of a room's <c>AddHandler</c>.</summary>
 internal sealed record HandlerRegistration(string MeshName, string Pattern, ReceiveOptions Options, HandlerDelegate Handler)
 {
+    private static readonly IServiceProvider NoServices = new ServiceCollection().BuildServiceProvider();
+
     /// <summary>Adds the handlers of a mesh that is about to start, so that its first announcement has them.</summary>
     public static void AttachAll(IServiceProvider services, string meshName, PeerPigeonMesh mesh)
     {
         foreach (HandlerRegistration registration in services.GetServices<HandlerRegistration>().Where(one => one.MeshName == meshName))
-        {
-            registration.Validate(services);
-            mesh.AddHandler((RequestHandler)Activator.CreateInstance(
-                typeof(ScopedHandler<>).MakeGenericType(registration.Handler.ValueType),
-                mesh.View, registration, services.GetRequiredService<IServiceScopeFactory>())!);
-        }
+            registration.Attach(services, mesh);
+    }
+
+    /// <exception cref="InvalidOperationException">A service that the handler needs is missing.</exception>
+    public void Attach(IServiceProvider? services, PeerPigeonMesh mesh)
+    {
+        services ??= NoServices;
+        RequireServices(services);
+        Type handler = typeof(ScopedHandler<>).MakeGenericType(Handler.ValueType);
+        object[] arguments = [mesh.View, this, services.GetRequiredService<IServiceScopeFactory>()];
+        mesh.AddHandler((RequestHandler)Activator.CreateInstance(
+            handler, BindingFlags.Instance | BindingFlags.Public | BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null)!);
     }
 
     /// <exception cref="InvalidOperationException">The host lacks the mesh, or a service that the handler needs.</exception>
     public void Validate(IServiceProvider services)
     {
         MeshRegistry meshes = services.GetService<MeshRegistry>() ?? new();
-        if (!meshes.TryGet(MeshName, out _))
+        if (!meshes.Options.ContainsKey(MeshName))
         {
-            throw Fault(MeshName.Length == 0
+            string reason = MeshName.Length == 0
                 ? "needs the default mesh, which this host does not have; call AddPeerPigeon(options), or pass the name of a mesh to AddMeshHandler"
-                : $"needs the mesh '{MeshName}', which this host does not have; call WithPeerPigeon(\"{MeshName}\", …) inside AddAkka");
+                : $"needs the mesh '{MeshName}', which this host does not have; call WithPeerPigeon(\"{MeshName}\", …) inside AddAkka";
+            throw Fault($"{reason}. For a room, call AddHandler in the set-up callback of OpenAsync");
         }
 
+        RequireServices(services);
+    }
+
+    private void RequireServices(IServiceProvider services)
+    {
+        MeshRegistry meshes = services.GetService<MeshRegistry>() ?? new();
         if (Handler.RequiredServices.FirstOrDefault(parameter => !IsRegistered(parameter)) is { } missing)
         {
             throw Fault($"has the parameter '{missing.Name}', but no service {missing.Type}"
@@ -37,7 +53,7 @@ internal sealed record HandlerRegistration(string MeshName, string Pattern, Rece
 
         // A third-party container may be unable to tell. IPeerPigeonMesh is registered for every key.
         bool IsRegistered(HandlerDelegate.Parameter parameter) =>
-            parameter.Type == typeof(IPeerPigeonMesh) ? meshes.TryGet(parameter.Key?.ToString() ?? MeshRegistry.DefaultName, out _)
+            parameter.Type == typeof(IPeerPigeonMesh) ? meshes.Options.ContainsKey(parameter.Key?.ToString() ?? MeshRegistry.DefaultName)
             : parameter.Key is null ? services.GetService<IServiceProviderIsService>()?.IsService(parameter.Type) != false
             : services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.Type, parameter.Key) != false;
     }

@@ -23,6 +23,11 @@ internal abstract class RequestHandler(EndpointRegistry registry, string pattern
 
     public override bool SharesWork => true;
 
+    private EndpointRegistry Registry => registry;
+
+    /// <summary>Whether the calling code is a running handler of a mesh, which a drain of that mesh would wait for.</summary>
+    public static bool IsRunningIn(EndpointRegistry endpoints) => CurrentRun.Value is { IsPending: true } run && run.Handler.Registry == endpoints;
+
     /// <summary>Starts or queues a run, or refuses it. The handler never runs on the calling thread.</summary>
     public void Start(HandlerRun run)
     {

@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using System.ComponentModel.DataAnnotations;
+using Akka.Actor;
+using Akka.Event;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+
+namespace PeerPigeon.Actors;
+
+public sealed partial class MeshRegistry
+{
+    private const int MaxNameLength = 256;
+
+    private readonly ConcurrentDictionary<string, Room> _rooms = new(StringComparer.Ordinal);
+    private IRoomEnvironment? _environment;
+    private int _lastNumber;
+
+    /// <summary>Creates an empty registry that belongs to no host, and cannot open rooms.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public MeshRegistry()
+    {
+    }
+
+    internal MeshRegistry(IRoomEnvironment environment) => _environment = environment;
+
+    /// <summary>The rooms that are open now, ordered by name.</summary>
+    public IReadOnlyList<MeshHandle> Rooms =>
+        [.. _rooms.Values.Where(room => room.IsOpen).Select(room => room.Handle!).OrderBy(room => room.Name, StringComparer.Ordinal)];
+
+    /// <summary>The configuration that was passed to <c>WithPeerPigeonRooms</c>.</summary>
+    internal MeshConfiguration? RoomConfiguration { get; set; }
+
+    /// <summary>Gets the registry of an actor system. In a host, it is the one that dependency injection provides.</summary>
+    public static MeshRegistry For(ActorSystem system)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        return SystemMeshes.Of(system).Registry;
+    }
+
+    /// <summary>Opens a room: a mesh that runs until its handle is disposed, or the host stops.</summary>
+    /// <remarks>
+    /// The task completes when the mesh has started. It connects in the background. If a room of this name is closing, the call waits for that.
+    /// A call that fails has released the name and the state directory.
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// await using MeshHandle room = await registry.OpenAsync(
+    ///     "room-7",
+    ///     new MeshOptions { SignalingUrl = hub, NetworkName = "room-7", AllowGlobalFallback = false },
+    ///     room => room.AddHandler("move", (TopicMessage&lt;Move&gt; move, GameStore store) => store.SaveAsync(room.Name, move.Value)));
+    /// </code>
+    /// </example>
+    /// <param name="name">The name of the room in this process. <see cref="MeshOptions.NetworkName"/> chooses its network.</param>
+    /// <param name="options">The options, which are copied.</param>
+    /// <param name="cancellationToken">Cancels the opening. It has no effect afterwards.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The name or the peer id is in use, or the host is stopping.</exception>
+    /// <exception cref="ValidationException">An option is invalid.</exception>
+    /// <exception cref="IOException">The state directory is in use or cannot be written, or an address cannot be bound.</exception>
+    public Task<MeshHandle> OpenAsync(string name, MeshOptions options, CancellationToken cancellationToken = default) =>
+        OpenAsync(name, options, static _ => Task.CompletedTask, cancellationToken);
+
+    /// <summary>
+    /// Opens a room, and calls <paramref name="setUp"/> before it connects. Handlers and subscriptions that are added there miss no message. The
+    /// callback runs outside the calling actor, so copy <c>Self</c> to a variable first.
+    /// </summary>
+    /// <inheritdoc cref="OpenAsync(string, MeshOptions, CancellationToken)" />
+    public Task<MeshHandle> OpenAsync(string name, MeshOptions options, Action<MeshHandle> setUp, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(setUp);
+        return OpenAsync(name, options, SetUpAsync, cancellationToken);
+
+        Task SetUpAsync(MeshHandle room)
+        {
+            setUp(room);
+            return Task.CompletedTask;
+        }
+    }
+
+    /// <inheritdoc cref="OpenAsync(string, MeshOptions, Action{MeshHandle}, CancellationToken)" />
+    public Task<MeshHandle> OpenAsync(string name, MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken = default)
+    {
+        ValidateName(name);
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentNullException.ThrowIfNull(setUp);
+        bool namesNetwork = options.GivenNetworkName is not null;
+        return CreateRoom(name).OpenAsync(options, SetUpAsync, cancellationToken);
+
+        Task SetUpAsync(MeshHandle room)
+        {
+            if (!namesNetwork && room.Mesh.OriginalNetworkName.IsGlobal)
+                MeshLog.RoomWithoutNetwork.To(Logging.GetLogger(room.System, typeof(MeshHost)), name);
+            return setUp(room);
+        }
+    }
+
+    /// <summary>Opens a room under its network's name and a number, because one actor system may have several peers in a network.</summary>
+    internal Task<MeshHandle> OpenUnnamedAsync(MeshOptions options, CancellationToken cancellationToken)
+    {
+        string name = $"{options.GivenNetworkName ?? "mesh"}#{Interlocked.Increment(ref _lastNumber)}";
+        return CreateRoom(name).OpenAsync(options, static _ => Task.CompletedTask, cancellationToken);
+    }
+
+    /// <summary>Gives a room its name, unless another room has it.</summary>
+    /// <returns>The room that has the name now.</returns>
+    internal Room Reserve(Room room) => _meshes.ContainsKey(room.Name)
+        ? throw new InvalidOperationException($"a mesh '{room.Name}' is already registered with WithPeerPigeon; give the room another name")
+        : _rooms.GetOrAdd(room.Name, room);
+
+    internal void Release(Room room) => _rooms.TryRemove(KeyValuePair.Create(room.Name, room));
+
+    private static void ValidateName(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (name.Length is 0 or > MaxNameLength)
+            throw new ArgumentException($"the name of a room must have 1 to {MaxNameLength} characters, and has {name.Length}", nameof(name));
+        if (name.Any(char.IsControl))
+            throw new ArgumentException($"the room name '{Uri.EscapeDataString(name)}' has a control character; remove it", nameof(name));
+    }
+
+    private Room CreateRoom(string name) => new(name, this, _environment ?? throw new InvalidOperationException(
+        "this registry belongs to no host; call services.AddPeerPigeon() and inject MeshRegistry, or use MeshRegistry.For(system)"));
+}

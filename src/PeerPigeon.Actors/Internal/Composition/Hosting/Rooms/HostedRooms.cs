@@ -1,0 +1,67 @@
+using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Internal.Composition.PubSub;
+
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+
+/// <summary>Runs rooms in a real actor system, each with a <see cref="MeshHost"/> as a declared mesh has.</summary>
+/// <param name="getSystem">Returns the actor system, which the first call may start.</param>
+/// <param name="services">The services of the host; null without one.</param>
+/// <param name="configuration">The section with the default options of rooms, if any.</param>
+internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider? services = null, MeshConfiguration? configuration = null)
+    : IRoomEnvironment
+{
+    public TaskScheduler Scheduler => TaskScheduler.Default;
+
+    public IServiceProvider? Services => services;
+
+    public static HostedRooms Of(IServiceProvider services, MeshConfiguration? configuration) =>
+        new(() => services.GetService<ActorSystem>() ?? OwnActorSystem.Of(services), services, configuration);
+
+    public async Task<IRoomMesh> StartAsync(string name, MeshOptions options)
+    {
+        if (IsStopping())
+            throw new InvalidOperationException($"the room '{name}' cannot open, because its host or actor system is stopping");
+
+        if (services?.GetService<MeshOptionsFactory>() is { } factory)
+            options = factory.ForRoom(name, options, configuration);
+        options.ProgramConnects = true;
+        HostOptions limits = services?.GetService<IOptions<HostOptions>>()?.Value ?? new();
+        ActorSystem system = getSystem();
+
+        var host = MeshHost.Create(options, services, room: name);
+        await SystemMeshes.Of(system).StartAsync(name, host, services);
+        return new HostedRoom(name, host, system, limits.ShutdownTimeout);
+    }
+
+    private bool IsStopping() => services?.GetService<ShutdownSequence>() is { IsStopping: true }
+        || getSystem().WhenTerminated is not { IsCompleted: false }
+        || CoordinatedShutdown.Get(getSystem()).ShutdownReason is not null;
+
+    private sealed class HostedRoom(string name, MeshHost host, ActorSystem system, TimeSpan shutdownTimeout) : IRoomMesh
+    {
+        public PeerPigeonMesh Mesh => host.Mesh;
+
+        public MeshPubSub PubSub => host.PubSub!;
+
+        public ActorSystem System => system;
+
+        public Task AutoConnectAsync() => host.AutoConnectAsync();
+
+        public async Task CloseAsync()
+        {
+            using var timeout = new CancellationTokenSource(shutdownTimeout, TimeProvider.System);
+            try
+            {
+                await host.DrainAsync().WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await host.CloseAsync(timeout.Token);
+            }
+            finally
+            {
+                PubSubExtension.Of(system).Meshes.TryRemove(KeyValuePair.Create(name, PubSub));
+            }
+        }
+    }
+}

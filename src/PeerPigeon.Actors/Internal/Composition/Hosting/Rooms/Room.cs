@@ -1,0 +1,122 @@
+using Akka.Actor;
+
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+
+/// <summary>The life cycle of a mesh that is opened at run time. It holds its name from the start of the opening to the end of the closing.</summary>
+internal sealed class Room
+{
+    private readonly MeshRegistry _registry;
+    private readonly IRoomEnvironment _environment;
+    private readonly TaskCompletionSource _closing = new(), _released = new();
+    private readonly Lazy<Task> _closed;
+    private IRoomMesh? _mesh;
+    private volatile bool _hasOpened;
+
+    public Room(string name, MeshRegistry registry, IRoomEnvironment environment)
+    {
+        Name = name;
+        _registry = registry;
+        _environment = environment;
+        _closed = new(() => Detach(ReleaseAsync).Unwrap());
+    }
+
+    public string Name { get; }
+
+    /// <summary>Null until the mesh has started.</summary>
+    public MeshHandle? Handle { get; private set; }
+
+    /// <summary>Whether the room was disposed, its mesh has ended, or its opening was cancelled or has failed.</summary>
+    public bool IsClosing => _closing.Task.IsCompleted;
+
+    public bool IsOpen => _hasOpened && !IsClosing;
+
+    public Task<MeshHandle> OpenAsync(MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
+    {
+        MeshOptions copy = new();
+        RoomOptions.Apply(options, copy);
+        return Detach(() => StartAsync(copy, setUp, cancellationToken)).Unwrap();
+    }
+
+    public Task CloseAsync()
+    {
+        _closing.TrySetResult();
+        return _closed.Value;
+    }
+
+    // The room outlives its caller. It must neither keep a request's async-local values, nor continue on the scheduler of an actor that may stop.
+    private Task<T> Detach<T>(Func<T> work)
+    {
+        using (ExecutionContext.SuppressFlow())
+            return Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, _environment.Scheduler);
+    }
+
+    private async Task<MeshHandle> StartAsync(MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using (cancellationToken.UnsafeRegister(_ => _closing.TrySetResult(), null))
+            {
+                await ReserveNameAsync(cancellationToken);
+                _mesh = await _environment.StartAsync(Name, options);
+                Handle = new(this, _mesh, _environment.Services);
+                _mesh.Mesh.View.Ending.Ended.UnsafeRegister(static room => _ = ((Room)room!).CloseAsync(), this);
+                ThrowIfClosing(cancellationToken);
+
+                Task prepared = PrepareAsync(_mesh, setUp);
+                await Task.WhenAny(prepared, _closing.Task);
+                ThrowIfClosing(cancellationToken);
+                await prepared;
+                await _mesh.AutoConnectAsync();
+            }
+
+            ThrowIfClosing(cancellationToken);
+            _hasOpened = true;
+            return Handle;
+        }
+        catch
+        {
+            await Task.WhenAny(CloseAsync());      // the caller needs the first error
+            throw;
+        }
+    }
+
+    // A restarting actor closes its room in PostStop, which cannot wait, and opens it again in PreStart.
+    private async Task ReserveNameAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        for (Room owner = _registry.Reserve(this); owner != this; owner = _registry.Reserve(this))
+        {
+            if (!owner.IsClosing)
+                throw new InvalidOperationException($"a room '{Name}' is already open; use its handle, close it first, or choose another name");
+            await owner._released.Task.WaitAsync(cancellationToken);
+        }
+    }
+
+    private async Task PrepareAsync(IRoomMesh mesh, Func<MeshHandle, Task> setUp)
+    {
+        await setUp(Handle!);
+        // The reply follows the subscriptions that the callback has sent.
+        await mesh.PubSub.Mediator.Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan, mesh.Mesh.View.Ending.Ended);
+    }
+
+    private void ThrowIfClosing(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (IsClosing)
+            throw new InvalidOperationException($"the room '{Name}' was disposed, or its host has stopped, while it was opening");
+    }
+
+    private async Task ReleaseAsync()
+    {
+        try
+        {
+            if (_mesh is not null)
+                await _mesh.CloseAsync();
+        }
+        finally
+        {
+            _registry.Release(this);
+            _released.SetResult();
+        }
+    }
+}

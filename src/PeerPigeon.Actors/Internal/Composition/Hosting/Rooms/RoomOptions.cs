@@ -1,0 +1,85 @@
+using System.ComponentModel.DataAnnotations;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace PeerPigeon.Actors.Internal.Composition.Hosting;
+
+/// <summary>Combines the options that a room is opened with, and the defaults of its host.</summary>
+internal static class RoomOptions
+{
+    private const int MaxFolderLetters = 64, HashDigits = 32;
+
+    private static readonly MeshOptions Unset = new();
+
+    /// <summary>Copies the options that differ from those of a new instance. The target shares no collection with the source.</summary>
+    public static void Apply(MeshOptions given, MeshOptions target)
+    {
+        ApplyHubs(given, target);
+        if (given.GivenNetworkName is { } network)
+            target.NetworkName = network;
+        target.GivenAllowGlobalFallback = given.GivenAllowGlobalFallback ?? target.GivenAllowGlobalFallback;
+        target.NetworkSecret = given.NetworkSecret ?? target.NetworkSecret;
+        target.NetworkKey = given.NetworkKey ?? target.NetworkKey;
+        target.Invitation = given.Invitation ?? target.Invitation;
+        target.Unlisted = given.Unlisted ?? target.Unlisted;
+        target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;
+        target.AutoConnect &= given.AutoConnect;
+        target.PeerId = given.PeerId ?? target.PeerId;
+        target.StatePath = given.StatePath ?? target.StatePath;
+        target.Name = given.Name ?? target.Name;
+        target.Serializer = given.Serializer ?? target.Serializer;
+        target.NodeType = given.NodeType ?? target.NodeType;
+        target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
+        if (given.MaxPeers != Unset.MaxPeers)
+            target.MaxPeers = given.MaxPeers;
+        if (given.MinPeers != Unset.MinPeers)
+            target.MinPeers = given.MinPeers;
+        foreach ((string key, string value) in given.Tags)
+            target.Tags[key] = value;
+    }
+
+    /// <summary>Reads the defaults of a room from a section that all rooms share.</summary>
+    /// <exception cref="ValidationException">A value is invalid, or cannot apply to several rooms.</exception>
+    public static void Bind(MeshConfiguration section, string room, MeshOptions options)
+    {
+        string network = options.NetworkName;
+        section.Bind(options);
+        options.NetworkName = network;
+        if (options.PeerId is not null || !string.IsNullOrWhiteSpace(options.Invitation))
+        {
+            throw new ValidationException(
+                "PeerId and Invitation belong to one peer, so rooms cannot share them; give WithPeerPigeonRooms a section without them, "
+                + "and pass them to OpenAsync");
+        }
+
+        if (!string.IsNullOrWhiteSpace(options.StatePath))
+            options.StatePath = Path.Combine(options.StatePath, "rooms", FolderOf(room));
+    }
+
+    /// <summary>A folder name that is valid on every file system, and distinct also where case is ignored. Stored state depends on it.</summary>
+    public static string FolderOf(string room)
+    {
+        string letters = string.Concat(room.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_').Take(MaxFolderLetters));
+        if (letters == room)
+            return $"room-{room}";
+        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(room)));
+        return $"room-{letters}.{hash[..HashDigits]}";
+    }
+
+    private static void ApplyHubs(MeshOptions given, MeshOptions target)
+    {
+        // The token of the default hubs must not go to another one.
+        bool namesOtherHub = !target.Hubs.IsEmpty && given.Hubs.Except(target.Hubs).Any();
+        bool hasToken = given.HubToken is not null || given.HubTokenProvider is not null;
+        if (namesOtherHub || hasToken)
+        {
+            target.HubToken = given.HubToken;
+            target.HubTokenProvider = given.HubTokenProvider;
+        }
+
+        if (given.Hubs.IsEmpty)
+            return;
+        target.SignalingUrl = given.SignalingUrl;
+        target.SignalingUrls = [.. given.SignalingUrls];
+    }
+}

@@ -1,0 +1,79 @@
+using System.ComponentModel.DataAnnotations;
+using System.Reflection;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Actors.Internal.Composition.Hosting;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Tests;
+
+public sealed class RoomOptionsTests
+{
+    private static readonly Uri Hub = new("ws://hub.test"), OtherHub = new("ws://other.test");
+
+    [Fact]
+    public void Every_option_is_copied()
+    {
+        MeshOptions given = new()
+        {
+            NetworkName = "n", AllowGlobalFallback = false, NetworkSecret = "s", NetworkKey = "k", Invitation = "i", Unlisted = true,
+            SignalingUrl = Hub, SignalingUrls = [OtherHub], HubToken = "t", HubTokenProvider = _ => default, LanDiscovery = true,
+            AutoConnect = false, PeerId = "p", StatePath = "d", Name = "a", Tags = { ["x"] = "y" }, Serializer = PayloadSerializer.NewtonsoftJson,
+            NodeType = NodeType.Leaf, Buckets = ["b"], MaxPeers = 9, MinPeers = 8,
+        };
+        MeshOptions copy = new();
+
+        RoomOptions.Apply(given, copy);
+
+        foreach (PropertyInfo option in typeof(MeshOptions).GetProperties())
+        {
+            Assert.NotEqual(option.GetValue(new MeshOptions()), option.GetValue(given));
+            Assert.Equal(option.GetValue(given), option.GetValue(copy));
+        }
+    }
+
+    [Theory, InlineData(true, "secret"), InlineData(false, null)]
+    public void Default_token_goes_only_to_the_default_hub(bool isDefaultHub, string? token)
+    {
+        MeshOptions defaults = new() { SignalingUrl = Hub, HubToken = "secret" };
+
+        RoomOptions.Apply(new MeshOptions { SignalingUrl = isDefaultHub ? Hub : OtherHub }, defaults);
+
+        Assert.Equal(token, defaults.HubToken);
+    }
+
+    [Theory]
+    [InlineData("tenant-7", "room-tenant-7")]
+    [InlineData("A", "room-a.559aead08264d5795d3909718cdd05ab")]
+    [InlineData("..", "room-.5ec1f7e700f37c3d0b2981d04855fc34")]
+    public void Folder_names_are_stable_and_stay_inside_their_parent(string room, string folder) => Assert.Equal(folder, RoomOptions.FolderOf(room));
+
+    [Fact]
+    public async Task Host_gives_the_defaults_and_the_given_options_win()
+    {
+        IConfiguration section = Section(("Name", "server"), ("MaxPeers", "9"), ("NetworkName", "shared"));
+        await using RoomService service = await RoomService.StartAsync(
+            actors: akka => akka.WithPeerPigeonRooms(section),
+            services: services => services.Configure<MeshOptions>("a", options => options.NetworkKey = NetworkKey.Create().ToText()));
+        section["PeerPigeon:StatePath"] = service.Directory;
+
+        MeshStatus a = (await service.Registry.OpenAsync("a", new MeshOptions { NetworkName = "own", MaxPeers = 5 })).Mesh.GetStatus();
+        MeshStatus b = (await service.Registry.OpenAsync("b", new MeshOptions())).Mesh.GetStatus();
+
+        Assert.Equal(("server", 5, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
+        Assert.Equal(("server", 9, "global", false), (b.Name, b.MaxPeers, b.NetworkName.Value, b.NetworkName.IsPrivate));
+        Assert.True(File.Exists(Path.Combine(service.Directory, "rooms", "room-a", "peer.json")));
+    }
+
+    [Theory, InlineData("NetworkKy", "x"), InlineData("Invitation", "x"), InlineData("MaxPeers", "0")]
+    public async Task Mistake_in_the_defaults_stops_the_host(string key, string value)
+    {
+        Task starting = RoomService.StartAsync(actors: akka => akka.WithPeerPigeonRooms(Section((key, value))));
+
+        Assert.Contains(key, (await Assert.ThrowsAsync<ValidationException>(() => starting)).Message, StringComparison.Ordinal);
+    }
+
+    private static IConfiguration Section(params (string Key, string? Value)[] values) => new ConfigurationBuilder()
+        .AddInMemoryCollection(values.Select(one => KeyValuePair.Create($"PeerPigeon:{one.Key}", one.Value)))
+        .Build();
+}
