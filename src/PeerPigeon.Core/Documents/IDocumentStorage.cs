@@ -48,10 +48,12 @@ public sealed class MemoryDocumentStorage : IDocumentStorage
             return new([.. _networks.GetValueOrDefault(network)?.Values ?? Enumerable.Empty<StoredEntry>()]);
     }
 
-    internal IReadOnlyList<StoredEntry> ReadAll()
+    internal IReadOnlyList<StoredEntry> ReadAll() => ReadAll(static _ => true);
+
+    internal IReadOnlyList<StoredEntry> ReadAll(Func<NetworkName, bool> includes)
     {
         lock (_gate)
-            return [.. _networks.Values.SelectMany(entries => entries.Values)];
+            return [.. _networks.Where(network => includes(network.Key)).SelectMany(network => network.Value.Values)];
     }
 
     /// <inheritdoc />
@@ -77,6 +79,9 @@ public sealed class MemoryDocumentStorage : IDocumentStorage
                     entries[change.Slot] = change;
             }
 
+            // No limit counts the unused slots, and a former network would keep them for good.
+            if (entries.Count < entries.Capacity / 4)
+                entries.TrimExcess();
             return new((string?)null);
         }
     }

@@ -4,6 +4,7 @@ using Akka.Actor;
 using PeerPigeon.Actors.Internal.Base.Members;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
+using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Actors.Internal.Overlay.Managed;
 using PeerPigeon.Transport;
 using static PeerPigeon.Actors.MeshStatus;
@@ -45,12 +46,15 @@ internal sealed class ProblemList(MeshContext mesh, MeshView view, IScheduler sc
     private IEnumerable<Problem> OfStorage()
     {
         if ((view.StorageFault() ?? view.Managed?.Fault ?? view.StorageShortage) is { } disk)
-            yield return ProblemCodes.From(disk.EndsWith(HeapGuard.Remedy, StringComparison.Ordinal) ? Problem.Memory : Problem.Disk, disk);
+            yield return ProblemCodes.From(IsAboutMemory(disk) ? Problem.Memory : Problem.Disk, disk);
         if (view.Stores?.Losses.Max(StringComparer.Ordinal) is { } loss)      // each begins with its time
             yield return ProblemCodes.Describe(Problem.DamagedState) with { Detail = loss };
         foreach (string warning in view.Queue.Warnings.Concat(view.Queue.OutboxProblems.SelectMany(outbox => outbox.Value)))
             yield return ProblemCodes.From(Problem.Messages, warning);
     }
+
+    private static bool IsAboutMemory(string fault) =>
+        fault.EndsWith(HeapGuard.Remedy, StringComparison.Ordinal) || fault.EndsWith(FormerNetworks.Remedy, StringComparison.Ordinal);
 
     private IEnumerable<Problem> OfMemory()
     {

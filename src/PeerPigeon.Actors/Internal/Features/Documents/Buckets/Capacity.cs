@@ -21,23 +21,38 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
 
     public StoreBounds Bounds => bounds;
 
+    /// <summary>The entries of former networks that count against these limits. A bucket's quota has none.</summary>
+    public FormerNetworks Former { get; init; } = FormerNetworks.None;
+
+    /// <summary>The capacity of the whole store.</summary>
+    public Capacity Whole => store ?? this;
+
     /// <summary>The number of entries, without deletions.</summary>
     public int Entries { get; private set; }
 
     public long Bytes { get; private set; }
 
     /// <summary>The room for other members' entries; negative if local writes or deletions have exceeded the limit.</summary>
-    public long FreeBytes => Math.Min(bounds.MaxBytes - Bytes, store?.FreeBytes ?? long.MaxValue);
+    public long FreeBytes => Math.Min(bounds.MaxBytes - UsedBytes, store?.FreeBytes ?? long.MaxValue);
 
     /// <inheritdoc cref="FreeBytes" />
-    public int FreeEntries => Math.Min(bounds.MaxRecords - Entries, store?.FreeEntries ?? int.MaxValue);
+    public int FreeEntries => Math.Min(bounds.MaxRecords - UsedEntries, store?.FreeEntries ?? int.MaxValue);
 
-    public bool IsHalfFull => Bytes > bounds.MaxBytes / 2 || store?.IsHalfFull == true;
+    public bool IsHalfFull => UsedBytes > bounds.MaxBytes / 2 || store?.IsHalfFull == true;
 
     /// <summary>Whether these limits are nearly reached, regardless of the whole store's.</summary>
-    public bool IsNearlyFull => Bytes >= bounds.MaxBytes * NearlyFull || HasFewEntriesLeft;
+    public bool IsNearlyFull => UsedBytes >= bounds.MaxBytes * NearlyFull || HasFewEntriesLeft;
 
-    public bool HasFewEntriesLeft => Entries >= bounds.MaxRecords * NearlyFull;
+    public bool HasFewEntriesLeft => UsedEntries >= bounds.MaxRecords * NearlyFull;
+
+    /// <summary>Whether former networks use a part of the limit that has the least room.</summary>
+    public bool IsSharedWithFormerNetworks => !IsQuotaTightest && Whole.Former.Bytes > 0;
+
+    private bool IsQuotaTightest => store is not null && bounds.MaxBytes - Bytes < store.FreeBytes && store.FreeEntries > 0;
+
+    private int UsedEntries => Entries + Former.Entries;
+
+    private long UsedBytes => Bytes + Former.Bytes;
 
     /// <summary>Counts an entry that was added (1) or removed (-1).</summary>
     public void Count(EntryHead head, int sign)
@@ -60,13 +75,21 @@ internal sealed class Capacity(StoreBounds bounds, PeerId? self = null, Capacity
     {
         long maxEntries = bounds.MaxRecords + (isOwn ? Math.Min(bounds.MaxRecords / ReserveDivisor, _othersEntries) : 0);
         long maxBytes = bounds.MaxBytes + (isDeletion ? bounds.MaxBytes : isOwn ? Math.Min(bounds.MaxBytes / ReserveDivisor, _othersBytes) : 0);
-        return (entries <= 0 || Entries + entries <= maxEntries) && (bytes <= 0 || Bytes + bytes <= maxBytes)
+        return (entries <= 0 || UsedEntries + entries <= maxEntries) && (bytes <= 0 || UsedBytes + bytes <= maxBytes)
             && store?.Allows(entries, bytes, isDeletion, isOwn) != false;
     }
 
     /// <summary>Describes the usage of the limit that has the least room, for an error message.</summary>
-    public string Describe() => store is null ? $"the store holds {Entries} entries and {Bytes} bytes (storage.documents, storage.bytes)"
-        : bounds.MaxBytes - Bytes < store.FreeBytes && store.FreeEntries > 0
-            ? $"its bucket holds {Bytes} bytes, and has a quota of {bounds.MaxBytes} (storage.bucket-bytes)"
-        : store.Describe();
+    public string Describe()
+    {
+        if (IsQuotaTightest)
+            return $"its bucket holds {Bytes} bytes, and has a quota of {bounds.MaxBytes} (storage.bucket-bytes)";
+        if (store is not null)
+            return store.Describe();
+        if (Former.Bytes == 0)
+            return $"the store holds {Entries} entries and {Bytes} bytes (storage.documents, storage.bytes)";
+        return $"documents in memory use {UsedBytes} of {bounds.MaxBytes} bytes and {UsedEntries} of {bounds.MaxRecords} entries "
+            + $"(storage.bytes, storage.documents), of which former networks keep {Former.Bytes} bytes and {Former.Entries} entries, "
+            + $"the most in {Former.Largest}";
+    }
 }

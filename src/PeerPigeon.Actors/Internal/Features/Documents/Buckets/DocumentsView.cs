@@ -19,6 +19,9 @@ internal sealed class DocumentsView
     /// <summary>The changes that would end with this process, because it has no state directory and no member is known to have them.</summary>
     internal volatile int OnlyInMemory;
 
+    /// <summary>Kept here because it must outlive a restart of the actors, as the storage does.</summary>
+    internal volatile FormerNetworks Former = FormerNetworks.None;
+
     /// <summary>Null until the mesh has started.</summary>
     internal volatile DocumentSettings? Settings;
 

@@ -40,13 +40,21 @@ internal static class DocumentUsage
     ];
 
     /// <summary>The health warning for a nearly full store or bucket; null if neither is nearly full.</summary>
-    public static string? Shortage(Capacity store, BucketStore? nearlyFull) => store.IsNearlyFull
-        ? $"documents use {store.Bytes} of {store.Bounds.MaxBytes} bytes and {store.Entries} of "
-            + $"{store.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store"
-        : nearlyFull?.Table.Replica.Capacity is { } quota
+    public static string? Shortage(Capacity store, BucketStore? nearlyFull)
+    {
+        if (store is { IsNearlyFull: true, IsSharedWithFormerNetworks: true })
+            return $"{store.Describe()}; {FormerNetworks.Remedy}";
+        if (store.IsNearlyFull)
+        {
+            return $"documents use {store.Bytes} of {store.Bounds.MaxBytes} bytes and {store.Entries} of "
+                + $"{store.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store";
+        }
+
+        return nearlyFull?.Table.Replica.Capacity is { } quota
             ? $"bucket '{nearlyFull.Bucket}' uses {quota.Bytes} of {quota.Bounds.MaxBytes} bytes (storage.bucket-bytes); "
                 + "pigeon store usage shows what fills it"
-        : null;
+            : null;
+    }
 
     private static (DocumentKind Kind, string? Name, PeerIdentity? Owner) ShareOf(EntryHead head) => head switch
     {

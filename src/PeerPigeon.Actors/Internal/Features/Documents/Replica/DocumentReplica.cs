@@ -102,7 +102,7 @@ internal sealed class DocumentReplica(Capacity capacity)
         int more = incoming.Count(head => !head.IsDeletion) - replaced.Count(head => !head.IsDeletion);
         long bytes = incoming.Sum(head => (long)head.Size) - replaced.Sum(head => (long)head.Size);
         if (incoming.FirstOrDefault(head => head.IsQueued) is { } queued)
-            return bytes <= 0 || Table.QueueBytes + reserved + bytes <= QueueLimit(queued);
+            return bytes <= 0 || Table.QueueBytes + capacity.Whole.Former.QueueBytes + reserved + bytes <= QueueLimit(queued);
         return capacity.Allows(more, bytes <= 0 ? 0 : reserved + bytes, incoming.All(head => head.IsDeletion), isOwn);
     }
 

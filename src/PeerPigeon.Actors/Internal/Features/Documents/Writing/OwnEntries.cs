@@ -70,9 +70,7 @@ internal sealed class OwnEntries(
             if (!table.Replica.HasRoom(entries, replaced, isOwn: true))
                 throw new MeshException(
                     MeshErrors.StoreFull,
-                    $"there is no room for document '{name}': {table.Replica.Capacity.Describe()}; "
-                    + "delete documents (pigeon store usage shows what fills the store), or "
-                    + (mesh.Settings.Memory.LimitsDocuments ? MemoryBudget.Remedy : "raise the limit on every member"));
+                    $"there is no room for document '{name}': {table.Replica.Capacity.Describe()}; {RemedyForFullStore()}");
         }
 
         commits.Write(entries, replaced, refused =>
@@ -102,6 +100,14 @@ internal sealed class OwnEntries(
             table.Replica.Drop(head);
         then(refused is null ? null : new(refused.Code, $"'{name}' was not changed: {refused.Message}"));
     });
+
+    private string RemedyForFullStore()
+    {
+        if (table.Replica.Capacity.IsSharedWithFormerNetworks)
+            return FormerNetworks.Remedy;
+        return "delete documents (pigeon store usage shows what fills the store), or "
+            + (mesh.Settings.Memory.LimitsDocuments ? MemoryBudget.Remedy : "raise the limit on every member");
+    }
 
     // A deletion that loses is harmless, but a value must not be acknowledged and then vanish.
     private static EntryHead[] Losing(EntryHead head, string name) => head.IsDeletion
