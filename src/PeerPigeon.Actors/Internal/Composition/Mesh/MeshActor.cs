@@ -474,7 +474,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (Status.IsActive)
         {
             _view.Overlay.CompleteChange(command.Number);
-            Sender.Tell(
+            ReplyIfAsked(
                 new Refused(
                     MeshErrors.ConnectedAlready,
                     $"cannot move from network '{Status.NetworkName}' to '{command.Network}' while connected; disconnect first"));
@@ -483,7 +483,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
         Move($"home network is now '{command.Network}'", Status with { NetworkName = command.Network, OriginalNetworkName = command.Network });
         _view.Overlay.CompleteChange(command.Number);
-        Sender.Tell(new Done());
+        ReplyIfAsked(new Done());
     }
 
     private void OnAllowFallback(AllowFallback command)
@@ -496,7 +496,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
         // Later sends wait for the confirmation, so that nothing more goes out in the global network once it is forbidden.
         _fallback.Tell(new FallbackProtocol.Allow(command.Allow) { Number = ++_allowRequested });
-        Sender.Tell(new Done());
+        ReplyIfAsked(new Done());
+    }
+
+    // SetNetworkName and SetAllowGlobalFallback await no reply, so one would be logged as a dead letter.
+    private void ReplyIfAsked(object reply)
+    {
+        if (!Sender.IsNobody() && !Sender.Equals(Context.System.DeadLetters))
+            Sender.Tell(reply);
     }
 
     private void OnAllowed(long number)
