@@ -10,7 +10,7 @@ namespace PeerPigeon.Protocol;
 /// </remarks>
 [JsonConverter(typeof(NetworkNameConverter))]
 [Newtonsoft.Json.JsonConverter(typeof(IdentityTextConverter))]
-public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<NetworkName>
+public readonly struct NetworkName : IEquatable<NetworkName>, IEquatable<string>, IComparable<NetworkName>
 {
     /// <summary>The longest name, in UTF-16 units.</summary>
     public const int MaxLength = 64;
@@ -79,6 +79,9 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
     public bool Equals(NetworkName other) => string.Equals(WireName, other.WireName, StringComparison.Ordinal);
 
     /// <inheritdoc />
+    bool IEquatable<string>.Equals(string? other) => string.Equals(Value, other, StringComparison.Ordinal);
+
+    /// <inheritdoc />
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is NetworkName other && Equals(other);
 
     /// <inheritdoc />
@@ -92,6 +95,22 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
 
     /// <summary>Ordinal inequality.</summary>
     public static bool operator !=(NetworkName left, NetworkName right) => !left.Equals(right);
+
+    /// <summary>Whether the text equals <see cref="Value"/>, compared ordinally.</summary>
+    /// <remarks>
+    /// A private network matches the name that the user specified. A parameter of type <c>string</c> would make comparisons with
+    /// <c>null</c> and <c>default</c> ambiguous. An interface that names also implement ranks below the operator for two names.
+    /// </remarks>
+    public static bool operator ==(NetworkName? left, IEquatable<string>? right) => right?.Equals(left?.Value) ?? left is null;
+
+    /// <summary>Whether the text differs from <see cref="Value"/>, compared ordinally.</summary>
+    public static bool operator !=(NetworkName? left, IEquatable<string>? right) => !(left == right);
+
+    /// <summary>Whether the text equals <see cref="Value"/>, compared ordinally.</summary>
+    public static bool operator ==(IEquatable<string>? left, NetworkName? right) => right == left;
+
+    /// <summary>Whether the text differs from <see cref="Value"/>, compared ordinally.</summary>
+    public static bool operator !=(IEquatable<string>? left, NetworkName? right) => !(right == left);
 
     /// <summary>Ordinal order.</summary>
     public static bool operator <(NetworkName left, NetworkName right) => left.CompareTo(right) < 0;

@@ -3,6 +3,47 @@ namespace PeerPigeon.Protocol.Tests;
 public class NetworkNameTests
 {
     [Theory]
+    [InlineData("global", "global", true)]
+    [InlineData("gaming", "gaming", true)]
+    [InlineData("gaming", "Gaming", false)]
+    [InlineData("global", "not:a name", false)]
+    [InlineData("global", "", false)]
+    [InlineData("global", null, false)]
+    public void Name_compares_with_text_in_either_order(string value, string? text, bool isEqual)
+    {
+        NetworkName name = NetworkName.Parse(value);
+
+        Assert.Equal(isEqual, name == text);
+        Assert.Equal(isEqual, text == name);
+        Assert.Equal(!isEqual, name != text);
+        Assert.Equal(!isEqual, text != name);
+    }
+
+    [Fact]
+    public void Private_name_equals_the_text_that_the_user_specified_but_not_the_open_network()
+    {
+        NetworkName name = NetworkName.Parse("family").KnownAs("derived");
+
+        Assert.True(name == "family");
+        Assert.False(name == "derived");
+        Assert.False(name == NetworkName.Parse("family"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Comparisons_with_null_and_default_do_not_use_the_text(bool hasValue)
+    {
+        NetworkName? name = hasValue ? NetworkName.Global : null;
+
+        Assert.True(NetworkName.Global == default);
+        Assert.Equal(hasValue, name != null);
+        Assert.Equal(hasValue, name != default);
+        Assert.Equal(hasValue, name == NetworkName.Global);
+        Assert.Equal(hasValue, name == "global");
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData("")]
     [InlineData("global")]
