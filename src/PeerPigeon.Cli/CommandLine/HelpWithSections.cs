@@ -44,7 +44,7 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
     public override int Invoke(ParseResult parseResult)
     {
         TextWriter output = parseResult.InvocationConfiguration.Output;
-        int code = _standard.Invoke(parseResult);
+        int code = parseResult.CommandResult.Command is RootCommand ? WriteGrouped(parseResult) : _standard.Invoke(parseResult);
         foreach ((string title, IReadOnlyList<string> lines) in (parseResult.CommandResult.Command as Verb)?.Sections ?? _rootSections)
         {
             output.WriteLine($"{title}:");
@@ -53,6 +53,18 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
             output.WriteLine();
         }
 
+        return code;
+    }
+
+    // System.CommandLine has no public way to change the layout, so its text is rearranged.
+    private int WriteGrouped(ParseResult parseResult)
+    {
+        TextWriter output = parseResult.InvocationConfiguration.Output;
+        using StringWriter standard = new();
+        parseResult.InvocationConfiguration.Output = standard;
+        int code = _standard.Invoke(parseResult);
+        parseResult.InvocationConfiguration.Output = output;
+        CommandGroups.Write(standard.ToString().Split(standard.NewLine), output);
         return code;
     }
 }

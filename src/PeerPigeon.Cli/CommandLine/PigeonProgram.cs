@@ -118,7 +118,7 @@ internal static class PigeonProgram
                         "pigeon networks ws://127.0.0.1:3000                   list the hub's networks",
                         "pigeon dm alice hello --node http://127.0.0.1:8080    send through a running peer (join … --http 8080)",
                         "pigeon sim mesh --seeds 10                            run ten simulations in virtual time",
-                        "pigeon lab hocon/lab/fallback.conf                    run a scenario with real processes",
+                        "pigeon lab --help                                     learn to write a scenario with real processes",
                         "pigeon bench gossip                                   measure performance on this machine",
                         "pigeon doctor ws://127.0.0.1:3000                     diagnose problems",
                     ]),

@@ -2,6 +2,7 @@ using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Networks;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Hocon;
@@ -203,9 +204,10 @@ internal sealed class TextCommands
     {
         JArray networks = await _commands.NetworksAsync(stop);
         if (networks.Count == 0)
-            _show("no networks yet");
+            _show(NetworksCommand.NoneListed);
         foreach (JToken network in networks)
             _show($"{Printable.Of((string)network["name"]!),-12}  peers: {network["peers"]}, active: {network["active"]}, in fallback: {network["fallback"]}");
+        _show(NetworksCommand.UnlistedNote);
     }
 
     // A full id may name any peer, but a name or a prefix must match exactly one known peer.

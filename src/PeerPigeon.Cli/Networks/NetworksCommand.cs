@@ -11,6 +11,11 @@ namespace PeerPigeon.Cli.Networks;
 /// <summary><c>pigeon networks</c>: prints the networks that a hub lists.</summary>
 internal static class NetworksCommand
 {
+    public const string NoneListed = "no listed networks";
+
+    public const string UnlistedNote =
+        "Unlisted networks are not shown. By default, a network is unlisted if it is private or a member forbids fallback.";
+
     private static readonly Argument<Uri> Hub = CliOptions.Hub();
     private static readonly Option<FileInfo?> Token = HubTokenFile.ClientOption();
     private static readonly Option<bool> Json = new("--json") { Description = "Print one network-listed JSON line per network" };
@@ -67,11 +72,12 @@ internal static class NetworksCommand
         }
     }
 
-    private static void WriteTable(ImmutableArray<NetworkListing> networks, CliEnvironment env)
+    internal static void WriteTable(ImmutableArray<NetworkListing> networks, CliEnvironment env)
     {
         if (networks.IsEmpty)
         {
-            env.Out.WriteLine("no networks yet");
+            env.Out.WriteLine(NoneListed);
+            env.Out.WriteLine(UnlistedNote);
             return;
         }
 
@@ -80,5 +86,6 @@ internal static class NetworksCommand
         foreach (NetworkListing network in networks)
             env.Out.WriteLine(
                 $"{NameSpelling.Visible(network.Name).PadRight(width)}  {network.Peers,6}  {network.Active,6}  {network.Fallback,8}");
+        env.Out.WriteLine(UnlistedNote);
     }
 }

@@ -178,6 +178,21 @@ public sealed class InvalidArgumentsTests : IDisposable
     }
 
     [Fact]
+    public async Task Help_lists_every_command_in_one_group_and_needs_no_checkout()
+    {
+        await RunAsync("--help");
+
+        string help = string.Join(' ', _out.Lines.Select(line => line.Trim()));
+        Assert.Contains("Administer a managed network: init ", help, StringComparison.Ordinal);
+        Assert.DoesNotContain("hocon/", help, StringComparison.Ordinal);
+        Assert.All(PigeonProgram.Create(CreateEnv()).Subcommands.Where(verb => !verb.Hidden), verb =>
+        {
+            Assert.Single(_out.Lines, line => line.StartsWith($"  {verb.Name} ", StringComparison.Ordinal));
+            Assert.Contains(verb.Description!, help, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public async Task Version_verb_prints_the_same_as_the_version_option()
     {
         Assert.Equal(ExitCodes.Success, await RunAsync("version"));
