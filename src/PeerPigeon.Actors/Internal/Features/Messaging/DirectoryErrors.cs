@@ -1,3 +1,4 @@
+using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Protocol;
@@ -42,6 +43,8 @@ internal sealed class DirectoryErrors(NetworkContext network, ServiceDirectory d
             return new(MeshErrors.NoHandler, $"no {to} in '{network.Name}' handles '{topic}'; check the topic, or start a handler for it");
         if (isMember)
             return new(MeshErrors.NoHandler, $"the {to} announces no services; expose one, or enable remoting there");
+        if (LegacyAddressee.Explain(to, network.Links) is { } legacy)
+            return legacy;
         if (directory.Absent.Find(to, topic: null) is [var absent] && to.IsSingle)
             return directory.Absent.Explain(absent, MeshErrors.UnknownPeer);
         return new(MeshErrors.UnknownPeer, directory.Members.Any(member => member.Matches(to))

@@ -18,6 +18,8 @@ internal sealed class Neighbours
 
     public int Count => _all.Length;
 
+    public bool HasLegacy => Array.Exists(_all, neighbour => !neighbour.IsNative);
+
     /// <summary>A snapshot, unaffected by links that open or close later.</summary>
     public ReadOnlySpan<Neighbour> All => _all;
 

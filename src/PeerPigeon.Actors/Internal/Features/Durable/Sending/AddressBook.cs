@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors.Compatibility.Legacy;
 using PeerPigeon.Actors.Compatibility.V030;
 using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
@@ -100,10 +101,9 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
             return (member.Id, member.Admission.Statement.SubjectKeyText);
         string name = to.MemberName ?? to.MemberId!.Value.ToLowerCase().ToString();
         Address? known = to.MemberId is { } wanted ? FindById(wanted) : Find(name);
-        Address found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null) ?? throw new MeshException(
-            MeshErrors.UnknownPeer,
-            $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or "
-            + (Mesh.Settings.NodeType == NodeType.Leaf ? "let it run once together with a server of this leaf" : "run both at the same time once"));
+        Address? found = FindPresent(to) ?? known ?? (to.MemberId is { } id ? Describe(id, hasState: true) : null);
+        if (found is null)
+            throw LegacyAddressee.Explain(to, context.Transport.Network.Links) ?? NeverSeen(to);
         if (!found.HasState)
             throw NoState($"the {to}");
         if (to.MemberName is not null && known is not null && known.Pinned != found.Id && !acceptsChange)
@@ -198,6 +198,11 @@ internal sealed class AddressBook(StorageContext context, DocumentTable table, W
 
     public static MeshException NoState(string who) => new(
         MeshErrors.NoState, $"{who} has no state directory, which durable messages need on both sides; start it with StatePath or --state");
+
+    private MeshException NeverSeen(To to) => new(
+        MeshErrors.UnknownPeer,
+        $"this peer has never seen a {to} with a state directory in '{table.Network}'; check the spelling, or "
+        + (Mesh.Settings.NodeType == NodeType.Leaf ? "let it run once together with a server of this leaf" : "run both at the same time once"));
 
     private static MeshException NameChanged(string name, PeerId pinned, PeerId seen) => new(
         MeshErrors.NameChanged,

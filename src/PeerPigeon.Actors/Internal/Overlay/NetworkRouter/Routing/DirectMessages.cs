@@ -16,6 +16,9 @@ internal sealed class DirectMessages
 {
     private const int CopiesOfLateAttempts = 2;
     private const int UncheckedSizeLimit = 128 * 1024;
+    private const string LegacyCaveat =
+        "; if it is a PeerPigeon 1.1.3 peer without a native neighbour, the message may have arrived, but nothing can confirm that";
+
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
     private readonly MeshContext _mesh;
@@ -272,13 +275,19 @@ internal sealed class DirectMessages
         }
 
         Count(isUnknown ? RoutingEvent.DirectUnknownPeer : RoutingEvent.DirectNotAcknowledged);
+        string caveat = MayHaveReachedLegacyPeer(pending) ? LegacyCaveat : "";
         pending.ReplyTo.Tell(isUnknown
             ? new PublishFailed(
-                MeshErrors.UnknownPeer, $"peer {to} is unknown in network '{_frames.Network}'; check the id")
+                MeshErrors.UnknownPeer, $"peer {to} is unknown in network '{_frames.Network}'; check the id{caveat}")
             : new PublishFailed(
                 MeshErrors.NotAcknowledged,
-                $"peer {to} did not acknowledge within {_settings.AcknowledgeTimeout.TotalSeconds:0.###} s (direct-message.acknowledge-timeout)"));
+                $"peer {to} did not acknowledge within {_settings.AcknowledgeTimeout.TotalSeconds:0.###} s (direct-message.acknowledge-timeout)"
+                + caveat));
     }
+
+    // Only a native neighbour can prove that a legacy peer has received a message.
+    private bool MayHaveReachedLegacyPeer(PendingMessage pending) =>
+        pending.Attempts > 0 && !MustSign(pending) && !_neighbours.Contains(pending.Command.To) && _neighbours.HasLegacy;
 
     // Every first hop has been tried without success.
     private void OnNoNextHop(GossipFrame frame)
