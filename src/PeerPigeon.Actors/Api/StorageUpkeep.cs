@@ -13,7 +13,7 @@ public enum CatchUpState
     /// <summary>The peer has synchronized with a member and has all documents that the member had.</summary>
     Compared,
 
-    /// <summary>The hub reported no other member.</summary>
+    /// <summary>The hub reported no other member, or only PeerPigeon 1.1.3 peers, which cannot synchronize.</summary>
     Alone,
 
     /// <summary>The peer could not synchronize with any member within <c>storage.catch-up-timeout</c>.</summary>

@@ -129,7 +129,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case CommitDocuments: _awaitingCommits = Sender; break;
             case Connecting: IfLoaded(Documents.OnJoining); break;
             case RouterStarted: RegisterWithRouter(); break;
-            case HomeCounted m: OnHomeCounted(m.IsAlone); break;
+            case HomeCounted m: OnHomeCounted(m); break;
             case OnDemandProtocol.LinksChanged m: _context.Memory.OnDemandLinks = m.Links; break;
             case LinkTable m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(_visitors.Filter(m))); break;
@@ -284,6 +284,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         RefuseStashed(new(changed.Code, changed.Message));
         Documents.ResetFeeds();
         _visitors.Clear();
+        _context.Clock.Cancel(nameof(LegacyGracePeriod));
         _context.Memory.Clear();
         Reload(_context.Memory.Home = home, "the mesh has changed its home network", changed);
     }
@@ -333,7 +334,27 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         IfLoaded(Documents.OnJoining);
     }
 
-    private void OnHomeCounted(bool isAlone)
+    private void OnHomeCounted(HomeCounted counted)
+    {
+        if (counted.OnlyLegacyPeers == 0)
+        {
+            _context.Clock.Cancel(nameof(LegacyGracePeriod));
+            SetAlone(counted.IsAlone);
+        }
+        else if (!_context.Clock.IsRunning(nameof(LegacyGracePeriod)))
+        {
+            TimeSpan grace = LegacyGracePeriod(counted.OnlyLegacyPeers);
+
+            // A native member that has lost its hub is not counted, but may still be linked.
+            _context.Clock.Once(nameof(LegacyGracePeriod), grace, () => SetAlone(_context.Memory.Holders.IsEmpty));
+        }
+    }
+
+    // A legacy peer that is introduced before it is counted can hide a native member. Beyond 8 peers, a hub delays its counts by up to 5 s
+    // (hub.counts-interval), and this peer and the hidden one are two of them.
+    private static TimeSpan LegacyGracePeriod(int legacyPeers) => TimeSpan.FromSeconds(legacyPeers + 2 > 8 ? 6 : 1);
+
+    private void SetAlone(bool isAlone)
     {
         _context.Memory.IsAlone = isAlone;
         if (isAlone)

@@ -51,6 +51,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private bool _waitsWithLeaves;
     private bool _leaving;
     private bool _isAloneAtHub;
+    private int _onlyLegacyPeers;
     private bool _isRestarting;
     private bool _isRecovering;
     private long _allowRequested;     // number of the last Allow sent to the fallback supervisor
@@ -316,6 +317,12 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _report.On(counted);
         if (counted.Network != Status.OriginalNetworkName)
             return;
+        if (_onlyLegacyPeers != counted.OnlyLegacyPeers)
+        {
+            _onlyLegacyPeers = counted.OnlyLegacyPeers;
+            CountHome();
+        }
+
         if (_waitsWithLeaves != counted.WaitsWithLeaves)
             _fallback.Tell(counted);
         bool hasChanged = _view.Overlay.AwaitsServer != counted.AwaitsServer;
@@ -409,12 +416,21 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         CountHome();
     }
 
-    private void CountHome() => _storage.Tell(
-        new StorageProtocol.HomeCounted(IsAlone: !_view.Overlay.ExpectsLanPeers && (Status.IsLanOnly ? Status.ConnectedCount == 0 : _isAloneAtHub)));
+    private void CountHome()
+    {
+        bool isLanEmpty = !_view.Overlay.ExpectsLanPeers;
+        bool isAlone = Status.IsLanOnly ? Status.ConnectedCount == 0 : _isAloneAtHub;
+
+        // A peer that the hub counts but has not introduced may be native: it is in fallback, or beyond the hub's sample.
+        int? others = (Status.Hub.HomeCount - 1) ?? Status.Fallback.HomePeers;
+        bool areAllLegacy = isLanEmpty && Status.Connected && _onlyLegacyPeers == others;
+        _storage.Tell(new StorageProtocol.HomeCounted(isLanEmpty && isAlone) { OnlyLegacyPeers = areAllLegacy ? _onlyLegacyPeers : 0 });
+    }
 
     private void JoinHome()
     {
         (_view.Overlay.ExpectsLanPeers, _isAloneAtHub) = (_mesh.Ports.Lan is not null, false);
+        _onlyLegacyPeers = 0;
         _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
         _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
     }

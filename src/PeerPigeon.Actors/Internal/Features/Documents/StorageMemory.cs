@@ -54,7 +54,7 @@ internal sealed class StorageMemory
     /// <summary>Whether one of them is of version 0.2.0.</summary>
     public bool HasV020Holder { get; private set; }
 
-    /// <summary>Whether the hub reports no other member.</summary>
+    /// <summary>Whether the hub reports no other member. Legacy peers are not members.</summary>
     public bool IsAlone { get; set; }
 
     /// <summary>Whether a managed member has no keys for its stored documents yet. They are loaded again when the keys have arrived.</summary>

@@ -198,6 +198,9 @@ internal static class StorageProtocol
     /// <summary>Reports whether this peer is the only member of the home network, according to the hub and LAN discovery.</summary>
     public sealed record HomeCounted(bool IsAlone)
     {
+        /// <summary>The number of other peers if all are legacy peers, which cannot synchronize documents; otherwise 0.</summary>
+        public int OnlyLegacyPeers { get; init; }
+
         public static HomeCounted Of(FallbackProtocol.Assessed assessed) =>
             new(assessed.HubCount is { } count
                 ? count <= 1 && assessed.Status.HomePeers is null or 0      // the hub does not count the members that only the LAN reaches

@@ -94,7 +94,7 @@ internal sealed class LinkDecisions(
             application.Tell(new NetworkProtocol.PeersUnreachable(network, unreachable));
         var counted = new NetworkProtocol.PeersCounted(network, topology.State.Known.Count, topology.Attempts.Count())
         {
-            AwaitsServer = topology.AwaitsServer, WaitsWithLeaves = topology.WaitsWithLeaves,
+            AwaitsServer = topology.AwaitsServer, WaitsWithLeaves = topology.WaitsWithLeaves, OnlyLegacyPeers = topology.OnlyLegacyPeers,
         };
         if (counted == _counted)
             return;

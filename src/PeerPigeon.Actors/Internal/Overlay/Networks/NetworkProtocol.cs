@@ -118,6 +118,9 @@ public static partial class NetworkProtocol
         /// <inheritdoc cref="NetworkTopology.AwaitsServer" />
         internal bool AwaitsServer { get; init; }
 
+        /// <inheritdoc cref="NetworkTopology.OnlyLegacyPeers" />
+        internal int OnlyLegacyPeers { get; init; }
+
         /// <inheritdoc cref="NetworkTopology.WaitsWithLeaves" />
         internal bool WaitsWithLeaves { get; init; }
     }

@@ -68,6 +68,11 @@ internal sealed class NetworkTopology
     /// <summary>Whether this peer is a leaf that awaits a server, and knows of other leaves to which it makes no offers.</summary>
     public bool WaitsWithLeaves => _uplinks is not null && !IsPassive && AwaitsServer && OtherLeaves.Any();
 
+    /// <summary>The number of known peers that are present, if all of them are legacy peers; otherwise 0.</summary>
+    public int OnlyLegacyPeers => State.Known.Values.Any(known => known is { IsAbsent: false, Traits.IsOurs: true })
+        ? 0
+        : State.Known.Values.Count(known => !known.IsAbsent);
+
     public IEnumerable<PeerId> ServerUplinks => _uplinks?.ServerLinks ?? [];
 
     /// <summary>Whether this peer seeks links in the overlay. A leaf does so only without an uplink, and if the network has no server.</summary>
