@@ -46,6 +46,9 @@ public sealed class MemoryRecordStorage : IRecordStorage
     /// <summary>Whether a store of the network was opened, and the network not forgotten since.</summary>
     public bool Knows(NetworkName network) => _stores.Keys.Any(key => key.Network == network);
 
+    /// <summary>The number of records of a network, including tombstones.</summary>
+    internal int CountOf(NetworkName network) => _stores.Where(store => store.Key.Network == network).Sum(store => store.Value.Count);
+
     /// <summary>Discards the records of a network that the peer has left.</summary>
     public void Forget(NetworkName network)
     {

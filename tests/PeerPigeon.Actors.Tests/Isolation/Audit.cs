@@ -21,6 +21,7 @@ internal sealed class Audit
         Listener log = new() { Received = message => OnLogged((LogEvent)message) };
         world.System.EventStream.Subscribe(log, typeof(Warning));
         world.System.EventStream.Subscribe(log, typeof(Error));
+        world.System.EventStream.Subscribe(new Listener { Received = letter => OnDeadLetter((DeadLetter)letter) }, typeof(DeadLetter));
     }
 
     public void CheckListings(Application app)
@@ -102,11 +103,19 @@ internal sealed class Audit
             && (drop.Text.Contains(receiver, StringComparison.Ordinal) || drop.Text.Contains("subscribers", StringComparison.Ordinal)));
     }
 
+    // A real crash would also end the log.
+    private void OnDeadLetter(DeadLetter letter)
+    {
+        bool isCrashing = _runs.Any(run => _ledger.Now - run.CrashedAt < TimeSpan.FromSeconds(1));
+        _ledger.Require(isCrashing, Rule.Accounted, $"dead letter {letter.Message.GetType()}", $"{letter.Sender.Path} to {letter.Recipient.Path}");
+    }
+
     private void OnLogged(LogEvent logged)
     {
         _ledger.Trace($"  {logged.LogSource}: {logged.Message} {logged.Cause}");
         _ledger.Require(logged is not Error, Rule.Accounted, "error", $"{logged.Message} {logged.Cause}");
-        if (logged.Message is LogMessage { Format: var template } && template.EndsWith(MeshLog.PublicationsDropped.Template, StringComparison.Ordinal))
+        if (logged.Message is LogMessage { Format: var template }
+            && template.EndsWith(MeshLog.PublicationsDropped.Template, StringComparison.Ordinal))
             _drops.Add((logged.LogSource, $"{logged.Message}", _ledger.Now));
     }
 }

@@ -86,7 +86,8 @@ public abstract class RemotingFixture : IAsyncLifetime
         {
             using var guard = new CancellationTokenSource(HangGuard);
             foreach (PeerPigeonMesh mesh in new[] { Mesh, other.Mesh })
-                await MeshEventFeed.ReadAsync(mesh, includesLinks: false, guard.Token).FirstAsync(_ => !mesh.GetMembers().Members.IsEmpty, guard.Token);
+                await MeshEventFeed.ReadAsync(mesh, includesLinks: false, guard.Token)
+                    .FirstAsync(_ => !mesh.GetMembers().Members.IsEmpty, guard.Token);
         }
     }
 

@@ -145,6 +145,19 @@ public sealed class RoomOpeningTests
         Assert.Contains("The room '{tenant} 7' joins the public network 'global', because its options have no NetworkName", log);
     }
 
+    [Fact]
+    public async Task Leaving_with_the_only_copy_of_a_record_logs_a_warning()
+    {
+        await using RoomService service = await RoomService.StartAsync();
+        ConcurrentQueue<string> log = service.RecordLog();
+        MeshHandle room = await service.OpenAsync("a");
+        await room.Mesh.Dht.PutAsync("key", 1);
+
+        await room.Mesh.DisconnectAsync();
+
+        await UntilAsync(() => log.Any(line => line.StartsWith("[a] Leaving releases 1 records of network 'a'", StringComparison.Ordinal)));
+    }
+
     private static async Task FailsAsync<T>(string text, Task opening) where T : Exception =>
         Assert.Contains(text, (await Assert.ThrowsAnyAsync<T>(() => opening.WaitAsync(HangGuard))).Message, StringComparison.Ordinal);
 }

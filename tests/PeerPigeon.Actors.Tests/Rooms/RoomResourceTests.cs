@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using PeerPigeon.Tests;
 using Xunit.Abstractions;
 
 namespace PeerPigeon.Actors.Tests;
@@ -19,6 +18,7 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
     private const int ThreadSlack = 16, SocketSlack = 4;
 
     private readonly ConcurrentQueue<WeakReference> _meshes = [];
+    private int _opened;
 
     [LinuxFact(Proc)]
     [Trait("Tier", "Commit")]
@@ -70,7 +70,7 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
     [Theory]
     [InlineData("limits.connections-per-address = 1", "connections-per-address")]
     [InlineData("limits.connections = 1", "limits.connections")]
-    [InlineData("limits.networks = 2", "networks)")]
+    [InlineData("limits.networks = 2", "limits.networks")]
     [InlineData("relay.connections-per-address = 1", "relay.connections-per-address")]
     public async Task Room_beyond_a_limit_of_the_hub_logs_the_setting(string limit, string setting)
     {
@@ -102,7 +102,7 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
         Assert.Equal(before, ReadOtherNetworks("peerpigeon.dht.commands"));
     }
 
-    private static ParallelOptions Concurrently => new() { MaxDegreeOfParallelism = 25 };
+    private static ParallelOptions Concurrently => new() { MaxDegreeOfParallelism = 100 };
 
     private static long ReadOtherNetworks(string counter)
     {
@@ -123,7 +123,7 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
 
     private async Task<Usage> WarmUpAsync(RoomService service)
     {
-        await CycleAsync(service, 25, room => room.DisposeAsync());
+        await CycleAsync(service, 100, room => room.DisposeAsync());
         // The scheduler drops cancelled timers only when it passes them.
         await Task.WhenAny(HostedNetwork.UntilAsync(() => Measure(service).Meshes == 0));
         return Measure(service);
@@ -133,12 +133,13 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
     private Task CycleAsync(RoomService service, int count, Func<MeshHandle, ValueTask> close) =>
         Parallel.ForAsync(0, count, Concurrently, async (number, cancel) =>
         {
-            string name = $"r{count}-{number}";
+            string name = $"r{Interlocked.Increment(ref _opened)}";
             MeshHandle room = await service.OpenAsync(name, state: number % 25 == 0 ? name : null);
             _meshes.Enqueue(new WeakReference(((PeerPigeonMesh)room.Mesh).View.Messaging));
             await using MeshHandle? player = number % 5 == 0 ? await service.JoinAsync(name) : null;
             await room.Mesh.Storage.StoreAsync("board", new string('x', 10_000), new StoreOptions { Space = DocumentSpace.Shared }, cancel);
-            await room.Mesh.PublishAsync("news", 1, cancel);
+            if (player is not null)
+                await room.Mesh.PublishAsync("news", 1, cancel);
             await close(room);
         });
 

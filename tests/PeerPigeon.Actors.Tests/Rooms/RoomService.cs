@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Event;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -70,7 +71,7 @@ internal sealed class RoomService : IAsyncDisposable
     public ConcurrentQueue<string> RecordLog()
     {
         ConcurrentQueue<string> lines = [];
-        System.EventStream.Subscribe(new Listener { Received = message => lines.Enqueue($"{((LogEvent)message).Message}") }, typeof(LogEvent));
+        Subscribe<LogEvent>(logged => lines.Enqueue($"{logged.Message}"));
         return lines;
     }
 
@@ -78,15 +79,11 @@ internal sealed class RoomService : IAsyncDisposable
     public ConcurrentQueue<string> RecordDeadLetters()
     {
         ConcurrentQueue<string> letters = [];
-        Listener listener = new()
+        Subscribe<AllDeadLetters>(dead =>
         {
-            Received = message =>
-            {
-                if (message is AllDeadLetters { Message: not IDeadLetterSuppression } dead and not SuppressedDeadLetter)
-                    letters.Enqueue($"{dead.Message.GetType().Name} to {dead.Recipient.Path}");
-            },
-        };
-        System.EventStream.Subscribe(listener, typeof(AllDeadLetters));
+            if (dead is { Message: not IDeadLetterSuppression } and not SuppressedDeadLetter)
+                letters.Enqueue($"{dead.Message.GetType().Name} to {dead.Recipient.Path}");
+        });
         return letters;
     }
 
@@ -98,4 +95,7 @@ internal sealed class RoomService : IAsyncDisposable
         await Network.DisposeAsync();
         global::System.IO.Directory.Delete(Directory, recursive: true);
     }
+
+    private void Subscribe<T>(Action<T> received) =>
+        System.EventStream.Subscribe(System.ActorOf(actor => actor.Receive<T>((message, _) => received(message))), typeof(T));
 }

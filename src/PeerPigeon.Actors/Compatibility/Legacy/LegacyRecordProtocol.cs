@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Compatibility.Legacy;
@@ -7,14 +8,14 @@ namespace PeerPigeon.Actors.Compatibility.Legacy;
 internal static class LegacyRecordProtocol
 {
     /// <summary>A legacy peer stored a record, which may be a document.</summary>
-    public sealed record LegacyStored(DhtRecord Record);
+    public sealed record LegacyStored(DhtRecord Record) : IDeadLetterSuppression;
 
     /// <summary>A link to a legacy peer opened.</summary>
-    public sealed record LegacyLinked(NetworkName Network);
+    public sealed record LegacyLinked(NetworkName Network) : IDeadLetterSuppression;
 
     /// <summary>Looks up the document that a legacy neighbour's query may refer to; answered with <see cref="FoundForLegacyPeer"/>.</summary>
-    public sealed record FindForLegacyPeer(DhtMessage.Query Query, PeerId From, IActorRef Link);
+    public sealed record FindForLegacyPeer(DhtMessage.Query Query, PeerId From, IActorRef Link) : IDeadLetterSuppression;
 
     /// <summary>The document in the form of a record; null if there is none.</summary>
-    public sealed record FoundForLegacyPeer(FindForLegacyPeer Request, DhtRecord? Document);
+    public sealed record FoundForLegacyPeer(FindForLegacyPeer Request, DhtRecord? Document) : IDeadLetterSuppression;
 }

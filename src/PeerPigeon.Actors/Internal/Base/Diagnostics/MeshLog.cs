@@ -233,6 +233,12 @@ public static class MeshLog
         new(1524, nameof(DocumentsNotShared)), LogLevel.WarningLevel,
         "Changes to documents ({Count}) may be lost, because this peer stops without a state directory and no member has confirmed them");
 
+    /// <summary>A peer without a state directory has left a network in which it was alone, and so may have released the only copies.</summary>
+    /// <remarks>Set <c>StatePath</c>, or use documents, which stay in memory.</remarks>
+    public static readonly LogLine RecordsReleased = new(
+        new(1525, nameof(RecordsReleased)), LogLevel.WarningLevel,
+        "Leaving releases {Count} records of network '{Network}', and no linked member has a copy; set StatePath to keep records");
+
     /// <summary>A hub rejected a request, for example to join a network; logged once for each reason and connection.</summary>
     /// <remarks>Ask the hub's operator for access.</remarks>
     public static readonly LogLine HubRefused = new(
@@ -474,7 +480,7 @@ public static class MeshLog
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,
         SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, DocumentsOutdated,
-        BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared,
+        BucketHandedOver, BucketErased, TooManyBuckets, DocumentsUnreadable, DocumentsNotShared, RecordsReleased,
         HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers, LanTrouble,
         SubscriptionSkipped, PublicationsDropped, RequestHandlerThrew, ServingInOpenNetwork, NamedMemberJoined, NamedMemberLeft,
         SubscriptionsUnconfirmed,

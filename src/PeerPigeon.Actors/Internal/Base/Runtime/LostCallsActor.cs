@@ -17,7 +17,7 @@ internal sealed class LostCallsActor : UntypedActor
 
     protected override void OnReceive(object message)
     {
-        if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter { Message: IHasPromise }) && IsBelow(lost.Recipient.Path))
+        if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter) && IsBelow(lost.Recipient.Path))
             UnansweredCalls.Refuse(
                 lost.Message, lost.Sender, MeshErrors.NotConnected,
                 "the network was left, or failed, before this call was processed; try again in the current network");

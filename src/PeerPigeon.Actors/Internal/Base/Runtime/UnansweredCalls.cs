@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 
 namespace PeerPigeon.Actors.Internal.Base.Runtime;
 
@@ -9,6 +8,9 @@ internal interface IAwaitsReply
     /// <summary>False for an envelope whose content is not a call.</summary>
     bool IsCall => true;
 }
+
+/// <summary>A command whose sender awaits no reply.</summary>
+internal interface INotification;
 
 /// <summary>A message that carries the promise of its result, which saves a temporary actor for each call.</summary>
 internal interface IHasPromise
@@ -21,10 +23,9 @@ internal static class UnansweredCalls
 {
     public static void Refuse(object message, IActorRef asker, string code, string reason)
     {
-        // A command that may become a dead letter unnoticed is only a notification.
         if (message is IHasPromise call)
             call.Fail(new(code, reason));
-        else if (message is (MeshProtocol.ICommand and not IDeadLetterSuppression) or IAwaitsReply { IsCall: true })
+        else if (message is (MeshProtocol.ICommand and not INotification) or IAwaitsReply { IsCall: true })
             asker.Tell(new MeshProtocol.Refused(code, reason), ActorRefs.NoSender);
     }
 }

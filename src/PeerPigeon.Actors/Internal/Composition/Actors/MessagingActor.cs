@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Composition.Actors;
 using PeerPigeon.Actors.Internal.Features.Durable;

@@ -507,7 +507,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             Sender.Tell(otherwise);
     }
 
-    private sealed class LeaveOverdue
+    private sealed class LeaveOverdue : IDeadLetterSuppression
     {
         public static readonly LeaveOverdue Instance = new();
     }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Overlay.Networks;
 using PeerPigeon.Core;
@@ -204,5 +205,5 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
 
     private sealed record Leaving(IActorRef Actor, bool Rejoin);
 
-    private sealed record Rejoin(NetworkName Network);
+    private sealed record Rejoin(NetworkName Network) : IDeadLetterSuppression;
 }

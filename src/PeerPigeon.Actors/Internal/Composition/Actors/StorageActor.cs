@@ -403,5 +403,5 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     /// <summary>The result of one step of loading: an action that uses what was read, or the error.</summary>
-    private sealed record Loaded(HomeStorage Home, Action? Use, Exception? Error);
+    private sealed record Loaded(HomeStorage Home, Action? Use, Exception? Error) : IDeadLetterSuppression;
 }

@@ -13,12 +13,10 @@ using PeerPigeon.Actors.Internal.Base.State;
 using PeerPigeon.Actors.Internal.Composition.Events;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 using PeerPigeon.Actors.Internal.Composition.Telemetry;
-using PeerPigeon.Actors.Internal.Features.Documents;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Storage;
 using PeerPigeon.Transport;
-using static System.Threading.Tasks.ConfigureAwaitOptions;
 
 namespace PeerPigeon.Actors;
 

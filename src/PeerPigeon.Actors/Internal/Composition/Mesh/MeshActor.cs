@@ -460,9 +460,20 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (_leaving)
             return;
         _leaving = true;
+        WarnOfLastCopies();
         _dispatch.Close();
         _fallback.Tell(new FallbackProtocol.Unwatch());
         _signaling.Tell(new SignalingProtocol.Disconnect());
+    }
+
+    // That memory ends with the mesh needs no warning, but a disconnect or a switch releases the records too.
+    private void WarnOfLastCopies()
+    {
+        NetworkName home = Status.OriginalNetworkName;
+        if (_view.Endpoints.IsStopping || _view.Overlay.LinksOf(home).Count > 0)
+            return;
+        if (_mesh.Ports.Records is MemoryRecordStorage memory && memory.CountOf(home) is > 0 and var count)
+            MeshLog.RecordsReleased.To(_log, count, home);
     }
 
     private void OnAllLeft()

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -70,5 +71,5 @@ public static partial class MeshProtocol
     public sealed record ListNetworks : ICommand;
 
     /// <summary>Reply to <see cref="ListNetworks"/>: the networks that the hub lists.</summary>
-    public sealed record NetworksListed(ImmutableArray<NetworkListing> Networks);
+    public sealed record NetworksListed(ImmutableArray<NetworkListing> Networks) : IDeadLetterSuppression;
 }

@@ -1,3 +1,4 @@
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Dht;
 using PeerPigeon.Core;
@@ -12,7 +13,7 @@ public static partial class DhtProtocol
     /// <summary>
     /// A command from the application. Each command documents its reply; a failure is answered with <see cref="MeshProtocol.Refused"/>.
     /// </summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>Write a value; answered with <see cref="PutDone"/>.</summary>
     public sealed record Put(string Name, RawJson Value, DhtPutOptions Options) : ICommand, IAwaitsReply;
@@ -44,15 +45,15 @@ public static partial class DhtProtocol
     internal sealed record SendToLegacyPeers(DhtRecord Record) : ICommand;
 
     /// <summary>Reply to a write or delete: the record has reached its holders.</summary>
-    public sealed record PutDone(DhtKey Key, int Owners)
+    public sealed record PutDone(DhtKey Key, int Owners) : IDeadLetterSuppression
     {
         /// <summary>The reason why no member stored the record; null if one did.</summary>
         public string? Shortfall { get; init; }
     }
 
     /// <summary>Reply to <see cref="Get"/>: the record, or null if there is none or only a tombstone.</summary>
-    public sealed record Got(DhtKey Key, ProvenRecord? Record);
+    public sealed record Got(DhtKey Key, ProvenRecord? Record) : IDeadLetterSuppression;
 
     /// <summary>A DHT message from a legacy neighbour. The sender is the link's actor.</summary>
-    public sealed record NeighbourSaid(PeerId Peer, DhtMessage Message);
+    public sealed record NeighbourSaid(PeerId Peer, DhtMessage Message) : IDeadLetterSuppression;
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Features.Dht;
@@ -320,9 +321,9 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash, IWithTi
         _mesh.Monitor?.Tell(new MonitorProtocol.Review());
     }
 
-    private sealed record Opened(IRecordStore Store);
+    private sealed record Opened(IRecordStore Store) : IDeadLetterSuppression;
 
-    private sealed record Reopen;
+    private sealed record Reopen : IDeadLetterSuppression;
 
-    private sealed record OpenFailed(Exception Error);
+    private sealed record OpenFailed(Exception Error) : IDeadLetterSuppression;
 }

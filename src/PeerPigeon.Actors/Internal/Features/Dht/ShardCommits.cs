@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.Internal.Features.Dht.DhtShardProtocol;
@@ -70,5 +71,5 @@ internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRe
     /// <summary>The result of a commit.</summary>
     /// <param name="Error">The error, or null on success.</param>
     /// <param name="Covered">The writes that waited for it.</param>
-    internal sealed record Committed(string? Error, List<Written> Covered);
+    internal sealed record Committed(string? Error, List<Written> Covered) : IDeadLetterSuppression;
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Core;
@@ -250,7 +251,7 @@ internal sealed class DocumentCommits(
         head.Causality is null ? table.Entries.At(head.Place).FirstOrDefault(held => held.Causality is null) : null;
 
     /// <summary>A commit and its result.</summary>
-    internal sealed class Committed(DocumentCommits owner)
+    internal sealed class Committed(DocumentCommits owner) : IDeadLetterSuppression
     {
         public DocumentCommits Owner => owner;
 

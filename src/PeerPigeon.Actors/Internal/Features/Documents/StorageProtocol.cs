@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -172,7 +173,7 @@ internal static class StorageProtocol
     internal sealed record PinnedId(PeerId? Id);
 
     /// <summary>Sent to the storage actor itself. Answered with <see cref="Done"/> when no document waits for a commit.</summary>
-    public sealed record CommitDocuments;
+    public sealed record CommitDocuments : IDeadLetterSuppression;
 
     /// <summary>Answered with <see cref="ReceiptState"/>, or refused if the message has failed.</summary>
     public sealed record GetReceipt(string MessageId) : IQueueCommand;
@@ -196,7 +197,7 @@ internal static class StorageProtocol
     public sealed record Stale(ImmutableArray<(StaleEntry Entry, Rewrite? Call)> All);
 
     /// <summary>Reports whether this peer is the only member of the home network, according to the hub and LAN discovery.</summary>
-    public sealed record HomeCounted(bool IsAlone)
+    public sealed record HomeCounted(bool IsAlone) : IDeadLetterSuppression
     {
         /// <summary>The number of other peers if all are legacy peers, which cannot synchronize documents; otherwise 0.</summary>
         public int OnlyLegacyPeers { get; init; }
@@ -214,11 +215,11 @@ internal static class StorageProtocol
     public sealed record Found(Document? Document);
 
     /// <summary>The home network has changed.</summary>
-    public sealed record MoveHome(NetworkName Network);
+    public sealed record MoveHome(NetworkName Network) : IDeadLetterSuppression;
 
     /// <summary>The mesh has begun to connect.</summary>
-    public sealed record Connecting;
+    public sealed record Connecting : IDeadLetterSuppression;
 
     /// <summary>The home network's actors started or restarted, so the storage actor must register with the router.</summary>
-    public sealed record RouterStarted;
+    public sealed record RouterStarted : IDeadLetterSuppression;
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Base.Settings;
 using PeerPigeon.Actors.Internal.Transport.Sessions;
@@ -276,7 +277,7 @@ internal sealed class IncomingMessages(NetworkContext network, LocalEndpoints en
     /// <param name="Server">The session's server.</param>
     /// <param name="Outcome">The reply or receipt.</param>
     /// <param name="IsOrphaned">Whether the publisher had left, so that the subscription has already reported an unread message as lost.</param>
-    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome, bool IsOrphaned = false);
+    public sealed record Handled(IncomingMessages Server, SessionMessage Outcome, bool IsOrphaned = false) : IDeadLetterSuppression;
 
     private sealed class Request(IncomingMessages server, long id, RequestHandler handler, Delivery delivery) : HandlerRun(handler, delivery)
     {

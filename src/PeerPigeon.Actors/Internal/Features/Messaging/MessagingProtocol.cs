@@ -23,7 +23,7 @@ internal static class MessagingProtocol
     }
 
     /// <summary>The <see cref="EndpointRegistry"/> has a new snapshot.</summary>
-    public sealed record EndpointsChanged : ICommand, IDeadLetterSuppression;
+    public sealed record EndpointsChanged : ICommand, INotification;
 
     /// <summary>A call with a result.</summary>
     public abstract class NetworkCall<T> : INetworkCall
@@ -39,7 +39,7 @@ internal static class MessagingProtocol
     public sealed record Answer(PeerId From, string? FromName, ReadOnlyMemory<byte> Body);
 
     /// <summary>The caller no longer waits.</summary>
-    public sealed record CancelAsk(OutgoingCall Call) : ICommand, IDeadLetterSuppression;
+    public sealed record CancelAsk(OutgoingCall Call) : ICommand, INotification;
 
     /// <summary>Finds all matching members that handle a topic or, without a topic, exactly one member.</summary>
     public sealed class Lookup(To to, string? topic, TimeSpan timeout) : NetworkCall<Found>

@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.Datagrams;
 /// <param name="Kind">The protocol.</param>
 /// <param name="Payload">Its message.</param>
 /// <param name="Attempt">0 for the best path. A retry passes a higher number to use another first hop.</param>
-internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int Attempt = 0) : NetworkRouterProtocol.ICommand, IDeadLetterSuppression
+internal sealed record Unicast(PeerId To, UnicastKind Kind, RawJson Payload, int Attempt = 0) : NetworkRouterProtocol.ICommand
 {
     /// <summary>The subtype of every unicast frame. Older members route it without reading the content.</summary>
     public const string Subtype = Subtypes.Dht;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -10,10 +11,10 @@ namespace PeerPigeon.Actors;
 public static partial class FallbackProtocol
 {
     /// <summary>A command to the fallback supervisor.</summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>An event that the fallback supervisor sends to the mesh.</summary>
-    public interface IEvent;
+    public interface IEvent : IDeadLetterSuppression;
 
     /// <summary>
     /// Connects to a hub and starts monitoring the home network. Repeated with the same home, it only changes or reconnects the hub.

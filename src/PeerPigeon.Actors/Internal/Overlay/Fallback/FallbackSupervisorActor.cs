@@ -265,7 +265,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             Timers.StartSingleTimer("check", Check.Instance, at - now > MinDelay ? at - now : MinDelay);
     }
 
-    private sealed class Check
+    private sealed class Check : IDeadLetterSuppression
     {
         public static readonly Check Instance = new();
     }

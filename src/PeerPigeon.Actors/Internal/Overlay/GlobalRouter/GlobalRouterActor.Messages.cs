@@ -1,3 +1,4 @@
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Runtime;
 using PeerPigeon.Protocol;
 
@@ -8,7 +9,7 @@ namespace PeerPigeon.Actors;
 public static class GlobalRouterProtocol
 {
     /// <summary>A command to the global router.</summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>A publication from a home network with too few peers, not yet stamped with a network. The sender gets the reply.</summary>
     public sealed record Escalated(NetworkRouterProtocol.ICommand Publication) : ICommand, IAwaitsReply;

@@ -15,10 +15,10 @@ namespace PeerPigeon.Actors;
 public static class RemotePeerProtocol
 {
     /// <summary>A command to the actor.</summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>An event for the network actor.</summary>
-    public interface IEvent
+    public interface IEvent : IDeadLetterSuppression
     {
         /// <summary>The remote peer.</summary>
         PeerId Peer { get; }
@@ -100,7 +100,7 @@ public static class RemotePeerProtocol
     /// <param name="StreamId">The stream's id.</param>
     /// <param name="Peer">The actor to send the chunks to.</param>
     /// <param name="Broken">Completes with the reason if the stream fails, even if the peer's actor has stopped by then.</param>
-    public sealed record StreamTaken(string StreamId, IActorRef Peer, Task<string> Broken)
+    public sealed record StreamTaken(string StreamId, IActorRef Peer, Task<string> Broken) : IDeadLetterSuppression
     {
         /// <summary>The status updates of a transfer on this link, or null for a legacy stream.</summary>
         internal ChannelReader<TransferStatus>? Status { get; init; }
@@ -110,10 +110,10 @@ public static class RemotePeerProtocol
     }
 
     /// <summary>The link has accepted the chunk or the end of the stream.</summary>
-    public sealed record ChunkTaken;
+    public sealed record ChunkTaken : IDeadLetterSuppression;
 
     /// <summary>The stream has failed; <see cref="StreamTaken.Broken"/> has the reason.</summary>
-    public sealed record StreamBroken;
+    public sealed record StreamBroken : IDeadLetterSuppression;
 
     /// <summary>Asks the neighbour to link with the given peers instead of this one.</summary>
     public sealed record HandOver(ImmutableArray<PeerId> Peers) : ICommand;
@@ -144,7 +144,7 @@ public static class RemotePeerProtocol
     }
 
     /// <summary>Reply to <see cref="SendBinary"/>: whether the link accepted the bytes.</summary>
-    public sealed record BinaryTaken(SendOutcome Outcome);
+    public sealed record BinaryTaken(SendOutcome Outcome) : IDeadLetterSuppression;
 
     /// <summary>A signal to send to the remote peer through the hub.</summary>
     public sealed record SignalReady(PeerId Peer, SignalKind Kind, RawJson Data) : IEvent;

@@ -13,45 +13,45 @@ namespace PeerPigeon.Actors;
 public static partial class MembersProtocol
 {
     /// <summary>Sends the member list to <paramref name="Listener"/> now and after every change.</summary>
-    public sealed record Subscribe(IActorRef Listener);
+    public sealed record Subscribe(IActorRef Listener) : IDeadLetterSuppression;
 
     /// <summary>A membership digest or a batch of announcements from a neighbour.</summary>
-    public sealed record Told(PeerId Peer, LinkControl Control);
+    public sealed record Told(PeerId Peer, LinkControl Control) : IDeadLetterSuppression;
 
     /// <summary>The leader of our component changed, so the component may have merged with another.</summary>
-    public sealed record MayHaveMerged;
+    public sealed record MayHaveMerged : IDeadLetterSuppression;
 
     /// <summary>Reports a member that does not respond. It becomes suspected, and refutes that if it is alive.</summary>
-    public sealed record Doubt(PeerId Peer);
+    public sealed record Doubt(PeerId Peer) : IDeadLetterSuppression;
 
     /// <summary>This peer needs these members, which a leaf or a partial view may lack.</summary>
-    internal sealed record Need(MemberSelector Selector) : NetworkRouterProtocol.ICommand, IDeadLetterSuppression;
+    internal sealed record Need(MemberSelector Selector) : NetworkRouterProtocol.ICommand;
 
     /// <summary>The hub reports that a peer's session has ended.</summary>
-    internal sealed record LeftHub(PeerId Peer);
+    internal sealed record LeftHub(PeerId Peer) : IDeadLetterSuppression;
 
     /// <summary>What the hub knows of the network.</summary>
     /// <param name="Members">See <see cref="DirectoryProgress.Expected"/>.</param>
     /// <param name="Counts">Its latest counts, with the members that are in fallback; null if it has sent none.</param>
-    internal sealed record Expect(int? Members, NetworkCountsData? Counts = null);
+    internal sealed record Expect(int? Members, NetworkCountsData? Counts = null) : IDeadLetterSuppression;
 
     /// <summary>Announces that this peer is leaving; answered with <see cref="Departed"/>.</summary>
-    public sealed record Depart;
+    public sealed record Depart : IDeadLetterSuppression;
 
     /// <summary>Reply to <see cref="Depart"/>: the leave notice, if any, has been sent to the router.</summary>
-    public sealed record Departed;
+    public sealed record Departed : IDeadLetterSuppression;
 
     /// <summary>Cancels <see cref="Depart"/>: the network resumed before its links were closed.</summary>
-    internal sealed record Resume;
+    internal sealed record Resume : IDeadLetterSuppression;
 
     /// <summary>Asks the network actor to probe whether this neighbour still responds.</summary>
-    public sealed record ProbeWanted(PeerId Peer);
+    public sealed record ProbeWanted(PeerId Peer) : IDeadLetterSuppression;
 
     /// <summary>The known members, excluding this peer: the nearest on each side of the ring, and a random sample.</summary>
     /// <param name="Members">The members, ordered by ring position.</param>
     /// <param name="Estimate">The size of the network, including this peer: exact if all members are known, otherwise estimated from the ring's
     /// density.</param>
-    public sealed record MembersChanged(ImmutableArray<MemberFact> Members, int Estimate)
+    public sealed record MembersChanged(ImmutableArray<MemberFact> Members, int Estimate) : IDeadLetterSuppression
     {
         /// <summary>The network.</summary>
         public NetworkName Network { get; init; }

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 public static partial class NetworkRouterProtocol
 {
     /// <summary>A command to the router.</summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>A publication of the application, which may wait for a link.</summary>
     public interface IPublication : ICommand
@@ -24,7 +24,7 @@ public static partial class NetworkRouterProtocol
     }
 
     /// <summary>An event that the router sends to another actor of the mesh.</summary>
-    public interface IEvent;
+    public interface IEvent : IDeadLetterSuppression;
 
     /// <summary>Frames of this subtype, broadcast or addressed to us, go to <paramref name="Server"/> from now on, as <see cref="Heard"/>.</summary>
     public sealed record Serve(string Subtype, IActorRef Server) : ICommand;
@@ -83,7 +83,7 @@ public static partial class NetworkRouterProtocol
     internal sealed record FetchBacklog(PeerId Peer, long Bytes) : IDeadLetterSuppression;
 
     /// <summary>This peer will not get some broadcasts.</summary>
-    internal sealed record Missed(MessagesMissed Messages);
+    internal sealed record Missed(MessagesMissed Messages) : IDeadLetterSuppression;
 
     /// <summary>A link is no longer congested.</summary>
     public sealed record LinkClear(PeerId Peer) : ICommand;
@@ -146,15 +146,15 @@ public static partial class NetworkRouterProtocol
     internal sealed record WakeReceived : IEvent;
 
     /// <summary>The broadcast has been sent. For a tracked broadcast, the collection of confirmations has also ended.</summary>
-    public sealed record Published(FrameId Id, NetworkName Network, SentConfirmations? Confirmations = null);
+    public sealed record Published(FrameId Id, NetworkName Network, SentConfirmations? Confirmations = null) : IDeadLetterSuppression;
 
     /// <summary>The direct message has been sent, and acknowledged if the recipient supports that.</summary>
-    public sealed record DirectPublished(FrameId Id, NetworkName Network, bool Acknowledged);
+    public sealed record DirectPublished(FrameId Id, NetworkName Network, bool Acknowledged) : IDeadLetterSuppression;
 
     /// <summary>The publication failed.</summary>
     /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
     /// <param name="Message">The error text: what failed, the value, the limit and the remedy.</param>
-    public sealed record PublishFailed(string Code, string Message);
+    public sealed record PublishFailed(string Code, string Message) : IDeadLetterSuppression;
 
     /// <summary>A message for the application; the mesh releases <paramref name="Inbound"/>.</summary>
     public sealed record Deliver(GossipFrame Frame, PeerId Via, InboundFrame Inbound) : IEvent
@@ -191,5 +191,5 @@ public static partial class NetworkRouterProtocol
     public sealed record BeaconRepeated(FrameId Id, PeerId Via) : IEvent;
 
     /// <summary>To the network's actor: the key behind a neighbour's id is known, and its link may not have proved it.</summary>
-    internal sealed record NeighbourKeyLearned;
+    internal sealed record NeighbourKeyLearned : IDeadLetterSuppression;
 }

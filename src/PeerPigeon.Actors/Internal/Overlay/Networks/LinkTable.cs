@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Base.Context;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -10,6 +11,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.Networks;
 /// <param name="Entries">The links, by peer.</param>
 /// <param name="LastClosure">Set if the change that produced this snapshot closed a link.</param>
 internal sealed record LinkTable(NetworkName Network, ImmutableSortedDictionary<PeerId, LinkEntry> Entries, LinkClosure? LastClosure = null)
+        : IDeadLetterSuppression
 {
     public static readonly LinkTable Empty = new(NetworkName.Global, ImmutableSortedDictionary<PeerId, LinkEntry>.Empty);
 

@@ -13,10 +13,10 @@ namespace PeerPigeon.Actors;
 public static partial class NetworkProtocol
 {
     /// <summary>A command to a network.</summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>An event for the mesh.</summary>
-    public interface IEvent;
+    public interface IEvent : IDeadLetterSuppression;
 
     /// <summary>Joins a network and looks for links. A network that was left is restarted, and a suspended one resumes.</summary>
     public sealed record JoinNetwork(NetworkName Network) : ICommand;
@@ -34,7 +34,7 @@ public static partial class NetworkProtocol
     public sealed record LeaveAll : ICommand;
 
     /// <summary>Reply to <see cref="LeaveAll"/>: all networks have stopped.</summary>
-    public sealed record AllLeft;
+    public sealed record AllLeft : IDeadLetterSuppression;
 
     /// <summary>A signalling message of this network arrived.</summary>
     public sealed record TakeSignal(SignalMessage Message) : ICommand
@@ -75,7 +75,7 @@ public static partial class NetworkProtocol
     internal sealed record Locate(NetworkName Network) : ICommand;
 
     /// <summary>Reply to <see cref="Locate"/>. Every command that was sent before the request has reached the router or the DHT.</summary>
-    internal sealed record Located(Locate Request, IActorRef Router, IActorRef Dht);
+    internal sealed record Located(Locate Request, IActorRef Router, IActorRef Dht) : IDeadLetterSuppression;
 
     /// <summary>Send bytes to a neighbour; answered with <see cref="RemotePeerProtocol.BinaryTaken"/>.</summary>
     public sealed record SendBinaryTo(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Bytes) : ICommand, IAwaitsReply;

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors.Internal.Overlay.OnDemand;
 internal static class OnDemandProtocol
 {
     /// <summary>A request that a network's actor passes on to the owner of its on-demand links.</summary>
-    public interface ILinkRequest : NetworkRouterProtocol.ICommand, IDeadLetterSuppression;
+    public interface ILinkRequest : NetworkRouterProtocol.ICommand;
 
     /// <summary>Open a link to this member on demand, if there is room.</summary>
     public sealed record LinkWanted(PeerId Member, bool HasTunnel) : ILinkRequest;
@@ -20,7 +20,7 @@ internal static class OnDemandProtocol
         : IDeadLetterSuppression;
 
     /// <summary>Open a stream to a member that is not a neighbour.</summary>
-    public sealed record OpenToMember(PeerId To, RemotePeerProtocol.OpenStream Stream) : IAwaitsReply;
+    public sealed record OpenToMember(PeerId To, RemotePeerProtocol.OpenStream Stream) : IAwaitsReply, IDeadLetterSuppression;
 
     /// <summary>A signal of a link, on its way in or out.</summary>
     /// <param name="Peer">The other side.</param>

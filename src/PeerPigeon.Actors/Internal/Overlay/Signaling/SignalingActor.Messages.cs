@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -8,10 +9,10 @@ namespace PeerPigeon.Actors;
 public static partial class SignalingProtocol
 {
     /// <summary>A command to the signaling actor.</summary>
-    public interface ICommand;
+    public interface ICommand : IDeadLetterSuppression;
 
     /// <summary>An event from the signaling actor.</summary>
-    public interface IEvent;
+    public interface IEvent : IDeadLetterSuppression;
 
     /// <summary>Connects to this hub, announces this peer in a network, and stays connected.</summary>
     /// <param name="Hub">Its address.</param>

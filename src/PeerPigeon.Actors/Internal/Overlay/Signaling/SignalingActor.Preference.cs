@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Actors.Internal.Overlay.Signaling;
 using PeerPigeon.Transport;
 
@@ -74,9 +75,9 @@ public sealed partial class SignalingActor
     }
 
     /// <summary>The result of a probe; the connection is null if that hub is down.</summary>
-    private sealed record ProbeResult(int Attempt, HubChoice Hubs, int Index, ISignalingConnection? Connection);
+    private sealed record ProbeResult(int Attempt, HubChoice Hubs, int Index, ISignalingConnection? Connection) : IDeadLetterSuppression;
 
-    private sealed class ProbeBetterHubs
+    private sealed class ProbeBetterHubs : IDeadLetterSuppression
     {
         public static readonly ProbeBetterHubs Instance = new();
     }

@@ -62,12 +62,12 @@ public sealed partial class SignalingActor
     /// <inheritdoc cref="NatTraversal.HubSuspected" />
     internal sealed record HubSuspected(bool HasNetworkChanged) : IDeadLetterSuppression;
 
-    private sealed class PongOverdue
+    private sealed class PongOverdue : IDeadLetterSuppression
     {
         public static readonly PongOverdue Instance = new();
     }
 
-    private sealed class RefreshIceServers
+    private sealed class RefreshIceServers : IDeadLetterSuppression
     {
         public static readonly RefreshIceServers Instance = new();
     }

@@ -327,6 +327,9 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     {
         EndSession();
         string reason = closed.Code is { } code ? $"{closed.Reason} ({code})" : closed.Reason;
+        // The hub's text is that of 1.1.3, which names no setting.
+        if (closed.Reason == "Maximum connections reached")
+            reason += ", so raise the hub's limits.connections";
         if (closed.Reason is CloseReasons.Replaced or CloseReasons.AlreadyConnected)
             OnIdConflict(reason);
         else
@@ -413,26 +416,26 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private static string Innermost(Exception error) => error.GetBaseException().Message;
 
-    private sealed record Opened(int Attempt, ISignalingConnection Connection);
+    private sealed record Opened(int Attempt, ISignalingConnection Connection) : IDeadLetterSuppression;
 
-    private sealed record OpenFailed(int Attempt, string Reason);
+    private sealed record OpenFailed(int Attempt, string Reason) : IDeadLetterSuppression;
 
-    private sealed class AnnounceNow
+    private sealed class AnnounceNow : IDeadLetterSuppression
     {
         public static readonly AnnounceNow Instance = new();
     }
 
-    private sealed class TryAgain
+    private sealed class TryAgain : IDeadLetterSuppression
     {
         public static readonly TryAgain Instance = new();
     }
 
-    private sealed class CloseOverdue
+    private sealed class CloseOverdue : IDeadLetterSuppression
     {
         public static readonly CloseOverdue Instance = new();
     }
 
-    private sealed class Settled
+    private sealed class Settled : IDeadLetterSuppression
     {
         public static readonly Settled Instance = new();
     }
