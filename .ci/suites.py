@@ -78,6 +78,7 @@ def full() -> list[Suite]:
         Suite("analyzers", ["dotnet", "build", "PeerPigeon.Actors.sln", "-c", "Release", "-p:RunAnalyzers=true"], BUILT, runs_alone=True),
         readme_tests(),
         *(lab(file) for file in files("hocon/lab/*.conf")),
+        Suite("lab-lobby", pigeon("lab", "docs/samples/Lobby/lab.conf"), BUILT),
         soak_lab(),
         *mutants(),
         platforms(),

@@ -9,6 +9,12 @@ if (args is ["--serve", var kind])
     return 0;
 }
 
+if (args is [RoomsBenchmark.PlayersOption])
+{
+    await RoomsBenchmark.RunPlayersAsync();
+    return 0;
+}
+
 if (args is ["--client", var product, var url, var role])
 {
     await ServiceClient.RunAsync(product, url, isServer: role == "server");

@@ -19,6 +19,7 @@ internal static class Suite
         new("secrecy", "messages encrypted for a private network and for one addressee", EncryptionBenchmark.RunAsync),
         new("managed", "loading a large roster, and requests under a policy; beside a private network", ManagedBenchmark.RunAsync),
         new("mesh", "broadcasts between real meshes over loopback sockets, end to end", MeshBenchmark.RunAsync),
+        new("rooms", "threads, heap and opening time with 1,000 occupied rooms in one process", RoomsBenchmark.RunAsync),
         new("hub", "joins, relays and idle sessions; beside a bare Kestrel WebSocket relay", HubBenchmark.RunAsync),
         new("simulation", "virtual seconds per second of the mesh scenario", SimulationBenchmark.RunAsync),
     ];
