@@ -53,31 +53,51 @@ internal static class RoomsBenchmark
             {
                 string name = $"{prefix}-{i}";
                 long start = Stopwatch.GetTimestamp();
-                await registry.OpenAsync(name, OptionsOf(hub, name), room => room.AddHandler("where", (TopicMessage<int> _) => name));
+                MeshHandle opened = await registry.OpenAsync(
+                    name, OptionsOf(hub, name), room => room.AddHandler("where", (TopicMessage<int> _) => name));
                 micros[i] = Stopwatch.GetElapsedTime(start).TotalMicroseconds;
+
+                TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                opened.Mesh.PeerConnected += (_, _) => joined.TrySetResult();
                 players.WriteLine(name);
-                if (await players.ReadLineAsync() != name)
-                    throw new BenchmarkFailedException($"the player of {name} did not get its room's answer");
+                await joined.Task.WaitAsync(TimeSpan.FromMinutes(1));
             }
+
+            players.WriteLine("");
+            if (await players.ReadLineAsync() != $"{rooms}")
+                throw new BenchmarkFailedException("not every player got its own room's answer");
 
             return micros;
         }
     }
 
-    /// <summary>Prints the hub's URL. For each input line, it then joins that room and prints its answer.</summary>
+    /// <summary>Prints the hub's URL. It then joins the room of each input line, and prints the number of right answers at an empty one.</summary>
     public static async Task RunPlayersAsync()
     {
         await using HubServer hub = await HubServer.StartAsync(
             new HubServerOptions { Urls = ["http://127.0.0.1:0"], Config = HoconConfig.Parse(Settings) });
         var system = ActorSystem.Create("players", HoconConfig.Parse(Settings));
         await Console.Out.WriteLineAsync(hub.Urls[0]);
+        List<Task<bool>> answers = [];
         while (await Console.In.ReadLineAsync() is { } room)
         {
-            MeshHandle player = await PeerPigeonMesh.OpenAsync(OptionsOf(new Uri(hub.Urls[0]), room), system);
-            await Console.Out.WriteLineAsync(await player.Mesh.AskAsync<string>(To.Any, "where", 0));
+            if (room.Length > 0)
+            {
+                answers.Add(PlayAsync(room));
+                continue;
+            }
+
+            await Console.Out.WriteLineAsync($"{(await Task.WhenAll(answers)).Count(isRight => isRight)}");
+            answers.Clear();
         }
 
         await system.Terminate();
+
+        async Task<bool> PlayAsync(string room)
+        {
+            MeshHandle player = await PeerPigeonMesh.OpenAsync(OptionsOf(new Uri(hub.Urls[0]), room), system);
+            return await player.Mesh.AskAsync<string>(To.Any, "where", 0) == room;
+        }
     }
 
     private static MeshOptions OptionsOf(Uri hub, string room) => new() { SignalingUrl = hub, NetworkName = room, AllowGlobalFallback = false };
