@@ -18,7 +18,6 @@ internal sealed class RoomActor : ReceiveActor
     {
         ReceiveAsync<OpenRoom>(settings => OpenAsync(registry, settings));
         Receive<FindRoom>(_ => Sender.Tell(_room));
-        Receive<CloseRoom>(close => close.User != _room.Settings.Owner, _ => Sender.Tell(new Refused("Only its owner can close a room.")));
         Receive<CloseRoom>(_ => Close());
         ReceiveAsync<TopicMessage<Roll>>(RollAsync);
         ReceiveAsync<MemberJoined>(_ => StoreTableAsync());
@@ -64,6 +63,7 @@ internal sealed class RoomActor : ReceiveActor
     private void Close()
     {
         _network!.Mediator.Tell(new MeshPubSub.Publish("chat", new ChatLine("lobby", "The room is closed.")));
+        _ = _network.DisposeAsync().AsTask();      // before the reply, so that the name can be used again
         Sender.Tell(Done.Instance);
         Context.Stop(Self);
     }

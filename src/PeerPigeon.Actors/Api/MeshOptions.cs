@@ -17,7 +17,7 @@ public sealed class MeshOptions
 
     /// <summary>
     /// The name of the home network: 1 to 64 UTF-16 code units, without control characters or <c>:</c>. The default is the last network saved in
-    /// <see cref="StatePath"/>, or otherwise <c>global</c>.
+    /// <see cref="StatePath"/>, or otherwise <c>global</c>. For a room of a <see cref="MeshRegistry"/>, it is the room's name.
     /// </summary>
     [Required]
     public string NetworkName
@@ -110,7 +110,7 @@ public sealed class MeshOptions
     public bool? LanDiscovery { get; set; }
 
     /// <summary>Whether the mesh connects to <see cref="SignalingUrl"/> and the LAN when the host starts. The default is true.</summary>
-    public bool AutoConnect { get; set; } = true;
+    public bool AutoConnect { get => GivenAutoConnect ?? true; set => GivenAutoConnect = value; }
 
     /// <summary>
     /// An explicit peer id of 40 hexadecimal characters. No key backs such an id, so other peers cannot authenticate it. If null (the default), the
@@ -150,13 +150,13 @@ public sealed class MeshOptions
 
     /// <summary>The maximum number of links, not counting reserve links. From 1 to 50; the default is 3.</summary>
     [Range(1, 50)]
-    public int MaxPeers { get; set; } = 3;
+    public int MaxPeers { get => GivenMaxPeers ?? 3; set => GivenMaxPeers = value; }
 
     /// <summary>
     /// The number of links below which the mesh looks for more peers without pausing. From 0 to <see cref="MaxPeers"/>; the default is 2.
     /// </summary>
     [Range(0, 50)]
-    public int MinPeers { get; set; } = 2;
+    public int MinPeers { get => GivenMinPeers ?? 2; set => GivenMinPeers = value; }
 
     /// <summary>Validates the options. The host calls this when it creates the mesh.</summary>
     /// <exception cref="ValidationException">An option is out of range, or two contradict each other; the message names it.</exception>
@@ -197,6 +197,12 @@ public sealed class MeshOptions
     /// <summary>Whether the program connects the mesh itself, once it is ready to display events.</summary>
     internal bool ProgramConnects { get; set; }
 
+    /// <summary>Whether the mesh is opened at run time.</summary>
+    internal bool IsRoom { get; set; }
+
+    /// <summary>The network of a room whose options choose none, so that rooms do not meet in "global" by mistake.</summary>
+    internal string? RoomNetworkName { get; set; }
+
     /// <summary>Whether the home network is managed, by an invitation or by the state directory.</summary>
     internal bool IsManaged => !string.IsNullOrWhiteSpace(Invitation) || RosterFiles.ExistIn(StatePath);
 
@@ -223,4 +229,10 @@ public sealed class MeshOptions
     internal string? GivenNetworkName { get; private set; }
 
     internal bool? GivenAllowGlobalFallback { get; set; }
+
+    internal bool? GivenAutoConnect { get; set; }
+
+    internal int? GivenMaxPeers { get; set; }
+
+    internal int? GivenMinPeers { get; set; }
 }

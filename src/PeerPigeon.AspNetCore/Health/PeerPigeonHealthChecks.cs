@@ -19,8 +19,8 @@ public static class PeerPigeonHealthChecks
     /// messages. Its data has the depth of the durable queues and, under <c>problems</c>, the text of any problems.
     /// </summary>
     /// <remarks>
-    /// Without a name, the checks also cover the host's rooms, and are degraded while any has trouble. In a host without a default mesh, they fail
-    /// only if they fail for every mesh.
+    /// Without a name, the checks also cover the host's rooms, and are degraded while any has trouble. In a host without a default mesh, they cover
+    /// all declared meshes in its place.
     /// </remarks>
     /// <param name="builder">The host's health checks.</param>
     /// <param name="mesh">The name of the mesh, if the host has several; empty for the default mesh.</param>
@@ -41,9 +41,8 @@ public static class PeerPigeonHealthChecks
 
         if (name != MeshRegistry.DefaultName)
             return Check(registry.Get(name));
-        return registry.TryGet(name, out IPeerPigeonMesh? main)
-            ? new RoomsHealthCheck(Check(main), [.. registry.Rooms.Select(room => (room.Name, Check(room.Mesh)))])
-            : new RoomsHealthCheck(main: null, [.. registry.List().Select(mesh => (mesh.Key, Check(mesh.Value)))]);
+        IEnumerable<string> declared = registry.Options.ContainsKey(name) ? [name] : registry.Options.Keys;
+        return new RoomsHealthCheck([.. declared.Select(registry.Get)], registry.Rooms, Check);
     }
 
     private sealed class Live(MeshHealth health) : IHealthCheck

@@ -46,6 +46,7 @@ public sealed class TestService : IRoomEnvironment
 
     async Task<IRoomMesh> IRoomEnvironment.StartAsync(string name, MeshOptions options)
     {
+        RoomOptions.ChooseNetwork(options);
         options.Validate();
         TestPeer? earlier = options.StatePath is null ? null : _directories.GetValueOrDefault(options.StatePath);
         if (earlier is not null && _peers.Contains(earlier))

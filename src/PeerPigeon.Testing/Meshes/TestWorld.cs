@@ -277,6 +277,7 @@ public sealed class TestWorld : IDisposable
             options, settings, peer.Id, !peer.UsesHub ? null : managed?.Hubs.All.FirstOrDefault() ?? peer.Hub.Address,
             peer.State?.Attach(ports) ?? ports, formerIds: [],
             options.IsUnlisted(options.AllowGlobalFallback), handlers: new ProcessHandlers(process), room: peer.Room);
+        mesh.View.Messaging.Scheduler = process;
         return (mesh, process);
     }
 

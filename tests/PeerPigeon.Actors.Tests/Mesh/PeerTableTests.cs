@@ -13,7 +13,7 @@ public sealed class PeerTableTests
         // Neighbours and hub sessions.
         "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LanNeighbours", "LeafFeeds", "LegacyRequests", "LinkTable", "MemberLinks", "Neighbours",
         "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "ServedLeaves", "SignalPaths",
-        "TopologyState", "Uplinks", "Yield",
+        "LinkChanges", "TopologyState", "Uplinks", "Yield",
         // Peers that the local peer addresses; an id in another letter case matches no entry.
         "ComparisonScheduler", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
         // FormerIds, which HomePeerTable compares by their bytes.

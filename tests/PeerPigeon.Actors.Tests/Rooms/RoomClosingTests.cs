@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Actor.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using static PeerPigeon.Actors.Tests.HostedNetwork;
@@ -45,7 +47,7 @@ public sealed class RoomClosingTests
         });
 
         Assert.Equal("closed", await player.Mesh.AskAsync<string>(room.Mesh.PeerId, "resign", 0, Patient).WaitAsync(HangGuard));
-        await UntilAsync(() => !service.Registry.TryGet("a", out _));
+        await room.Closed.WaitAsync(HangGuard);
     }
 
     [Fact]
@@ -62,6 +64,22 @@ public sealed class RoomClosingTests
 
         await UntilAsync(() => received.Count == sent.Length);
         Assert.Equal(sent, received);
+    }
+
+    [Fact]
+    public async Task Actor_receives_broadcasts_until_its_room_has_left()
+    {
+        await using RoomService service = await RoomService.StartAsync();
+        MeshHandle room = await service.OpenAsync("a"), player = await service.JoinAsync("a");
+        IActorRef actor = service.System.ActorOf(dsl => dsl.Receive<MeshMessage>((message, _) => _reply.SetResult($"{message.Content}")));
+        await room.Mediator.Ask(new MeshPubSub.SubscribeToMessages(actor), HangGuard);
+        Task loop = room.Mesh.ReadMessagesAsync().CountAsync().AsTask();
+
+        service.Host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await loop.WaitAsync(HangGuard);
+        await player.Mesh.SendMessageAsync("late");
+
+        Assert.Equal("late", await _reply.Task.WaitAsync(HangGuard));
     }
 
     [Fact]
@@ -92,7 +110,7 @@ public sealed class RoomClosingTests
         await (stopsHost ? service.Host.StopAsync() : room.DisposeAsync().AsTask()).WaitAsync(HangGuard);
 
         await Assert.ThrowsAsync<MeshException>(() => asked.WaitAsync(HangGuard));
-        await UntilAsync(() => !service.Registry.TryGet("a", out _));
+        await room.Closed.WaitAsync(HangGuard);
         PeerState.Open(Path.Combine(service.Directory, "a")).Dispose();
     }
 

@@ -134,15 +134,16 @@ public sealed class RoomOpeningTests
     }
 
     [Fact]
-    public async Task Log_events_name_their_room_and_warn_of_a_missing_network()
+    public async Task Log_events_name_their_room()
     {
         await using RoomService service = await RoomService.StartAsync();
         ConcurrentQueue<string> log = service.RecordLog();
 
-        await service.Registry.OpenAsync("{tenant} 7", new MeshOptions { SignalingUrl = service.Network.Hub });
+        MeshHandle room = await service.Registry.OpenAsync("{tenant} 7", new MeshOptions { SignalingUrl = service.Network.Hub });
 
         await UntilAsync(() => log.Any(line => line.StartsWith("[{tenant} 7] Hub ", StringComparison.Ordinal)));
-        Assert.Contains("The room '{tenant} 7' joins the public network 'global', because its options have no NetworkName", log);
+        await room.DisposeAsync();
+        await UntilAsync(() => log.Contains("[{tenant} 7] Closed"));
     }
 
     [Fact]

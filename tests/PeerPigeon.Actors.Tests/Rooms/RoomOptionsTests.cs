@@ -57,11 +57,11 @@ public sealed class RoomOptionsTests
             services: services => services.Configure<MeshOptions>("a", options => options.NetworkKey = NetworkKey.Create().ToText()));
         section["PeerPigeon:StatePath"] = service.Directory;
 
-        MeshStatus a = (await service.Registry.OpenAsync("a", new MeshOptions { NetworkName = "own", MaxPeers = 5 })).Mesh.GetStatus();
+        MeshStatus a = (await service.Registry.OpenAsync("a", new MeshOptions { NetworkName = "own", MaxPeers = 3 })).Mesh.GetStatus();
         MeshStatus b = (await service.Registry.OpenAsync("b", new MeshOptions())).Mesh.GetStatus();
 
-        Assert.Equal(("server", 5, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
-        Assert.Equal(("server", 9, "global", false), (b.Name, b.MaxPeers, b.NetworkName.Value, b.NetworkName.IsPrivate));
+        Assert.Equal(("server", 3, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
+        Assert.Equal(("server", 9, "b", false), (b.Name, b.MaxPeers, b.NetworkName.Value, b.NetworkName.IsPrivate));
         Assert.True(File.Exists(Path.Combine(service.Directory, "rooms", "room-a", "peer.json")));
     }
 
@@ -71,6 +71,32 @@ public sealed class RoomOptionsTests
         Task starting = RoomService.StartAsync(actors: akka => akka.WithPeerPigeonRooms(Section((key, value))));
 
         Assert.Contains(key, (await Assert.ThrowsAsync<ValidationException>(() => starting)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Key_of_a_missing_default_mesh_does_not_leave_a_room_open()
+    {
+        await using RoomService service = await RoomService.StartAsync(
+            services: services => services.Configure<MeshOptions>(options => options.NetworkKey = NetworkKey.Create().ToText()));
+
+        Assert.Contains("ConfigureAll", (await Assert.ThrowsAsync<ValidationException>(() => service.OpenAsync("a"))).Message);
+    }
+
+    [Fact]
+    public async Task Room_does_not_expose_the_ports_of_its_host()
+    {
+        await using RoomService service = await RoomService.StartAsync(
+            """peerpigeon.services.expose = ["db=127.0.0.1:5432"]""",
+            actors: akka => akka.WithPeerPigeon(mesh =>
+            {
+                mesh.NetworkName = "operations";
+                mesh.NetworkKey = NetworkKey.Create().ToText();
+            }));
+
+        MeshHandle room = await service.Registry.OpenAsync("a", new MeshOptions { NetworkKey = NetworkKey.Create().ToText() });
+
+        Assert.Empty(room.Mesh.GetStatus().Ports);
+        Assert.Single(service.Registry.Get(MeshRegistry.DefaultName).GetStatus().Ports);
     }
 
     private static IConfiguration Section(params (string Key, string? Value)[] values) => new ConfigurationBuilder()

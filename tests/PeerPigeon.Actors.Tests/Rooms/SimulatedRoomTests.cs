@@ -47,6 +47,39 @@ public sealed class SimulatedRoomTests
         Assert.Equal(7, world.Run(() => second.Mesh.Storage.GetAsync<int>("score")));
     }
 
+    [Theory, InlineData("durable"), InlineData("request"), InlineData("publication")]
+    public void Steady_incoming_traffic_does_not_prolong_the_closing(string kind)
+    {
+        using TestWorld world = new(seed: 1, Quiet);
+        MeshRegistry registry = world.AddService().Registry;
+        HashSet<int> handled = [];
+        MeshHandle Open() => world.Run(() => registry.OpenAsync(
+            "a", Strict("a", state: "room"), room => room.AddHandler("job", (TopicMessage<int> job) => handled.Add(job.Value))));
+        MeshHandle room = Open();
+        IPeerPigeonMesh sender = world.Run(() => PeerPigeonMesh.OpenAsync(Strict("a", state: "sender"), world.System)).Mesh;
+        world.Advance(TimeSpan.FromSeconds(10));
+        Task? closing = null;
+
+        // Ten seconds of traffic, with the disposal after two.
+        const int Messages = 500;
+        foreach (int number in Enumerable.Range(0, Messages))
+        {
+            _ = world.Begin(() => kind switch
+            {
+                "durable" => sender.EnqueueAsync(room.Mesh.PeerId, "job", number, TimeSpan.FromHours(1)),
+                "request" => sender.AskAsync<bool>(room.Mesh.PeerId, "job", number),
+                _ => sender.PublishAsync("job", number),
+            });
+            world.Advance(TimeSpan.FromMilliseconds(20));
+            if (number == Messages / 5)
+                closing = world.Begin(() => room.DisposeAsync().AsTask());
+        }
+
+        Assert.True(closing!.IsCompletedSuccessfully);
+        Open();
+        world.WaitUntil(() => handled.Count >= (kind == "durable" ? Messages : 1));
+    }
+
     [Fact]
     public void Rooms_that_fall_back_together_share_nothing_and_return()
     {

@@ -9,7 +9,7 @@ namespace PeerPigeon.AspNetCore.Tests;
 public sealed class RoomHealthTests
 {
     [Fact]
-    public async Task Check_names_the_troubled_rooms_and_fails_only_if_all_do()
+    public async Task Troubled_rooms_are_named_and_only_degrade_the_host()
     {
         await using HubServer hub = await HubServer.StartAsync(new HubServerOptions { Urls = ["http://127.0.0.1:0"] });
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
@@ -21,7 +21,7 @@ public sealed class RoomHealthTests
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
 
         await Task.WhenAll(Enumerable.Range(10, 12).Select(number => registry.OpenAsync($"r{number}", new MeshOptions { NetworkName = "offline" })));
-        Assert.Equal(HealthStatus.Unhealthy, (await health.CheckHealthAsync()).Status);
+        Assert.Equal(HealthStatus.Degraded, (await health.CheckHealthAsync()).Status);
 
         MeshHandle good = await registry.OpenAsync("good", new MeshOptions { NetworkName = "good", SignalingUrl = new Uri(hub.Urls[0]) });
         await Polling.UntilAsync(() => MeshHealth.Of(good.Mesh, TimeProvider.System).Ready().IsReady, TimeSpan.FromMinutes(1), "ready room");

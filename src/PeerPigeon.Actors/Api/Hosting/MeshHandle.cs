@@ -19,7 +19,7 @@ public sealed class MeshHandle : IAsyncDisposable
         _services = services;
     }
 
-    /// <summary>The name of the room in its registry, in logs and in health checks. Other peers never see it.</summary>
+    /// <summary>The name of the room in its registry, in logs and in health checks.</summary>
     public string Name => _room.Name;
 
     /// <summary>The peer. After the room has closed, its calls fail with <see cref="MeshErrors.NotConnected"/>.</summary>
@@ -33,6 +33,9 @@ public sealed class MeshHandle : IAsyncDisposable
 
     /// <summary>The actor system in which the room runs.</summary>
     public ActorSystem System => _mesh.System;
+
+    /// <summary>Completes when the room has closed, for any reason, and has released its name and state directory.</summary>
+    public Task Closed => _room.Released;
 
     /// <summary>Adds a handler for the publications, requests and durable messages on a topic. Each message gets its own service scope.</summary>
     /// <remarks>Call it in the set-up callback of <c>OpenAsync</c>, so that the handler is in place before the room's first message.</remarks>
@@ -63,7 +66,7 @@ public sealed class MeshHandle : IAsyncDisposable
     /// </summary>
     /// <remarks>
     /// <c>HostOptions.ShutdownTimeout</c> (30 s) limits the wait for handlers and messages. Inside one of the room's own request handlers, the call
-    /// returns at once, and the room closes after that handler has replied.
+    /// returns at once, and the room closes after that handler has replied. Work that the handler has started can await <see cref="Closed"/>.
     /// </remarks>
     public ValueTask DisposeAsync()
     {

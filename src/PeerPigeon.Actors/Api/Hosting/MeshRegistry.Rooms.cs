@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
-using Akka.Event;
 using PeerPigeon.Actors.Internal.Composition.Hosting;
 
 namespace PeerPigeon.Actors;
@@ -49,7 +48,7 @@ public sealed partial class MeshRegistry
     ///     room => room.AddHandler("move", (TopicMessage&lt;Move&gt; move, GameStore store) => store.SaveAsync(room.Name, move.Value)));
     /// </code>
     /// </example>
-    /// <param name="name">The name of the room in this process. <see cref="MeshOptions.NetworkName"/> chooses its network.</param>
+    /// <param name="name">The name of the room in this process, and the default of <see cref="MeshOptions.NetworkName"/>.</param>
     /// <param name="options">The options, which are copied.</param>
     /// <param name="cancellationToken">Cancels the opening. It has no effect afterwards.</param>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
@@ -82,22 +81,14 @@ public sealed partial class MeshRegistry
         ValidateName(name);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(setUp);
-        bool namesNetwork = options.GivenNetworkName is not null;
-        return CreateRoom(name).OpenAsync(options, SetUpAsync, cancellationToken);
-
-        Task SetUpAsync(MeshHandle room)
-        {
-            if (!namesNetwork && room.Mesh.OriginalNetworkName.IsGlobal)
-                MeshLog.RoomWithoutNetwork.To(Logging.GetLogger(room.System, typeof(MeshHost)), name);
-            return setUp(room);
-        }
+        return CreateRoom(name).OpenAsync(options, defaultNetwork: name, setUp, cancellationToken);
     }
 
     /// <summary>Opens a room under its network's name and a number, because one actor system may have several peers in a network.</summary>
     internal Task<MeshHandle> OpenUnnamedAsync(MeshOptions options, CancellationToken cancellationToken)
     {
         string name = $"{options.GivenNetworkName ?? "mesh"}#{Interlocked.Increment(ref _lastNumber)}";
-        return CreateRoom(name).OpenAsync(options, static _ => Task.CompletedTask, cancellationToken);
+        return CreateRoom(name).OpenAsync(options, defaultNetwork: null, static _ => Task.CompletedTask, cancellationToken);
     }
 
     /// <summary>Gives a room its name, unless another room has it.</summary>

@@ -31,7 +31,7 @@ public sealed partial class MeshPubSub
 
         // The mailbox is the buffer, so the feed needs none.
         Task IRegistration.RunAsync(IPeerPigeonMesh mesh, SubscriberMailbox mailbox, CancellationToken stop) =>
-            mailbox.ForwardAsync(mesh.ReadMessagesAsync(capacity: 1, stop), _ => null, stop);
+            mailbox.ForwardAsync(((PeerPigeonMesh)mesh).ReadAsync(capacity: 1, endsEarly: false, stop), _ => null, stop);
     }
 
     /// <summary>Ends <see cref="SubscribeToMessages"/>. The reply is an <see cref="UnsubscribeAck"/> without a topic.</summary>

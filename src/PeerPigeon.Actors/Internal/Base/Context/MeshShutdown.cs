@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors.Internal.Base.Context;
 [SuppressMessage("Design", "CA1001", Justification = "The timers end by themselves within seconds.")]
 internal sealed class MeshShutdown
 {
-    private const string EndMessage = "the mesh has ended: its host has stopped, or is stopping";
+    private const string EndMessage = "the mesh has ended: it was closed, or its host has stopped, or is stopping";
 
     private readonly CancellationTokenSource _begun = new(), _subscriptions = new(), _ended = new();
     private TimeProvider _time = TimeProvider.System;

@@ -44,11 +44,15 @@ public static class MeshLog
         "The state directory '{Directory}' is in the web root, so static files can serve this peer's private key to anyone; "
         + "move it and update StatePath (docs/state.md)");
 
-    /// <summary>A room was opened without a network name. The name of a room does not choose its network.</summary>
-    /// <remarks>Set <c>NetworkName</c> in its options, to <c>global</c> if that is intended.</remarks>
-    public static readonly LogLine RoomWithoutNetwork = new(
-        new(1026, nameof(RoomWithoutNetwork)), LogLevel.WarningLevel,
-        "The room '{Room}' joins the public network 'global', because its options have no NetworkName");
+    /// <summary>A room has closed.</summary>
+    /// <remarks>None.</remarks>
+    public static readonly LogLine RoomClosed = new(new(1026, nameof(RoomClosed)), LogLevel.InfoLevel, "Closed");
+
+    /// <summary>A room has closed without finishing its handlers or sending its messages.</summary>
+    /// <remarks>Shorten its handlers, or raise <c>HostOptions.ShutdownTimeout</c>.</remarks>
+    public static readonly LogLine RoomCloseTimedOut = new(
+        new(1027, nameof(RoomCloseTimedOut)), LogLevel.WarningLevel,
+        "Closed after {Timeout} (HostOptions.ShutdownTimeout); handlers or queued messages may be unfinished");
 
     /// <summary>Another program had the record file open at the start. The peer opens it as soon as it is free.</summary>
     /// <remarks>Exclude the state directory from file backups and virus scans, and use <c>pigeon backup</c>.</remarks>
@@ -475,7 +479,7 @@ public static class MeshLog
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
-        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomWithoutNetwork,
+        StateKeptInPlace, StateExposed, RecordsInUse, StateInProject, StateInRepository, StateInWebRoot, RoomClosed, RoomCloseTimedOut,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, PublisherThrottled,
         BridgeNotGranted, BridgeDrops, RecordsNotDurable, ShardLost,

@@ -9,24 +9,16 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class LostCallsActor : UntypedActor
 {
-    private readonly ActorPath _meshes = Context.Parent.Path;
-
     public static Props Props() => ActorFactory<LostCallsActor>.Props(static () => new LostCallsActor());
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AllDeadLetters));
 
     protected override void OnReceive(object message)
     {
-        if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter) && IsBelow(lost.Recipient.Path))
+        // A suppressed letter does not name its recipient, so calls are recognized by their types.
+        if (message is AllDeadLetters lost and (DeadLetter or SuppressedDeadLetter))
             UnansweredCalls.Refuse(
                 lost.Message, lost.Sender, MeshErrors.NotConnected,
                 "the network was left, or failed, before this call was processed; try again in the current network");
-    }
-
-    private bool IsBelow(ActorPath path)
-    {
-        while (path.Depth > _meshes.Depth)
-            path = path.Parent;
-        return path.Equals(_meshes);
     }
 }

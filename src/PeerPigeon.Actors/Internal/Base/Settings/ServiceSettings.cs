@@ -23,8 +23,9 @@ internal sealed record ServiceSettings(int StreamsPerMember, int Streams, long B
             read.Count("services.streams-per-member", 1, 8192), read.Count("services.streams", 1, 1_000_000),
             read.Size("services.buffer-bytes-per-member", 0, 1L << 40), read.Size("services.buffer-bytes", 0, 1L << 40), read.Time("services.timeout"))
         {
-            Expose = [.. Parse(read, "services.expose", ExposeRule.Parse), .. options.Expose],
-            Forward = [.. Parse(read, "services.forward", ForwardRule.Parse), .. options.Forward],
+            // The host's ports belong to its declared meshes. A room's members must not reach them.
+            Expose = options.IsRoom ? [] : [.. Parse(read, "services.expose", ExposeRule.Parse), .. options.Expose],
+            Forward = options.IsRoom ? [] : [.. Parse(read, "services.forward", ForwardRule.Parse), .. options.Forward],
         };
         string? error = settings.Timeout > MaxTimeout ? $"timeout ({settings.Timeout}) must be at most {MaxTimeout.TotalMinutes} minutes"
             : !settings.Expose.IsEmpty && options.NetworkKey is null ? $"expose: {ExposeRule.NeedsPrivateNetwork}"

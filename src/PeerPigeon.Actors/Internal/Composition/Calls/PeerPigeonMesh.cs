@@ -353,7 +353,7 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     public IAsyncEnumerable<MeshMessage> ReadMessagesAsync(int capacity = 1024, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
-        return ReadAsync(capacity, cancellationToken);
+        return ReadAsync(capacity, endsEarly: true, cancellationToken);
     }
 
     /// <inheritdoc />
@@ -424,12 +424,16 @@ public sealed partial class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         }
     }
 
-    private async IAsyncEnumerable<MeshMessage> ReadAsync(int capacity, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <param name="capacity">The size of the buffer.</param>
+    /// <param name="endsEarly">Whether it ends soon after a stop has begun, because the host may be waiting for its loop.</param>
+    /// <param name="cancellationToken">Ends the loop.</param>
+    internal async IAsyncEnumerable<MeshMessage> ReadAsync(int capacity, bool endsEarly, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var feed = new MessageFeed(capacity);
         _view.Add(feed);
         _view.EarlyStart.OnReader();
-        CancellationTokenRegistration ending = _view.Ending.Answers.UnsafeRegister(static feed => ((MessageFeed)feed!).Complete(), feed);
+        CancellationToken end = endsEarly ? _view.Ending.Answers : _view.Ending.Ended;
+        CancellationTokenRegistration ending = end.UnsafeRegister(static feed => ((MessageFeed)feed!).Complete(), feed);
         try
         {
             await foreach (MeshMessage message in feed.ReadAsync(cancellationToken))

@@ -115,6 +115,7 @@ internal sealed partial class MeshHost
     public static MeshHost Create(MeshOptions options, IServiceProvider? services = null, string? room = null)
     {
         Action<ILoggingAdapter>? warnOfLocation = StateLocation.Resolve(options, services);
+        RoomOptions.ChooseNetwork(options);
         options.Validate();
         PeerId given = options.PeerId is null ? default : PeerId.Parse(options.PeerId);
 
@@ -277,7 +278,7 @@ internal sealed partial class MeshHost
             PubSub = new(system, Mesh, Room is null ? $"pigeon-mediator-{Mesh.PeerId}" : null, Room);
             _metered = MeshMeters.Add(_view, context.Counters, () => Mesh.StorageFault() is not null);
             // Before Attach, so that calls which have waited for the start find the mesh connecting.
-            Task connecting = _options.ProgramConnects ? Task.CompletedTask : AutoConnectAsync();
+            Task connecting = _options.ProgramConnects || _options.IsRoom ? Task.CompletedTask : AutoConnectAsync();
             Mesh.Attach(started.Mesh, settings.Router.InFlight);
             _view.Ports.Start();
             await connecting;

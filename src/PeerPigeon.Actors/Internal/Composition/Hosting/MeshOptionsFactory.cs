@@ -43,9 +43,24 @@ internal sealed class MeshOptionsFactory(IServiceProvider services) : IOptionsFa
         (_built.GetValueOrDefault(name) ?? _built.GetOrAdd(name, Build(name, configure, Validations))).Copy();
 
     /// <summary>The given options of a room override its section and the <c>Configure</c> calls, but not <c>PostConfigure</c>.</summary>
-    public MeshOptions ForRoom(string name, MeshOptions given, MeshConfiguration? section) => Build(
-        name, section is null ? null : options => RoomOptions.Bind(section, name, options), Validations,
-        last: options => RoomOptions.Apply(given, options));
+    /// <exception cref="ValidationException">The room would be open, while a secret is set for a default mesh that does not exist.</exception>
+    public MeshOptions ForRoom(string name, MeshOptions given, MeshConfiguration? section)
+    {
+        MeshOptions room = Build(
+            name, section is null ? null : options => RoomOptions.Bind(section, name, options), Validations,
+            last: options => RoomOptions.Apply(given, options));
+        if (room.NetworkKey is not null || room.IsManaged || _built.ContainsKey(MeshRegistry.DefaultName))
+            return room;
+
+        MeshOptions unnamed = Build(MeshRegistry.DefaultName, configure: null, validations: []);
+        if (SecretsOf(unnamed).Except(SecretsOf(room)).FirstOrDefault().Option is { } unused)
+        {
+            throw new ValidationException($"{unused} is set for the default mesh, which this host does not have, so the room '{name}' would open "
+                + "without it; use ConfigureAll<MeshOptions> or WithPeerPigeonRooms, or pass it to OpenAsync");
+        }
+
+        return room;
+    }
 
     /// <summary>Refuses to start a mesh that has missed its options, or that is open while a configured secret protects no mesh.</summary>
     /// <param name="name">The mesh that is about to start.</param>

@@ -15,7 +15,7 @@ internal sealed class ShutdownSequence(IHostApplicationLifetime? lifetime = null
     // After the host's timeout, neighbours should still get a leave notice, or they wait for their failure detectors.
     private static readonly TimeSpan FinalGracePeriod = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<PeerId, MeshHost> _meshes = [];
+    private readonly ConcurrentDictionary<PeerIdentity, MeshHost> _meshes = [];
     private readonly TaskCompletionSource _actorsStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _servicesStopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _hostStarting = new(TaskCreationOptions.RunContinuationsAsynchronously);

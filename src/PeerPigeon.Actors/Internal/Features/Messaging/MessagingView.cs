@@ -7,6 +7,9 @@ namespace PeerPigeon.Actors.Internal.Features.Messaging;
 /// <summary>What subscriptions, handlers and listeners need outside the actors. It is thread-safe, and exists before the mesh starts.</summary>
 internal sealed class MessagingView(OverlayView overlay)
 {
+    /// <summary>Runs background loops. A simulation replaces it.</summary>
+    public TaskScheduler Scheduler { get; set; } = TaskScheduler.Default;
+
     public OverlayView Overlay => overlay;
 
     /// <summary>The application's subscriptions and request handlers.</summary>

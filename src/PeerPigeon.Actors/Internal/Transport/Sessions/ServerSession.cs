@@ -30,6 +30,9 @@ internal sealed class ServerSession : Session
     /// <summary>Whether the client has sent a message. A replayed handshake never gets that far.</summary>
     public bool IsConfirmed { get; private set; }
 
+    /// <summary>Whether it carries a protocol of <see cref="SessionTable.Register"/>, instead of topics and requests.</summary>
+    public bool HasOwnProtocol => _protocol is not null;
+
     public ISessionServer Server => _server;
 
     /// <summary>The memory that it used after it last transmitted.</summary>

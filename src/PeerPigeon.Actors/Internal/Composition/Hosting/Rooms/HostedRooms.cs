@@ -1,7 +1,9 @@
 using Akka.Actor;
+using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using PeerPigeon.Actors.Internal.Base.Diagnostics;
 using PeerPigeon.Actors.Internal.Composition.PubSub;
 
 namespace PeerPigeon.Actors.Internal.Composition.Hosting;
@@ -27,7 +29,6 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
 
         if (services?.GetService<MeshOptionsFactory>() is { } factory)
             options = factory.ForRoom(name, options, configuration);
-        options.ProgramConnects = true;
         HostOptions limits = services?.GetService<IOptions<HostOptions>>()?.Value ?? new();
         ActorSystem system = getSystem();
 
@@ -57,6 +58,11 @@ internal sealed class HostedRooms(Func<ActorSystem> getSystem, IServiceProvider?
             {
                 await host.DrainAsync().WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 await host.CloseAsync(timeout.Token);
+                ILoggingAdapter log = RoomLog.Wrap(Logging.GetLogger(system, typeof(MeshHost)), name);
+                if (timeout.IsCancellationRequested)
+                    MeshLog.RoomCloseTimedOut.To(log, shutdownTimeout);
+                else
+                    MeshLog.RoomClosed.To(log);
             }
             finally
             {

@@ -28,11 +28,13 @@ internal sealed class Room
     /// <summary>Whether the room was disposed, its mesh has ended, or its opening was cancelled or has failed.</summary>
     public bool IsClosing => _closing.Task.IsCompleted;
 
+    public Task Released => _released.Task;
+
     public bool IsOpen => _hasOpened && !IsClosing;
 
-    public Task<MeshHandle> OpenAsync(MeshOptions options, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
+    public Task<MeshHandle> OpenAsync(MeshOptions options, string? defaultNetwork, Func<MeshHandle, Task> setUp, CancellationToken cancellationToken)
     {
-        MeshOptions copy = new();
+        MeshOptions copy = new() { RoomNetworkName = defaultNetwork };
         RoomOptions.Apply(options, copy);
         return Detach(() => StartAsync(copy, setUp, cancellationToken)).Unwrap();
     }
@@ -88,7 +90,7 @@ internal sealed class Room
         {
             if (!owner.IsClosing)
                 throw new InvalidOperationException($"a room '{Name}' is already open; use its handle, close it first, or choose another name");
-            await owner._released.Task.WaitAsync(cancellationToken);
+            await owner.Released.WaitAsync(cancellationToken);
         }
     }
 

@@ -9,9 +9,7 @@ internal static class RoomOptions
 {
     private const int MaxFolderLetters = 64, HashDigits = 32;
 
-    private static readonly MeshOptions Unset = new();
-
-    /// <summary>Copies the options that differ from those of a new instance. The target shares no collection with the source.</summary>
+    /// <summary>Copies the options that have been set. The target shares no collection with the source.</summary>
     public static void Apply(MeshOptions given, MeshOptions target)
     {
         ApplyHubs(given, target);
@@ -23,19 +21,26 @@ internal static class RoomOptions
         target.Invitation = given.Invitation ?? target.Invitation;
         target.Unlisted = given.Unlisted ?? target.Unlisted;
         target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;
-        target.AutoConnect &= given.AutoConnect;
+        target.GivenAutoConnect = given.GivenAutoConnect ?? target.GivenAutoConnect;
         target.PeerId = given.PeerId ?? target.PeerId;
         target.StatePath = given.StatePath ?? target.StatePath;
         target.Name = given.Name ?? target.Name;
         target.Serializer = given.Serializer ?? target.Serializer;
         target.NodeType = given.NodeType ?? target.NodeType;
         target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
-        if (given.MaxPeers != Unset.MaxPeers)
-            target.MaxPeers = given.MaxPeers;
-        if (given.MinPeers != Unset.MinPeers)
-            target.MinPeers = given.MinPeers;
+        target.GivenMaxPeers = given.GivenMaxPeers ?? target.GivenMaxPeers;
+        target.GivenMinPeers = given.GivenMinPeers ?? target.GivenMinPeers;
+        target.RoomNetworkName = given.RoomNetworkName ?? target.RoomNetworkName;
+        target.IsRoom = true;
         foreach ((string key, string value) in given.Tags)
             target.Tags[key] = value;
+    }
+
+    /// <summary>Uses the room's name, unless the options, an invitation or a roster in the state directory choose the network.</summary>
+    public static void ChooseNetwork(MeshOptions options)
+    {
+        if (options is { RoomNetworkName: { } name, GivenNetworkName: null } && !options.IsManaged)
+            options.NetworkName = name;
     }
 
     /// <summary>Reads the defaults of a room from a section that all rooms share.</summary>

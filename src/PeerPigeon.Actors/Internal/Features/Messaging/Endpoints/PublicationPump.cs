@@ -23,7 +23,7 @@ internal sealed class PublicationPump
 
         // Messages must inherit neither the scheduler nor the async-local values of the code that starts the host.
         using (ExecutionContext.SuppressFlow())
-            _loop = Task.Factory.StartNew(RunAsync, CancellationToken.None, TaskCreationOptions.None, TaskScheduler.Default).Unwrap();
+            _loop = Task.Factory.StartNew(RunAsync, CancellationToken.None, TaskCreationOptions.None, view.Scheduler).Unwrap();
     }
 
     /// <summary>Starts a pump that runs until the host stops.</summary>
