@@ -110,7 +110,7 @@ public sealed class MeshOptions
     public bool? LanDiscovery { get; set; }
 
     /// <summary>Whether the mesh connects to <see cref="SignalingUrl"/> and the LAN when the host starts. The default is true.</summary>
-    public bool AutoConnect { get => GivenAutoConnect ?? true; set => GivenAutoConnect = value; }
+    public bool AutoConnect { get; set; } = true;
 
     /// <summary>
     /// An explicit peer id of 40 hexadecimal characters. No key backs such an id, so other peers cannot authenticate it. If null (the default), the
@@ -150,13 +150,13 @@ public sealed class MeshOptions
 
     /// <summary>The maximum number of links, not counting reserve links. From 1 to 50; the default is 3.</summary>
     [Range(1, 50)]
-    public int MaxPeers { get => GivenMaxPeers ?? 3; set => GivenMaxPeers = value; }
+    public int MaxPeers { get; set; } = 3;
 
     /// <summary>
     /// The number of links below which the mesh looks for more peers without pausing. From 0 to <see cref="MaxPeers"/>; the default is 2.
     /// </summary>
     [Range(0, 50)]
-    public int MinPeers { get => GivenMinPeers ?? 2; set => GivenMinPeers = value; }
+    public int MinPeers { get; set; } = 2;
 
     /// <summary>Validates the options. The host calls this when it creates the mesh.</summary>
     /// <exception cref="ValidationException">An option is out of range, or two contradict each other; the message names it.</exception>
@@ -229,10 +229,4 @@ public sealed class MeshOptions
     internal string? GivenNetworkName { get; private set; }
 
     internal bool? GivenAllowGlobalFallback { get; set; }
-
-    internal bool? GivenAutoConnect { get; set; }
-
-    internal int? GivenMaxPeers { get; set; }
-
-    internal int? GivenMinPeers { get; set; }
 }

@@ -57,10 +57,10 @@ public sealed class RoomOptionsTests
             services: services => services.Configure<MeshOptions>("a", options => options.NetworkKey = NetworkKey.Create().ToText()));
         section["PeerPigeon:StatePath"] = service.Directory;
 
-        MeshStatus a = (await service.Registry.OpenAsync("a", new MeshOptions { NetworkName = "own", MaxPeers = 3 })).Mesh.GetStatus();
+        MeshStatus a = (await service.Registry.OpenAsync("a", new MeshOptions { NetworkName = "own", MaxPeers = 5 })).Mesh.GetStatus();
         MeshStatus b = (await service.Registry.OpenAsync("b", new MeshOptions())).Mesh.GetStatus();
 
-        Assert.Equal(("server", 3, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
+        Assert.Equal(("server", 5, "own", true), (a.Name, a.MaxPeers, a.NetworkName.Value, a.NetworkName.IsPrivate));
         Assert.Equal(("server", 9, "b", false), (b.Name, b.MaxPeers, b.NetworkName.Value, b.NetworkName.IsPrivate));
         Assert.True(File.Exists(Path.Combine(service.Directory, "rooms", "room-a", "peer.json")));
     }

@@ -9,7 +9,9 @@ internal static class RoomOptions
 {
     private const int MaxFolderLetters = 64, HashDigits = 32;
 
-    /// <summary>Copies the options that have been set. The target shares no collection with the source.</summary>
+    private static readonly MeshOptions Unset = new();
+
+    /// <summary>Copies the options that differ from those of a new instance. The target shares no collection with the source.</summary>
     public static void Apply(MeshOptions given, MeshOptions target)
     {
         ApplyHubs(given, target);
@@ -21,15 +23,17 @@ internal static class RoomOptions
         target.Invitation = given.Invitation ?? target.Invitation;
         target.Unlisted = given.Unlisted ?? target.Unlisted;
         target.LanDiscovery = given.LanDiscovery ?? target.LanDiscovery;
-        target.GivenAutoConnect = given.GivenAutoConnect ?? target.GivenAutoConnect;
+        target.AutoConnect &= given.AutoConnect;
         target.PeerId = given.PeerId ?? target.PeerId;
         target.StatePath = given.StatePath ?? target.StatePath;
         target.Name = given.Name ?? target.Name;
         target.Serializer = given.Serializer ?? target.Serializer;
         target.NodeType = given.NodeType ?? target.NodeType;
         target.Buckets = given.Buckets?.ToArray() ?? target.Buckets;
-        target.GivenMaxPeers = given.GivenMaxPeers ?? target.GivenMaxPeers;
-        target.GivenMinPeers = given.GivenMinPeers ?? target.GivenMinPeers;
+        if (given.MaxPeers != Unset.MaxPeers)
+            target.MaxPeers = given.MaxPeers;
+        if (given.MinPeers != Unset.MinPeers)
+            target.MinPeers = given.MinPeers;
         target.RoomNetworkName = given.RoomNetworkName ?? target.RoomNetworkName;
         target.IsRoom = true;
         foreach ((string key, string value) in given.Tags)
