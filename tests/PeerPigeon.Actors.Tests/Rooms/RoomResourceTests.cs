@@ -21,7 +21,6 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
     private int _opened;
 
     [LinuxFact(Proc)]
-    [Trait("Tier", "Commit")]
     public async Task Thousand_rooms_open_and_close_without_a_leak_or_a_dead_letter()
     {
         await using RoomService service = await RoomService.StartAsync();

@@ -16,7 +16,6 @@ public sealed class LobbyTests(Chromium chromium)
     private readonly string _url = $"http://127.0.0.1:{FindFreePort()}";
 
     [BrowserFact]
-    [Trait("Tier", "Commit")]
     public async Task Two_tabs_and_a_peer_share_a_private_room_that_another_room_does_not_see()
     {
         using LobbyProcess server = new("--urls", _url);
