@@ -94,7 +94,7 @@ internal sealed class RecordWriter
         DiskThreads.Run(RunStep);
     }
 
-    // Each step queues anew, so that a busy file does not keep a thread from the others.
+    // Each step goes to the back of the queue, so that a busy file cannot starve other files.
     private void RunStep()
     {
         if (!TryNext(out List<PendingChanges> ready, out List<Read> reads))

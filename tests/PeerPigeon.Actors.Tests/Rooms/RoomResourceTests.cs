@@ -148,6 +148,7 @@ public sealed class RoomResourceTests(ITestOutputHelper output)
         Usage after = Measure(service);
         while (after.FindLeaks(before).Any() && Stopwatch.GetElapsedTime(start) < settleTime)
         {
+            // No event reports that idle threads and cancelled timers are gone, so the test polls.
             await Task.Delay(500);
             after = Measure(service);
         }

@@ -18,7 +18,7 @@ public sealed class SimulatedRoomTests
 
         world.Run(() => registry.OpenAsync("a", Strict("a"), async room =>
         {
-            await Task.Delay(TimeSpan.FromSeconds(20), world.Time);
+            await Task.Delay(TimeSpan.FromSeconds(20), world.Time);      // virtual time, long enough for a link to open
             room.Mesh.MessageReceived += (_, message) => received.Add($"{message.Content}");
         }));
         world.Advance(TimeSpan.FromSeconds(10));

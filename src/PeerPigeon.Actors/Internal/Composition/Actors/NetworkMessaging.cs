@@ -69,7 +69,7 @@ internal sealed class NetworkMessaging
     private bool LosesDocuments => _view.Endpoints.IsStopping && _view.Documents.OnlyInMemory > 0 && !_network.IsFallback;
 
     /// <summary>Changes while replies, or publications that are not only for monitors, are being acknowledged.</summary>
-    /// <remarks>Answers to durable messages do not count: they continue for as long as a member sends, and it repeats what is unanswered.</remarks>
+    /// <remarks>Durable sessions are excluded, or a steady sender would prolong the stop. Senders retry unacknowledged messages.</remarks>
     public long FlushProgress => Sessions.Servers.Where(session => !session.HasOwnProtocol).Sum(session => session.Acknowledged)
         + _directory.Members.Where(member => !member.HasOnlyMonitorBacklog).Sum(member => member.Session?.Acknowledged ?? 0);
 
